@@ -16,7 +16,7 @@ use hyper::body::Incoming;
 use hyper::{Method, Request, Response};
 
 use self::any_path::AnyPath;
-use self::api::{Purpose, note_rejected};
+use self::api::{Purpose, record_rejected_post};
 use self::mcp::server::McpServer;
 pub(super) use self::plain::REPORT_PATH;
 use self::stripe::Stripe;
@@ -25,7 +25,7 @@ use super::error_format::ErrorFormat;
 use crate::http::{self, ApiError, BODY_BYTES_MAX, BufferedResponse, Reply, into_reply, reset};
 
 /// A payment form, for testing a browser.
-const PAGE: &str = include_str!("../assets/lab/pay.html");
+const PAYMENT_FORM: &str = include_str!("../assets/lab/pay.html");
 
 /// Clones share their state.
 #[derive(Clone, Debug)]
@@ -51,14 +51,15 @@ impl Mock {
             return any_path.handle(request).await;
         }
         let (head, body) = request.into_parts();
+        // `attempt` records the request, so that the engine can compare a retry with its first attempt.
         let mut attempt = self.engine.begin_attempt(&head);
         let request = match http::read_body(body, BODY_BYTES_MAX).await {
             Ok(body) => Request::from_parts(head, body),
             Err(error) => {
-                // The refusal below reports a body that did not arrive in full.
+                // The request is reported as rejected, so it must not be reported as an unfinished attempt too.
                 attempt.ignore();
-                note_rejected(&self.engine, &head.method, &error, Purpose::Charge);
-                return Ok(into_reply(http::closing(body_error(head.uri.path(), &error))));
+                record_rejected_post(&self.engine, &head.method, &error, Purpose::Charge);
+                return Ok(into_reply(http::closing(unreadable_body_response(head.uri.path(), &error))));
             }
         };
         if request.uri().path() == mcp::http::PATH {
@@ -66,9 +67,10 @@ impl Mock {
             return mcp::http::handle(&self.mcp, &request).await;
         }
 
-        attempt.set_body(request.body(), request.method() == Method::POST);
+        let is_write = request.method() == Method::POST;
+        attempt.set_body(request.body(), is_write);
         let response = match request.uri().path() {
-            "/" if matches!(*request.method(), Method::GET | Method::HEAD) => Some(page()),
+            "/" if matches!(*request.method(), Method::GET | Method::HEAD) => Some(payment_form()),
             path if ErrorFormat::of(path) == ErrorFormat::Stripe => self.stripe.handle(&request).await,
             _ => plain::handle(&self.engine, &request).await,
         };
@@ -76,15 +78,15 @@ impl Mock {
     }
 }
 
-fn body_error(path: &str, error: &ApiError) -> BufferedResponse {
+fn unreadable_body_response(path: &str, error: &ApiError) -> BufferedResponse {
     match path {
         mcp::http::PATH => mcp::http::invalid_request(error.status, &error.message),
         _ => ErrorFormat::of(path).error(error),
     }
 }
 
-fn page() -> BufferedResponse {
-    let mut page = Response::new(PAGE.into());
-    http::set_header(&mut page, "content-type", "text/html; charset=utf-8");
-    page
+fn payment_form() -> BufferedResponse {
+    let mut response = Response::new(PAYMENT_FORM.into());
+    http::set_header(&mut response, "content-type", "text/html; charset=utf-8");
+    response
 }

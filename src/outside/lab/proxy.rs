@@ -1,5 +1,8 @@
-//! The reverse proxy. A request that matches `--match` is buffered, and delivered when and as often as the fault says.
-//! Everything else is streamed through.
+//! The reverse proxy between a client and the *upstream*, the real service that `--upstream` names.
+//!
+//! A request that matches `--match` is buffered, and delivered when and as often as the fault says. Everything else is
+//! streamed through. For example, with `--match "POST /orders" --fault redelivery`, the upstream gets an order twice,
+//! and a `GET /orders` once.
 
 mod body;
 mod cookies;
@@ -21,7 +24,7 @@ use hyper::{Method, Request, StatusCode};
 
 use self::forward::{Forwarder, HeldRequest};
 use self::http::HttpProxy;
-use self::mcp::http::{HttpCounter, McpProxy};
+use self::mcp::http::{McpProxy, ToolCounter};
 use self::meter::Meter;
 use super::config::upstream::{Pattern, Upstream};
 use super::engine::{Attempt, Engine, LAND_TIMEOUT};
@@ -45,22 +48,25 @@ impl Proxy {
     pub(crate) fn new(upstream: Upstream, engine: Engine) -> Result<Self, ClientError> {
         let options = engine.options();
         let client = Client::new(&upstream.address, options.ca_cert.as_deref())?;
-        let by_command = options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
-        let counter = upstream.count.map(|query| Counter::http(client.clone(), query)).or(by_command);
-        let by_tool = options.mcp.count_tool.clone().map(HttpCounter::new);
-        let counter = counter.or_else(|| by_tool.clone().map(HttpCounter::counter));
+
+        // There are three ways to count the upstream's effects. The first that the user has configured applies.
+        let command_counter = options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
+        let query_counter = upstream.count.map(|query| Counter::http(client.clone(), query));
+        let tool_counter = options.mcp.count_tool.clone().map(ToolCounter::new);
+        let counter = query_counter.or(command_counter).or_else(|| tool_counter.clone().map(ToolCounter::into_counter));
+
         let meter = Meter::new(engine.clone(), counter, LAND_TIMEOUT);
         let forwarder = Forwarder { client, engine };
         Ok(Self {
             patterns: upstream.struck,
-            mcp: Arc::new(McpProxy::new(forwarder.clone(), Arc::clone(&meter), by_tool)),
+            mcp: Arc::new(McpProxy::new(forwarder.clone(), Arc::clone(&meter), tool_counter)),
             http: Arc::new(HttpProxy { forwarder: forwarder.clone(), meter }),
             forwarder,
             buffer: RequestBuffer::default(),
         })
     }
 
-    /// Takes the final count when the engine asks for it. Returns false if no further request can come.
+    /// Waits until the engine asks for a final count, and takes it. Returns false if the engine can never ask again.
     pub(crate) async fn count_at_end(&self) -> bool {
         self.http.meter.count_at_end().await
     }
@@ -76,20 +82,25 @@ impl Proxy {
         if let Some(reply) = self.mcp.refuse_ended_session(&head) {
             return Ok(reply);
         }
-        if self.patterns_for(&head).next().is_none() || headers::is_websocket(&head.headers) {
+
+        let matches_route = self.patterns_for_route(&head).next().is_some();
+        if !matches_route || headers::is_websocket(&head.headers) {
             if self.is_overlooked_write(&head) {
                 self.forwarder.engine.record_unmatched_write();
             }
             self.forwarder.engine.record_unread_request(&head);
-            return Ok(self.mcp.watch(&head, self.forwarder.pass(&head, body).await?));
+            let reply = self.forwarder.pass_through(&head, body).await?;
+            return Ok(self.mcp.watch_for_results(&head, reply));
         }
+
+        // `attempt` records the request, so that the engine can compare a retry with its first attempt.
         let mut attempt = self.forwarder.engine.begin_attempt(&head);
-        let reply = self.hold(head, body, &mut attempt).await;
+        let reply = self.buffer_and_route(head, body, &mut attempt).await;
         attempt.end(reply)
     }
 
     /// Buffers a request whose route matches, and passes it to the proxy for its protocol.
-    async fn hold(&self, head: Parts, body: Incoming, attempt: &mut Attempt) -> io::Result<Reply> {
+    async fn buffer_and_route(&self, head: Parts, body: Incoming, attempt: &mut Attempt) -> io::Result<Reply> {
         let format = ErrorFormat::of(head.uri.path());
         let request = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok((body, space)) => HeldRequest { head, body, _space: space },
@@ -98,31 +109,36 @@ impl Proxy {
                 return Ok(into_reply(closing(format.error(&error))));
             }
         };
+
         let decoded = encoding::decode(&request.head.headers, &request.body).unwrap_or_else(|| request.body.clone());
-        let is_matched = self.patterns_for(&request.head).any(|pattern| pattern.matches_body(&decoded));
+        let is_matched = self.patterns_for_route(&request.head).any(|pattern| pattern.matches_body(&decoded));
         if let Some(message) = self.mcp.recognize(&request.head, &decoded) {
             attempt.ignore();
             return mcp::http::handle(&self.mcp, request, message, is_matched).await;
         }
+
         attempt.set_body(&request.body, is_matched);
         if !is_matched {
-            return self.forwarder.pass(&request.head, Full::new(request.body)).await;
+            return self.forwarder.pass_through(&request.head, Full::new(request.body)).await;
         }
+
+        // With `--match "POST /orders"`, the user says that this request writes. `POST /*` says nothing about it.
         let declares_write = |pattern: &Pattern| !pattern.is_catch_all() && pattern.matches_body(&decoded);
-        let is_declared_write = self.patterns_for(&request.head).any(declares_write);
+        let is_declared_write = self.patterns_for_route(&request.head).any(declares_write);
         drop(decoded);
         self.http.intercept(request, is_declared_write).await
     }
 
     /// Whether an unmatched request probably writes, and the user has not chosen to exclude it.
     fn is_overlooked_write(&self, head: &Parts) -> bool {
+        let has_write_method = matches!(head.method, Method::PUT | Method::PATCH | Method::DELETE);
         // A DELETE with a session header only ends an MCP session.
-        matches!(head.method, Method::PUT | Method::PATCH | Method::DELETE)
-            && !head.headers.contains_key(SESSION_HEADER)
-            && self.patterns.iter().all(Pattern::is_catch_all)
+        let is_mcp = head.headers.contains_key(SESSION_HEADER);
+        let has_chosen_routes = !self.patterns.iter().all(Pattern::is_catch_all);
+        has_write_method && !is_mcp && !has_chosen_routes
     }
 
-    fn patterns_for(&self, head: &Parts) -> impl Iterator<Item = &Pattern> {
+    fn patterns_for_route(&self, head: &Parts) -> impl Iterator<Item = &Pattern> {
         self.patterns.iter().filter(|pattern| pattern.matches_route(&head.method, head.uri.path()))
     }
 }

@@ -1,5 +1,8 @@
-//! `--any-path`: stands in for any vendor's API. Every request succeeds, and each write is an effect, except a PUT that
-//! changes nothing.
+//! `--any-path`: a mock that stands in for any vendor's API, by accepting every request.
+//!
+//! A *write* is a request that `--match` selects, or by default a POST or PATCH. It goes through the engine, which
+//! injects faults and records an effect, except for a PUT that changes nothing. For example, `POST /v2/messages` gets
+//! `{"id":"ch_1","ok":true}`. Any other request succeeds at once, and has no effect.
 
 use std::io;
 
@@ -38,14 +41,15 @@ impl AnyPath {
     }
 
     async fn respond(&self, head: &Parts, body: Incoming, attempt: &mut Attempt) -> io::Result<Reply> {
-        let (body, space) = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
+        let (body, buffer_space) = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok(read) => read,
             Err(error) => {
                 self.engine.drop_write(&error.message);
                 return Ok(into_reply(closing(ErrorFormat::Problem.error(&error))));
             }
         };
-        let call = self.call(head, &body);
+
+        let call = self.call_if_write(head, &body);
         attempt.set_body(&body, call.is_some());
         let Some(call) = call else { return Ok(into_reply(self.success(None))) };
         if let Some(vendor) = VendorRule::of(&self.engine.setup().scenario.contract)
@@ -54,8 +58,12 @@ impl AnyPath {
             self.engine.refuse_write(&error);
             return Ok(into_reply(ErrorFormat::Problem.error(&error)));
         }
-        drop((body, space));
+        drop((body, buffer_space));
 
+        self.submit(call).await
+    }
+
+    async fn submit(&self, call: Call) -> io::Result<Reply> {
         let injected = |error: ApiError| ErrorFormat::Problem.injected_error(&error, self.engine.options());
         let response = match self.engine.submit(call, CallHooks::default()).await {
             Ok(Some((trace::Response::Success { charge, replayed }, _))) => {
@@ -72,38 +80,44 @@ impl AnyPath {
         Ok(into_reply(response))
     }
 
-    /// `None` if the request is no write.
-    fn call(&self, head: &Parts, body: &Bytes) -> Option<Call> {
-        let options = self.engine.options();
-        let patterns = &options.any_path_writes;
-        let is_write = if patterns.is_empty() {
+    fn is_write(&self, head: &Parts, body: &Bytes) -> bool {
+        let patterns = &self.engine.options().any_path_writes;
+        if patterns.is_empty() {
             // Repeating a PUT or a DELETE is harmless by definition (RFC 9110, section 9.2.2).
-            if matches!(head.method, Method::PUT | Method::DELETE) {
+            return matches!(head.method, Method::POST | Method::PATCH);
+        }
+        let body = encoding::decode(&head.headers, body).unwrap_or_else(|| body.clone());
+        patterns
+            .iter()
+            .any(|pattern| pattern.matches_route(&head.method, head.uri.path()) && pattern.matches_body(&body))
+    }
+
+    /// Describes a write for the engine. Any other request is only counted.
+    fn call_if_write(&self, head: &Parts, body: &Bytes) -> Option<Call> {
+        let options = self.engine.options();
+        let has_match_option = !options.any_path_writes.is_empty();
+        if !self.is_write(head, body) {
+            if !has_match_option && matches!(head.method, Method::PUT | Method::DELETE) {
+                // The report warns of these requests, because the user may have meant to test them.
                 self.engine.record_unmatched_write();
             }
-            matches!(head.method, Method::POST | Method::PATCH)
-        } else {
-            let body = encoding::decode(&head.headers, body).unwrap_or_else(|| body.clone());
-            patterns
-                .iter()
-                .any(|pattern| pattern.matches_route(&head.method, head.uri.path()) && pattern.matches_body(&body))
-        };
-        if !is_write {
             self.engine.record_unmatched();
             return None;
         }
+
         let rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.key.as_deref(), &rule);
-        call.identity = call.identity.with_declared_write(!patterns.is_empty());
+        call.identity = call.identity.with_declared_write(has_match_option);
         call.write = Some(UrlWrite::of(head, body));
-        // The value only names the task, as with `--key order_id`. If it stayed the key, the mock would deduplicate by
-        // it, which the vendor does not.
+        // With `--key order_id`, `call.key` may hold an order id instead of an idempotency key. The vendor does not
+        // deduplicate by order id, so the mock must not either.
         if call.is_key_a_name {
             call.key = None;
         }
         Some(call)
     }
 
+    /// Responds with the body that the user passed to `--any-path`, or else with a default.
     fn success(&self, effect: Option<ChargeId>) -> BufferedResponse {
         let body = match self.engine.options().any_path.as_deref() {
             Some("") | None => json!({ "ok": true, "id": effect.map(|id| id.to_string()) }).to_string(),

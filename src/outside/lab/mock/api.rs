@@ -7,9 +7,9 @@ use retryscope_core::sim::live::{Charge, LIST_MAX, Query};
 use retryscope_core::trace::{Report, Response};
 use serde_json::{Value, json};
 
-use super::identity::{Payer, identify};
+use super::identity::{Payer, charge_call};
 use crate::http::ApiError;
-use crate::lab::engine::{CallHooks, Engine, charge_id};
+use crate::lab::engine::{CallHooks, Engine, LookupResponse, charge_id};
 
 /// An operation of the mock API.
 #[derive(Debug)]
@@ -41,31 +41,43 @@ impl ApiRequest {
         headers: &HeaderMap,
         hooks: CallHooks,
     ) -> Option<Result<ApiResponse, ApiError>> {
-        Some(match self {
+        match self {
             Self::Charge { key, args } => {
-                let call = identify(engine, headers, &Payer::of(&args), key, args);
-                match engine.submit(call, hooks).await.transpose()? {
-                    Ok((Response::Success { replayed, .. }, charge)) => Ok(ApiResponse::Made(charge, replayed)),
-                    Ok((response, _)) => Err(ApiError::from_service(response)),
-                    Err(error) => Err(error.into()),
+                let call = charge_call(engine, headers, &Payer::from_args(&args), key, args);
+                match engine.submit(call, hooks).await {
+                    Ok(Some((Response::Success { replayed, .. }, charge))) => {
+                        Some(Ok(ApiResponse::Made(charge, replayed)))
+                    }
+                    Ok(Some((failure, _))) => Some(Err(ApiError::from_service(failure))),
+                    Ok(None) => None,
+                    Err(error) => Some(Err(error.into())),
                 }
             }
-            Self::Look { query, limit } => match (engine.lookup(query).await.transpose()?, limit) {
-                (Ok(Some((count, mut page))), Some(limit)) => {
-                    page.truncate(limit);
-                    Ok(ApiResponse::List(count, page))
-                }
-                (Ok(Some((_, page))), None) => {
-                    page.into_iter().next().map(ApiResponse::One).ok_or_else(ApiError::no_such_charge)
-                }
-                (Ok(None), _) => Err(ApiError::lookup_failed()),
-                (Err(full), _) => Err(full.into()),
+            Self::Look { query, limit } => match engine.lookup(query).await {
+                Ok(Some(lookup)) => Some(lookup_result(lookup, limit)),
+                Ok(None) => None,
+                Err(over_limit) => Some(Err(over_limit.into())),
             },
             Self::Report(report) => {
                 engine.report(report);
-                Ok(ApiResponse::Reported(report))
+                Some(Ok(ApiResponse::Reported(report)))
             }
-        })
+        }
+    }
+}
+
+fn lookup_result(lookup: LookupResponse, limit: Option<usize>) -> Result<ApiResponse, ApiError> {
+    let (count, mut charges) = lookup.ok_or_else(ApiError::lookup_failed)?;
+    let Some(limit) = limit else {
+        return charges.into_iter().next().map(ApiResponse::One).ok_or_else(ApiError::no_such_charge);
+    };
+    charges.truncate(limit);
+    Ok(ApiResponse::List(count, charges))
+}
+
+impl ApiResponse {
+    pub(super) const fn is_replay(&self) -> bool {
+        matches!(self, Self::Made(_, replayed) if *replayed)
     }
 }
 
@@ -97,8 +109,9 @@ impl ApiError {
     }
 }
 
-/// Lists a POST that never reached the ledger. Reads are not listed: browsers ask for `/favicon.ico` and the like.
-pub(super) fn note_rejected(engine: &Engine, method: &Method, error: &ApiError, purpose: Purpose) {
+/// Adds a rejected request to the lab's report, if it is a POST. Rejected reads would be noise, because browsers ask
+/// for `/favicon.ico` and the like.
+pub(super) fn record_rejected_post(engine: &Engine, method: &Method, error: &ApiError, purpose: Purpose) {
     if method != Method::POST {
         return;
     }
@@ -108,7 +121,7 @@ pub(super) fn note_rejected(engine: &Engine, method: &Method, error: &ApiError, 
     }
 }
 
-/// Whether a rejected request may have been an order that is now lost.
+/// What a rejected request asked for. A rejected charge matters to the verdict, because its effect may now be missing.
 #[derive(Clone, Copy)]
 pub(super) enum Purpose {
     Charge,
@@ -116,7 +129,7 @@ pub(super) enum Purpose {
 }
 
 /// A result as the JSON of the lab's own API (`/charges`), as opposed to Stripe's.
-pub(super) fn body(result: &ApiResponse) -> Value {
+pub(super) fn response_body(result: &ApiResponse) -> Value {
     match result {
         ApiResponse::Made(Some(charge), _) | ApiResponse::One(charge) => charge_json(charge),
         ApiResponse::Made(None, _) => json!({ "done": true }),

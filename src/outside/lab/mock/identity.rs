@@ -1,4 +1,10 @@
-//! Describes a charge request to [`evidence`](crate::evidence), which decides its task.
+//! Describes a charge request, so that [`evidence`](crate::evidence) can decide which task it belongs to.
+//!
+//! Two charges for one task are a duplicate. The first of these that a request has identifies its task:
+//!
+//! 1. The value of the field that `--key` names, such as `order_id`.
+//! 2. The customer. Two charges to `acme` are one task, even if their amounts differ.
+//! 3. The idempotency key and the other arguments.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::task::Args;
@@ -15,30 +21,31 @@ const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_met
 /// Who pays for a charge.
 #[derive(Debug)]
 pub(super) enum Payer {
+    /// A customer with a name, id or email address that stays the same in a retry.
     Customer(String),
-    /// A customer object that a retry may create again under a new id.
+    /// A Stripe customer that this run created without an email address. A retry may create it again under a new id.
     Anonymous,
+    /// The request names no customer.
     Guest,
 }
 
 impl Payer {
-    pub(super) fn of(args: &Args) -> Self {
+    pub(super) fn from_args(args: &Args) -> Self {
         args.map().get("customer").and_then(Value::as_str).map_or(Self::Guest, |name| Self::Customer(name.to_owned()))
     }
 }
 
-/// The task is the value of `--key` if the request has one, else the customer, else inferred from key and payload.
-pub(super) fn identify(engine: &Engine, headers: &HeaderMap, payer: &Payer, key: Option<String>, args: Args) -> Call {
+/// The call to submit to the engine for a charge.
+pub(super) fn charge_call(
+    engine: &Engine,
+    headers: &HeaderMap,
+    payer: &Payer,
+    key: Option<String>,
+    args: Args,
+) -> Call {
     let name = engine.options().key.as_deref().and_then(|field| task_name(field, headers, key.as_deref(), &args));
-    let mut payload = args.map().clone();
-    payload.remove("payment_intent");
-    let customer_id = payload.remove("customer").unwrap_or_default();
-    let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
-    // A retry may have a new card token or customer id. `evidence` expects a field named `card_token` to change between
-    // attempts, so under that name the new value does not rule out a retry.
-    payload.insert("card_token".to_owned(), if let Payer::Guest = payer { card } else { customer_id });
     let customer = if let Payer::Customer(customer) = payer { Some(customer.as_str()) } else { None };
-    let identity = Identity::new("charge", &payload.into())
+    let identity = Identity::new("charge", &comparable_payload(&args, payer))
         .with_key(key.as_deref())
         .with_name(name.as_deref())
         .with_customer(customer);
@@ -55,6 +62,25 @@ pub(super) fn identify(engine: &Engine, headers: &HeaderMap, payer: &Payer, key:
     }
 }
 
+/// The arguments, in the form in which a retry is compared with its first attempt.
+fn comparable_payload(args: &Args, payer: &Payer) -> Value {
+    // A client that retries its whole checkout may create a new payment intent, customer and card token.
+    let mut payload = args.map().clone();
+    payload.remove("payment_intent");
+    let customer_id = payload.remove("customer").unwrap_or_default();
+    let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
+
+    // `evidence` expects a field named `card_token` to change between attempts. Under that name, a new card or customer
+    // id does not rule out a retry.
+    let payer_id = match payer {
+        Payer::Guest => card,
+        Payer::Customer(_) | Payer::Anonymous => customer_id,
+    };
+    payload.insert("card_token".to_owned(), payer_id);
+    payload.into()
+}
+
+/// The value of `--key FIELD`. The field may be the idempotency key, another header or an argument.
 fn task_name(field: &str, headers: &HeaderMap, key: Option<&str>, args: &Args) -> Option<String> {
     if fields::is_key(field) && key.is_some() {
         return key.map(str::to_owned);
@@ -66,7 +92,7 @@ fn task_name(field: &str, headers: &HeaderMap, key: Option<&str>, args: &Args) -
 impl Engine {
     /// Requests a charge and waits for the response. Dropping the future records a client disconnect.
     pub async fn charge(&self, key: Option<&str>, args: Args, hooks: CallHooks) -> CallResult<ChargeResponse> {
-        let call = identify(self, &HeaderMap::new(), &Payer::of(&args), key.map(str::to_owned), args);
+        let call = charge_call(self, &HeaderMap::new(), &Payer::from_args(&args), key.map(str::to_owned), args);
         self.submit(call, hooks).await.or_else(|error| match error {
             CallError::Full(full) => Err(full),
             CallError::Gateway(_) => Ok(Some((Response::Error { replayed: false }, None))),

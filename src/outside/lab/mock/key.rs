@@ -14,20 +14,23 @@ pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> 
     Ok(key.as_ref().and_then(FoundKey::counted_value).map(str::to_owned))
 }
 
-/// Finds the key under a contract, and removes it from `body`. It may be misplaced.
+/// Finds the idempotency key by the rules of the contract's vendor, and removes that vendor's key fields from `body`. A
+/// key in a place that the vendor does not read is returned too, but has no [`FoundKey::counted_value`].
 pub(super) fn take_key(
     contract: &Contract,
     request: &BufferedRequest,
     body: &mut Map<String, Value>,
 ) -> Result<Option<FoundKey>, ApiError> {
     let vendor = VendorRule::of(contract).unwrap_or_else(VendorRule::standard);
+
+    // `KeySources` needs a `Value`, so move the fields into one and back again.
     let payload = Value::Object(std::mem::take(body));
     let query = read_query(request.uri().query());
     let key = find_valid(vendor, KeySources { headers: request.headers(), payload: &payload, query: &query });
-
     if let Value::Object(fields) = payload {
         *body = fields;
     }
+
     for field in vendor.fields() {
         body.remove(field);
     }

@@ -30,7 +30,7 @@ pub(super) async fn handle(engine: &Engine, request: &BufferedRequest) -> Option
         Ok(parsed) => parsed.execute(engine, request.headers(), CallHooks::default()).await?,
         Err(error) => {
             let purpose = if request.uri().path() == "/charges" { Purpose::Charge } else { Purpose::Other };
-            api::note_rejected(engine, request.method(), &error, purpose);
+            api::record_rejected_post(engine, request.method(), &error, purpose);
             Err(error)
         }
     };
@@ -40,14 +40,18 @@ pub(super) async fn handle(engine: &Engine, request: &BufferedRequest) -> Option
 fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
     let is_post = request.method() == Method::POST;
     let is_get = matches!(*request.method(), Method::GET | Method::HEAD);
-    match request.uri().path() {
+    let path = request.uri().path();
+    if let Some(id) = path.strip_prefix("/charges/") {
+        return if is_get { api::retrieve(id) } else { Err(ApiError::method("GET, HEAD")) };
+    }
+    match path {
         "/charges" if is_post => parse_charge(engine, request),
         "/charges" if is_get => parse_list(request),
-        "/report" | REPORT_PATH if is_post => parse_report(request.body()),
-        path if is_get && path.starts_with("/charges/") => api::retrieve(&path["/charges/".len()..]),
         "/charges" => Err(ApiError::method("GET, HEAD, POST")),
+        "/report" | REPORT_PATH if is_post => parse_report(request.body()),
         "/report" | REPORT_PATH => Err(ApiError::method("POST")),
-        path if path == "/" || path.starts_with("/charges/") => Err(ApiError::method("GET, HEAD")),
+        // The caller serves `GET /` itself.
+        "/" => Err(ApiError::method("GET, HEAD")),
         _ => Err(ApiError::other(
             StatusCode::NOT_FOUND,
             "unknown path; use POST /charges, GET /charges, GET /charges/{id}, POST /report or Stripe's API under /v1, \
@@ -59,19 +63,22 @@ fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiEr
 fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
     let mut fields = parse_arguments(request)?.map().clone();
     let contract = &engine.setup().scenario.contract;
-    let found = take_key(contract, request, &mut fields)?;
-    let key = found.as_ref().and_then(FoundKey::counted_value).map(str::to_owned);
+    let found_key = take_key(contract, request, &mut fields)?;
+    let key = found_key.as_ref().and_then(FoundKey::counted_value).map(str::to_owned);
 
-    // Recording a key in the wrong place makes the report say where it belongs. Skip that if the API takes no keys at
-    // all.
-    let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
-    if let Some(found) = found.filter(|found| takes_keys || found.belongs_in.is_none()) {
-        engine.record_key(found);
+    if let Some(found_key) = found_key {
+        // The report says where a misplaced key belongs, which would be bad advice if the API takes no keys.
+        let is_misplaced = found_key.belongs_in.is_some();
+        let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
+        if takes_keys || !is_misplaced {
+            engine.record_key(found_key);
+        }
     }
     Ok(ApiRequest::Charge { key, args: Args::new(fields).map_err(ApiError::bad)? })
 }
 
-/// Reads JSON, or else a form, which needs no quotes in any shell. `curl -d` labels JSON as a form too.
+/// Reads JSON, or a form such as `customer=acme&amountCents=4900`. It ignores `Content-Type`, because `curl -d` labels
+/// JSON as a form too.
 fn parse_arguments(request: &BufferedRequest) -> Result<Args, ApiError> {
     let body = utf8(request.body())?;
     if !FORM_FIELDS.iter().any(|field| body.starts_with(field)) {
@@ -102,6 +109,7 @@ fn parse_list(request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
     api::list(query, field("limit"), LIST_MAX)
 }
 
+/// Accepts `{"report": "completed"}`, `"completed"` and the bare word `completed`.
 fn parse_report(body: &[u8]) -> Result<ApiRequest, ApiError> {
     let text = utf8(body)?.trim();
     let json = serde_json::from_str::<Value>(text).unwrap_or_default();
@@ -111,9 +119,9 @@ fn parse_report(body: &[u8]) -> Result<ApiRequest, ApiError> {
 }
 
 fn success(result: &ApiResponse) -> BufferedResponse {
-    let status = if let ApiResponse::Made(Some(_), _) = result { StatusCode::CREATED } else { StatusCode::OK };
-    let mut response = http::json(status, &api::body(result));
-    if let ApiResponse::Made(_, true) = result {
+    let status = if let ApiResponse::Made(Some(_charge), _) = result { StatusCode::CREATED } else { StatusCode::OK };
+    let mut response = http::json(status, &api::response_body(result));
+    if result.is_replay() {
         mark_replayed(&mut response);
     }
     response

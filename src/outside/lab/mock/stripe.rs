@@ -37,11 +37,10 @@ pub(super) struct Stripe {
     account: Mutex<Account>,
 }
 
-/// The result of validating a POST.
-enum Write {
-    /// It is complete, and this object is the response.
+enum PostOutcome {
+    /// The POST only changed the [`Account`], and this object is the response.
     Done(Value),
-    /// It still has to go through the engine.
+    /// The POST is a valid payment, which still has to go through the engine.
     Pay(Payment),
 }
 
@@ -65,7 +64,7 @@ impl Stripe {
             Ok(response) => response,
             Err(failure) => {
                 if let StripeError::Rejected { error, .. } = &failure {
-                    api::note_rejected(&self.engine, request.method(), error, purpose(request, &failure));
+                    api::record_rejected_post(&self.engine, request.method(), error, purpose(request, &failure));
                 }
                 failure.response()?
             }
@@ -81,10 +80,10 @@ impl Stripe {
         // Without the leading `/v1/`.
         let path: Vec<&str> = request.uri().path().split('/').skip(2).collect();
         let form = format!("{}&{}", request.uri().query().unwrap_or_default(), http::utf8(request.body())?);
-        let params = Params(form::read(&form).map_err(ApiError::from)?);
+        let params = Params { fields: form::read(&form).map_err(ApiError::from)? };
         match *request.method() {
             Method::POST => self.post(&path, request, params).await,
-            Method::GET | Method::HEAD => Ok(self.respond(self.read(&path, &params).await?, &params)),
+            Method::GET | Method::HEAD => Ok(self.expanded_response(self.read(&path, &params).await?, &params)),
             _ => Err(StripeError::unknown_url(request.method(), &path)),
         }
     }
@@ -98,35 +97,40 @@ impl Stripe {
         let setup = self.engine.setup();
         let contract = &setup.scenario.contract;
         let headers = request.headers();
-        let caller = Caller::of(headers)?;
+        let caller = Caller::from_headers(headers)?;
 
         // Stripe's SDKs send the standard header, so it counts under every contract.
-        let found = take_key(contract, request, &mut params.0)?;
-        let key = found.and_then(|key| key.counted_value().map(str::to_owned)).or(idempotency_key(headers)?);
-        let key = key.map(|key| caller.scope(key));
-        caller.add_account(&mut params);
+        let found_key = take_key(contract, request, &mut params.fields)?;
+        let contract_key = found_key.and_then(|key| key.counted_value().map(str::to_owned));
+        let header_key = idempotency_key(headers)?;
+        let key = contract_key.or(header_key).map(|key| caller.scoped_key(key));
+        caller.add_account_to(&mut params);
 
-        let stored_key = if contract.stores_keys() { key.as_deref() } else { None };
+        // If the contract stores no keys, the account treats the request as having none.
+        let key_to_store = if contract.stores_keys() { key.as_deref() } else { None };
+        // The account is locked only within this block, because a fault may delay the payment.
         let payment = {
             let mut account = self.account();
-            if let Some(mut response) = account.replay(stored_key, path, &params)? {
+            if let Some(mut response) = account.stored_response(key_to_store, path, &params)? {
                 mark_replayed(&mut response);
                 return Ok(response);
             }
-            match write(&mut account, path, &params) {
-                Ok(Write::Pay(payment)) => {
-                    account.note_payment_key(stored_key, &caller);
+            match apply_post(&mut account, path, &params) {
+                Ok(PostOutcome::Pay(payment)) => {
+                    account.record_payment_key(key_to_store, &caller);
                     payment
                 }
-                Ok(Write::Done(object)) => {
+                Ok(PostOutcome::Done(object)) => {
                     let response = http::json(StatusCode::OK, &account.expand(object, &params));
-                    account.store(stored_key, path, &params, Some(response.clone()));
+                    account.record_write(key_to_store, path, &params, response.clone());
                     return Ok(response);
                 }
                 Err(error) => {
                     // Stripe stores a decline under its key, but not a validation error.
-                    if error.is_decline() {
-                        account.store(stored_key, path, &params, error.response());
+                    if error.is_decline()
+                        && let Some(response) = error.response()
+                    {
+                        account.record_write(key_to_store, path, &params, response);
                     }
                     return Err(error);
                 }
@@ -135,7 +139,7 @@ impl Stripe {
         self.pay(payment, key, headers, &params).await
     }
 
-    fn respond(&self, object: Value, params: &Params) -> BufferedResponse {
+    fn expanded_response(&self, object: Value, params: &Params) -> BufferedResponse {
         http::json(StatusCode::OK, &self.account().expand(object, params))
     }
 }
@@ -161,12 +165,12 @@ fn is_payment(path: &[&str], params: &Params) -> bool {
     }
 }
 
-fn write(account: &mut Account, path: &[&str], params: &Params) -> Result<Write, StripeError> {
-    account.ensure_room()?;
+fn apply_post(account: &mut Account, path: &[&str], params: &Params) -> Result<PostOutcome, StripeError> {
+    account.check_size_limit()?;
     let object = match *path {
-        ["charges"] => return account.prepare_charge(params).map(Write::Pay),
-        ["payment_intents"] if is_payment(path, params) => return account.prepare_intent(params).map(Write::Pay),
-        ["payment_intents", id, "confirm"] => return account.prepare_confirmation(id, params).map(Write::Pay),
+        ["charges"] => return account.prepare_charge(params).map(PostOutcome::Pay),
+        ["payment_intents"] if is_payment(path, params) => return account.prepare_intent(params).map(PostOutcome::Pay),
+        ["payment_intents", id, "confirm"] => return account.prepare_confirmation(id, params).map(PostOutcome::Pay),
         ["payment_intents"] => account.create_intent(params),
         ["payment_intents", id] => account.update_intent(id, params),
         ["payment_intents", id, "cancel"] => account.cancel_intent(id, params),
@@ -179,5 +183,5 @@ fn write(account: &mut Account, path: &[&str], params: &Params) -> Result<Write,
         ["payment_methods", id, "attach"] => account.attach_payment_method(id, params),
         _ => Err(StripeError::unknown_url(&Method::POST, path)),
     };
-    object.map(Write::Done)
+    object.map(PostOutcome::Done)
 }

@@ -1,4 +1,4 @@
-//! Reads a response for evidence without changing what the client receives.
+//! Reads the real service's response for evidence of an effect, without changing what the client receives.
 
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll};
@@ -25,35 +25,41 @@ pub(super) async fn inspect(
     response: Response<Incoming>,
     disconnect: Disconnect,
 ) -> Result<(evidence::Response, Reply), ClientError> {
-    let (head, mut rest) = response.into_parts();
+    let (head, mut unread) = response.into_parts();
     let content_type = head.headers.get(CONTENT_TYPE).map(|value| value.as_bytes().to_ascii_lowercase());
     let is_stream = content_type.is_some_and(|value| value.starts_with(b"text/event-stream"));
     let mut abandoned = pin!(async {
         disconnect.wait().await;
         tokio::time::sleep(DISCONNECT_GRACE).await;
     });
-    let mut start = Vec::new();
-    while !is_stream && start.len() <= BODY_BYTES_MAX {
+
+    let mut buffered = Vec::new();
+    while !is_stream && buffered.len() <= BODY_BYTES_MAX {
         let frame = tokio::select! {
             biased;
-            frame = rest.frame() => frame,
+            frame = unread.frame() => frame,
             () = &mut abandoned => return Err(ClientError::NoResponse),
         };
-        let frame = match frame.transpose() {
-            Ok(frame) => frame,
-            Err(error) => return Ok((evidence::Response::broken(), broken::pass_on(head, start.into(), error.into()))),
+        let trailers = match frame {
+            Some(Ok(frame)) => {
+                if let Some(data) = frame.data_ref() {
+                    buffered.extend_from_slice(data);
+                    continue;
+                }
+                frame.into_trailers().ok()
+            }
+            Some(Err(error)) => {
+                return Ok((evidence::Response::broken(), broken::pass_on(head, buffered.into(), error.into())));
+            }
+            None => None,
         };
-        if let Some(data) = frame.as_ref().and_then(Frame::data_ref) {
-            start.extend_from_slice(data);
-            continue;
-        }
-        // The body is complete: there was no further frame, or it holds the trailers.
-        let response = Response::from_parts(head, Bytes::from(start));
-        let evidence = classify(&response);
-        return Ok((evidence, with_trailers(response, frame.and_then(|frame| frame.into_trailers().ok()))));
+        let complete = Response::from_parts(head, Bytes::from(buffered));
+        return Ok((classify(&complete), with_trailers(complete, trailers)));
     }
+
+    // The body is an event stream or too large, so only the status and headers are evidence.
     let evidence = evidence::Response::http(head.status.as_u16(), header_pairs(&head.headers), None);
-    let body = ResumedBody { start: start.into(), rest };
+    let body = PartlyReadBody { buffered: buffered.into(), unread };
     Ok((evidence, Response::from_parts(head, body.map_err(Into::into).boxed_unsync())))
 }
 
@@ -66,19 +72,19 @@ fn with_trailers(response: Response<Bytes>, trailers: Option<HeaderMap>) -> Repl
 }
 
 /// A body whose first bytes have already been read.
-struct ResumedBody {
-    start: Bytes,
-    rest: Incoming,
+struct PartlyReadBody {
+    buffered: Bytes,
+    unread: Incoming,
 }
 
-impl Body for ResumedBody {
+impl Body for PartlyReadBody {
     type Data = Bytes;
     type Error = hyper::Error;
 
     fn poll_frame(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<hyper::Result<Frame<Bytes>>>> {
-        if self.start.is_empty() {
-            return Pin::new(&mut self.rest).poll_frame(context);
+        if self.buffered.is_empty() {
+            return Pin::new(&mut self.unread).poll_frame(context);
         }
-        Poll::Ready(Some(Ok(Frame::data(std::mem::take(&mut self.start)))))
+        Poll::Ready(Some(Ok(Frame::data(std::mem::take(&mut self.buffered)))))
     }
 }

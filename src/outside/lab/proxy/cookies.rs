@@ -1,9 +1,9 @@
-//! Returns the cookies that a redirect sets, as a client with a cookie jar would (RFC 6265, section 5).
+//! Sends a redirect's cookies with the next request, as a client with a cookie jar would (RFC 6265, section 5).
 
 use hyper::header::{COOKIE, HeaderMap, HeaderValue};
 
 /// Updates the `Cookie` header of a request for `path` with the values of `Set-Cookie` headers.
-pub(super) fn send(request: &mut HeaderMap, set_cookies: &[HeaderValue], path: &str) {
+pub(super) fn add_to_request(request: &mut HeaderMap, set_cookies: &[HeaderValue], path: &str) {
     if set_cookies.is_empty() {
         return;
     }
@@ -11,7 +11,7 @@ pub(super) fn send(request: &mut HeaderMap, set_cookies: &[HeaderValue], path: &
     let mut pairs: Vec<&str> = present.flat_map(|value| value.split(';')).map(str::trim).collect();
 
     for cookie in set_cookies.iter().filter_map(|value| value.to_str().ok()) {
-        if attribute(cookie, "path").is_some_and(|scope| !covers(scope, path)) {
+        if attribute(cookie, "path").is_some_and(|scope| !is_within(path, scope)) {
             continue;
         }
         let pair = cookie.split(';').next().unwrap_or_default().trim();
@@ -38,6 +38,7 @@ fn attribute<'a>(cookie: &'a str, wanted: &str) -> Option<&'a str> {
     attributes.find(|(name, _)| name.trim().eq_ignore_ascii_case(wanted)).map(|(_, value)| value.trim())
 }
 
-fn covers(scope: &str, path: &str) -> bool {
+/// Whether a cookie with `Path=scope` applies. `/api/orders` is within `/api`, but `/apiary` is not.
+fn is_within(path: &str, scope: &str) -> bool {
     path.strip_prefix(scope).is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || scope.ends_with('/'))
 }

@@ -20,14 +20,21 @@ pub(crate) struct ClientConnection {
 }
 
 impl ClientConnection {
-    /// Gives each delivery its signal. Only the first is tied to the client, and only if the client is still there:
-    /// copies and late requests come from the network.
-    pub(crate) fn per_delivery(&self) -> impl Fn() -> Disconnect + Send + use<> {
+    /// Returns a function that makes a signal each time that the request is forwarded. Only the first signal can fire,
+    /// and only if the client is still connected. Duplicates and late requests come from the simulated network, so the
+    /// client's disconnect does not affect them.
+    pub(crate) fn disconnect_signals(&self) -> impl Fn() -> Disconnect + Send + use<> {
         let receiver = self.is_complete.subscribe();
         let is_first = AtomicBool::new(true);
         move || {
+            // `has_changed` fails once the `ClientConnection` has been dropped.
             let is_connected = receiver.has_changed().is_ok();
-            Disconnect((is_first.swap(false, Ordering::Relaxed) && is_connected).then(|| receiver.clone()))
+            let was_first = is_first.swap(false, Ordering::Relaxed);
+            if was_first && is_connected {
+                Disconnect { is_complete: Some(receiver.clone()) }
+            } else {
+                Disconnect::never()
+            }
         }
     }
 
@@ -39,31 +46,37 @@ impl ClientConnection {
 
 /// Signals that the client has gone before its response.
 #[derive(Clone, Debug)]
-pub(crate) struct Disconnect(Option<watch::Receiver<bool>>);
+pub(crate) struct Disconnect {
+    /// `None` for a signal that never fires.
+    is_complete: Option<watch::Receiver<bool>>,
+}
 
 impl Disconnect {
     pub(crate) const fn never() -> Self {
-        Self(None)
+        Self { is_complete: None }
     }
 
+    /// Completes when the client disconnects. Never completes if the request ends normally.
     pub(crate) async fn wait(self) {
-        if let Some(mut receiver) = self.0
-            && receiver.wait_for(|is_complete| *is_complete).await.is_err()
-        {
-            return;
+        if let Some(mut receiver) = self.is_complete {
+            let was_dropped_early = receiver.wait_for(|is_complete| *is_complete).await.is_err();
+            if was_dropped_early {
+                return;
+            }
         }
         std::future::pending::<()>().await;
     }
 
+    /// Wraps a connection to the upstream, so that its sending half closes when the client disconnects.
     pub(super) fn relay_to(self, stream: Box<dyn Stream>) -> impl Stream {
-        RelayStream { stream, disconnect: Box::pin(self.wait()), phase: Phase::Unsent }
+        RelayStream { stream, disconnect: Box::pin(self.wait()), phase: Phase::BeforeRequest }
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
-    Unsent,
-    Sent,
+    BeforeRequest,
+    RequestStarted,
     Closing,
     Closed,
 }
@@ -86,8 +99,8 @@ impl AsyncRead for RelayStream {
 
 impl AsyncWrite for RelayStream {
     fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        if self.phase == Phase::Unsent {
-            self.phase = Phase::Sent;
+        if self.phase == Phase::BeforeRequest {
+            self.phase = Phase::RequestStarted;
         }
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
@@ -96,7 +109,7 @@ impl AsyncWrite for RelayStream {
     /// task wakes, but only after writing all of a buffered request.
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         ready!(Pin::new(&mut self.stream).poll_flush(context))?;
-        if self.phase == Phase::Sent && self.disconnect.as_mut().poll(context).is_ready() {
+        if self.phase == Phase::RequestStarted && self.disconnect.as_mut().poll(context).is_ready() {
             self.phase = Phase::Closing;
         }
         if self.phase == Phase::Closing {

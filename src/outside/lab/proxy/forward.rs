@@ -1,4 +1,4 @@
-//! Sends requests to the upstream, whichever protocol they carry.
+//! Sends requests to the upstream (the real service behind the proxy), whichever protocol they carry.
 
 use std::io;
 
@@ -24,7 +24,7 @@ use crate::lab::error_format::ErrorFormat;
 
 const REDIRECTS_MAX: usize = 5;
 
-/// A matching request, kept for as long as it may be delivered.
+/// A buffered request. It is kept for as long as a fault may still deliver it.
 #[derive(Debug)]
 pub(super) struct HeldRequest {
     pub head: Parts,
@@ -45,7 +45,7 @@ impl Forwarder {
     }
 
     /// Streams a request and its response through, without faults.
-    pub(super) async fn pass<B>(&self, head: &Parts, body: B) -> io::Result<Reply>
+    pub(super) async fn pass_through<B>(&self, head: &Parts, body: B) -> io::Result<Reply>
     where
         B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     {
@@ -76,6 +76,7 @@ impl Forwarder {
             self.engine.set_connection_error(unreachable.map(ClientError::to_string));
             let mut response = result?;
             cookies.extend(response.headers().get_all(SET_COOKIE).iter().cloned());
+
             match redirect_target(&response) {
                 // `send_once` has turned every target that the lab can serve into a bare path.
                 Some(target) if target.host().is_some() => {
@@ -85,12 +86,13 @@ impl Forwarder {
                 Some(target) if redirects < REDIRECTS_MAX => {
                     redirects += 1;
                     let path = format!("{}{}", headers::base_path(self.client.url()), target.path());
-                    cookies::send(&mut head.headers, &cookies, &path);
+                    cookies::add_to_request(&mut head.headers, &cookies, &path);
                     head.uri = target;
                     continue;
                 }
                 _ => {}
             }
+
             // The client gets the cookies of every hop, as if it had followed the redirects itself.
             response.headers_mut().remove(SET_COOKIE);
             response.headers_mut().extend(cookies.into_iter().map(|cookie| (SET_COOKIE, cookie)));
@@ -108,8 +110,10 @@ impl Forwarder {
         B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     {
         let host = if self.engine.options().keep_host { Host::Kept } else { Host::Replaced };
-        let outgoing = headers::for_upstream(&self.client, head, host, body.size_hint().exact().is_some());
+        let has_known_length = body.size_hint().exact().is_some();
+        let outgoing = headers::for_upstream(&self.client, head, host, has_known_length);
         let mut request = Request::from_parts(outgoing.ok_or(ClientError::Unreachable)?, body);
+        // Relay 1xx responses, such as 103 Early Hints, to the client.
         if let Some(interim) = request.extensions_mut().remove::<Interim>() {
             on_informational(&mut request, move |response| {
                 // The lab has answered `Expect` itself.
@@ -118,6 +122,7 @@ impl Forwarder {
                 }
             });
         }
+
         let stream = disconnect.relay_to(self.client.connect().await?);
         let mut response = self.client.send_on(stream, request).await?;
         // The signature may have covered the original `Host`, in which case the lab has caused this refusal.
@@ -136,6 +141,7 @@ fn redirect_target(response: &Response<Incoming>) -> Option<Uri> {
     response.headers().get(LOCATION)?.to_str().ok()?.parse().ok()
 }
 
+/// A request that may have arrived may have had an effect. One that cannot have arrived counts as refused with 503.
 pub(super) const fn failure_evidence(error: &ClientError) -> evidence::Response {
     if error.may_have_arrived() {
         return evidence::Response::new(Outcome::Ambiguous);

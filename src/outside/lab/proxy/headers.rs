@@ -1,4 +1,13 @@
-//! Rewrites headers so that the service sees a request addressed to itself, and the client stays with the lab.
+//! Rewrites headers so that the real service sees a request addressed to itself, and the client stays with the lab.
+//!
+//! For example, a lab at `localhost:4242` has the *upstream* `https://shop.test/api`, whose *base path* is `/api`:
+//!
+//! | Direction | The lab receives | The lab sends |
+//! |---|---|---|
+//! | Request | `POST /orders` | `POST /api/orders` |
+//! | Request | `Origin: http://localhost:4242` | `Origin: https://shop.test` |
+//! | Response | `Location: https://shop.test/api/orders/7` | `Location: /orders/7` |
+//! | Response | `Set-Cookie: id=1; Domain=shop.test; Secure` | `Set-Cookie: id=1` |
 
 use hyper::header::{
     CONNECTION, Entry, HOST, HeaderMap, HeaderValue, LOCATION, ORIGIN, REFERER, SET_COOKIE, TE, TRAILER,
@@ -32,20 +41,6 @@ pub(super) enum Host {
     Kept,
 }
 
-/// Whether a request has a signature, which may cover its `Host` header or its URL.
-pub(super) fn is_signed(head: &Parts) -> bool {
-    let names_signature = |text: &str| {
-        let text = text.to_ascii_lowercase();
-        ["signature", "hmac", "mac=", "dpop"].iter().any(|word| text.contains(word))
-    };
-    let is_signature = |(name, value)| names_signature(name) || (name == "authorization" && names_signature(value));
-    header_pairs(&head.headers).any(is_signature) || head.uri.query().is_some_and(names_signature)
-}
-
-pub(super) fn is_websocket(headers: &HeaderMap) -> bool {
-    headers.get(UPGRADE).is_some_and(|protocol| protocol.as_bytes().eq_ignore_ascii_case(b"websocket"))
-}
-
 /// The head of a client's request as the upstream gets it. `None` if the joined path is invalid.
 pub(super) fn for_upstream(client: &Client, head: &Parts, host: Host, has_known_length: bool) -> Option<Parts> {
     let mut outgoing = head.clone();
@@ -56,6 +51,7 @@ pub(super) fn for_upstream(client: &Client, head: &Parts, host: Host, has_known_
     let headers = &mut outgoing.headers;
     remove_hop_by_hop(headers, is_websocket(&head.headers));
     if has_known_length {
+        // Only a chunked body can have trailers.
         headers.remove(TRAILER);
     } else {
         // Without the header, hyper assumes that a GET has no body.
@@ -69,7 +65,7 @@ pub(super) fn for_upstream(client: &Client, head: &Parts, host: Host, has_known_
     if host == Host::Replaced
         && let Some(lab_host) = headers.insert(HOST, client.host())
     {
-        readdress(headers, lab_host.to_str().unwrap_or_default(), client.url());
+        replace_lab_host(headers, lab_host.to_str().unwrap_or_default(), client.url());
     }
     headers.append(VIA, HeaderValue::from_static("1.1 retryscope"));
     Some(outgoing)
@@ -82,7 +78,7 @@ fn accepts_trailers(headers: &HeaderMap) -> bool {
 
 /// CSRF checks compare `Origin` and `Referer` with the host, so every header that names the lab must change with
 /// `Host`. A foreign origin stays foreign.
-fn readdress(headers: &mut HeaderMap, lab_host: &str, upstream: &Uri) {
+fn replace_lab_host(headers: &mut HeaderMap, lab_host: &str, upstream: &Uri) {
     let host = upstream.authority().map_or("", |authority| authority.as_str());
     let has_forwarded_scheme = headers.contains_key("x-forwarded-proto") || headers.contains_key("forwarded");
     for name in [ORIGIN, REFERER] {
@@ -93,8 +89,9 @@ fn readdress(headers: &mut HeaderMap, lab_host: &str, upstream: &Uri) {
                 return None;
             }
 
-            // A service that is told the original scheme compares with that one. An origin has no path.
+            // If a header forwards the client's scheme, the service expects that scheme here too.
             let scheme = if has_forwarded_scheme { scheme } else { upstream.scheme_str()? };
+            // `Origin` has no path, so only `Referer` gets the base path.
             let base = if path.is_empty() { "" } else { base_path(upstream) };
             Some(format!("{scheme}://{host}{base}{path}"))
         });
@@ -119,27 +116,36 @@ pub(super) fn for_client<B>(upstream: &Uri, request: &Parts, response: &mut Resp
     rewrite(headers, SET_COOKIE.as_str(), |cookie| Some(lab_cookie(cookie, upstream)));
 }
 
-/// A `Location` as a path on the lab, or as an absolute URL if it is outside the upstream's base path.
+/// A `Location` as a path on the lab, or as an absolute URL if it is outside the upstream's base path. `None` if it
+/// names another server, and so stays unchanged.
 fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String> {
-    let own_scheme = upstream.scheme_str()?;
-    let own_authority = upstream.authority()?.as_str();
-    let (scheme, authority, rest) = reference::split(target);
+    let upstream_scheme = upstream.scheme_str()?;
+    let upstream_authority = upstream.authority()?.as_str();
+    let (scheme, authority, target_path) = reference::split(target);
 
-    let default_port = if own_scheme == "https" { ":443" } else { ":80" };
-    let names_upstream = (scheme.is_empty() || scheme.eq_ignore_ascii_case(own_scheme))
-        && authority.trim_end_matches(default_port).eq_ignore_ascii_case(own_authority.trim_end_matches(default_port));
+    let default_port = if upstream_scheme == "https" { ":443" } else { ":80" };
+    let is_same_scheme = scheme.is_empty() || scheme.eq_ignore_ascii_case(upstream_scheme);
+    let is_same_authority = authority
+        .trim_end_matches(default_port)
+        .eq_ignore_ascii_case(upstream_authority.trim_end_matches(default_port));
+    let names_upstream = is_same_scheme && is_same_authority;
     // Under `--keep-host`, the service takes the lab's address for its own.
     let names_lab = request.headers.get(HOST).is_some_and(|host| host == authority);
-    let path = match (scheme, authority) {
-        // A relative target, such as `../orders/7`, has neither a scheme nor a host.
-        ("", "") => reference::resolve(&format!("{}{}", base_path(upstream), request.uri.path()), rest),
-        _ if names_upstream || names_lab => reference::resolve("/", rest),
-        _ => return None,
+    // A relative target, such as `../orders/7`, has neither a scheme nor a host.
+    let is_relative = scheme.is_empty() && authority.is_empty();
+    let path = if is_relative {
+        reference::resolve(&format!("{}{}", base_path(upstream), request.uri.path()), target_path)
+    } else if names_upstream || names_lab {
+        reference::resolve("/", target_path)
+    } else {
+        return None;
     };
 
-    // A path that starts with two slashes would read as a host.
-    let inside = path.strip_prefix(base_path(upstream)).filter(|path| path.starts_with('/') && !path.starts_with("//"));
-    Some(inside.map_or_else(|| format!("{own_scheme}://{own_authority}{path}"), str::to_owned))
+    match path.strip_prefix(base_path(upstream)) {
+        // A path that starts with two slashes would read as a host.
+        Some(lab_path) if lab_path.starts_with('/') && !lab_path.starts_with("//") => Some(lab_path.to_owned()),
+        _ => Some(format!("{upstream_scheme}://{upstream_authority}{path}")),
+    }
 }
 
 /// Drops the attributes that would keep a client from returning a cookie to the lab's plain HTTP address.
@@ -153,6 +159,20 @@ fn lab_cookie(cookie: &str, upstream: &Uri) -> String {
         !(attribute.starts_with("domain=") || (drops_secure && attribute == "secure"))
     });
     name_and_value.into_iter().chain(attributes).collect::<Vec<_>>().join(";")
+}
+
+/// Whether a request has a signature, which may cover its `Host` header or its URL.
+pub(super) fn is_signed(head: &Parts) -> bool {
+    let names_signature = |text: &str| {
+        let text = text.to_ascii_lowercase();
+        ["signature", "hmac", "mac=", "dpop"].iter().any(|word| text.contains(word))
+    };
+    let is_signature = |(name, value)| names_signature(name) || (name == "authorization" && names_signature(value));
+    header_pairs(&head.headers).any(is_signature) || head.uri.query().is_some_and(names_signature)
+}
+
+pub(super) fn is_websocket(headers: &HeaderMap) -> bool {
+    headers.get(UPGRADE).is_some_and(|protocol| protocol.as_bytes().eq_ignore_ascii_case(b"websocket"))
 }
 
 pub(super) fn base_path(upstream: &Uri) -> &str {
@@ -171,6 +191,7 @@ fn rewrite(headers: &mut HeaderMap, name: &str, change: impl Fn(&str) -> Option<
 
 fn remove_hop_by_hop(headers: &mut HeaderMap, keep_upgrade: bool) {
     let protocol = headers.remove(UPGRADE);
+    // Every header that `Connection` lists is hop-by-hop too.
     let listed = headers.get_all(CONNECTION).iter().filter_map(|value| value.to_str().ok());
     let listed: Vec<String> = listed.flat_map(|names| names.split(',')).map(|name| name.trim().to_owned()).collect();
     for name in listed.iter().map(String::as_str).chain(HOP_BY_HOP) {

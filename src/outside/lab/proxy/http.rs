@@ -1,11 +1,14 @@
 //! Injects faults into the HTTP writes that are not MCP, on their way to the real service.
+//!
+//! A *delivery* is one forwarding of a request. For example, `redelivery` causes two, and `lost-ack` causes one whose
+//! reply never reaches the client.
 
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::runtime::Handle;
-use tokio::sync::mpsc::unbounded_channel;
+use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::timeout;
 
 use super::body;
@@ -15,9 +18,9 @@ use super::meter::Meter;
 use crate::evidence;
 use crate::http::client::ClientError;
 use crate::http::{ApiError, Reply, into_reply, reset};
-use crate::lab::engine::CallHooks;
 use crate::lab::engine::call::Call;
 use crate::lab::engine::key::KeyRule;
+use crate::lab::engine::{CallHooks, Dispatch};
 use crate::lab::error_format::ErrorFormat;
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
@@ -30,6 +33,7 @@ pub(super) struct HttpProxy {
 
 impl HttpProxy {
     /// Submits a request to the engine, which decides when it is delivered and what the client receives.
+    /// `is_declared_write` is true if a specific `--match` pattern selects the request.
     pub(super) async fn intercept(
         self: &Arc<Self>,
         request: HeldRequest,
@@ -41,15 +45,39 @@ impl HttpProxy {
         let mut call = Call::http(&request.head, &request.body, key_name, &KeyRule::for_service(key_name));
         call.identity = call.identity.with_declared_write(is_declared_write);
 
-        // The engine calls `forward` once for each delivery. A reply that no fault replaces arrives in `received`.
-        let request = Arc::new(request);
-        let (replies, mut received) = unbounded_channel();
+        let (replies, mut upstream_replies) = unbounded_channel();
         let connection = ClientConnection::default();
-        let next_disconnect = connection.per_delivery();
+        let deliver = self.delivery_hook(request, &connection, replies);
+        let hooks = CallHooks { work: Some(deliver), ..CallHooks::default() };
+        let result = engine.submit(call, hooks).await;
+        connection.complete();
+
+        let error = match result {
+            Ok(Some((simulated_response, _))) => match upstream_replies.try_recv() {
+                Ok(upstream_reply) => return upstream_reply,
+                // A fault has replaced the service's reply with an error.
+                Err(_) => ApiError::from_service(simulated_response),
+            },
+            Ok(None) => return Err(reset()),
+            Err(error) => error.into(),
+        };
+        Ok(into_reply(format.injected_error(&error, engine.options())))
+    }
+
+    /// The hook that the engine calls for each delivery. The service's reply goes to `replies`, unless a fault replaces
+    /// it.
+    fn delivery_hook(
+        self: &Arc<Self>,
+        request: HeldRequest,
+        connection: &ClientConnection,
+        replies: UnboundedSender<io::Result<Reply>>,
+    ) -> Box<dyn Fn(Dispatch) + Send> {
+        let request = Arc::new(request);
+        let next_disconnect = connection.disconnect_signals();
         let proxy = Arc::clone(self);
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
-        let forward = move |dispatch| {
+        Box::new(move |dispatch| {
             let proxy = Arc::clone(&proxy);
             let request = Arc::clone(&request);
             let replies = replies.clone();
@@ -58,28 +86,14 @@ impl HttpProxy {
                 let exchange = proxy.exchange(&request, disconnect);
                 proxy.meter.deliver(dispatch, exchange, |reply| _ = replies.send(reply)).await;
             });
-        };
-        let hooks = CallHooks { work: Some(Box::new(forward)), ..CallHooks::default() };
-
-        let result = engine.submit(call, hooks).await;
-        connection.complete();
-
-        let error = match result {
-            Ok(Some((answer, _))) => match received.try_recv() {
-                Ok(upstream_reply) => return upstream_reply,
-                Err(_) => ApiError::from_service(answer),
-            },
-            Ok(None) => return Err(reset()),
-            Err(error) => error.into(),
-        };
-        Ok(into_reply(format.injected_error(&error, engine.options())))
+        })
     }
 
     /// Delivers a request once. Returns the evidence, and the reply for the client.
     async fn exchange(&self, request: &HeldRequest, disconnect: Disconnect) -> (evidence::Response, io::Result<Reply>) {
         let exchange = async {
-            body::inspect(self.forwarder.send(&request.head, &request.body, disconnect.clone()).await?, disconnect)
-                .await
+            let response = self.forwarder.send(&request.head, &request.body, disconnect.clone()).await?;
+            body::inspect(response, disconnect).await
         };
         match timeout(RESPONSE_TIMEOUT, exchange).await.unwrap_or(Err(ClientError::NoResponse)) {
             Ok((evidence, reply)) => (evidence, Ok(reply)),

@@ -1,9 +1,11 @@
-//! A proxy for a real MCP server. Tool calls go through the fault plan, and all other messages pass unchanged.
+//! A proxy for a real MCP server. Faults are injected into tool calls, and all other messages pass through unchanged.
 //!
-//! This file is independent of the transport. [`stdio`], `http` (Streamable HTTP) and `legacy` (HTTP+SSE) build on it.
+//! This file is independent of the transport. [`stdio`], `http` (Streamable HTTP) and `legacy` (HTTP+SSE) each pass a
+//! tool call to `Interceptor::intercept`, with a function that sends it to the server.
 //!
-//! A *delivery* is one forwarding of a tool call to the server, and a fault can cause none or several. A *scope* is the
-//! session or caller within which JSON-RPC request ids are unique.
+//! A *delivery* is one forwarding of a tool call, and a fault can cause none or several. For example, under
+//! `redelivery` the server gets the call with id 7, and a copy with a fresh id. The client gets one response, with id
+//! 7. A *scope* is the session or caller within which such JSON-RPC request ids are unique.
 
 pub(super) mod http;
 mod http_count;
@@ -38,9 +40,10 @@ use crate::mcp::message::Message;
 use crate::mcp::pending;
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
-/// A server should not respond to a cancelled call, but many finish it anyway, and that response is evidence.
+/// How long to wait for the response to a cancelled call. Many servers finish such a call anyway, and their response is
+/// evidence of its effect.
 const CANCELLED_TIMEOUT: Duration = Duration::from_secs(10);
-/// The last part of that wait, which is all that remains once the run is ending.
+/// Once the run is ending, a cancelled call gets only this much longer.
 const CANCELLED_GRACE: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const READ_ONLY_TOOLS_MAX: usize = 10_000;
@@ -60,15 +63,16 @@ struct Interceptor {
 
 #[derive(Debug, Default)]
 struct TrackedCall {
+    /// The engine's id for the call. Set when the engine accepts the call.
     ticket: Arc<OnceLock<Ticket>>,
     is_cancelled: watch::Sender<bool>,
     was_delivered: AtomicBool,
     /// Read-locked by each delivery that is held back while the lab counts effects. A cancellation waits for the write
     /// lock, so that it does not reach the server before the call that it cancels.
-    unsent: Arc<RwLock<()>>,
+    waiting_to_send: Arc<RwLock<()>>,
 }
 
-/// The client's side of an intercepted call.
+/// What the client gets for an intercepted call. `R` is the transport's type for a response.
 enum Interception<R> {
     /// The server's own response.
     Response(R),
@@ -103,46 +107,13 @@ impl Interceptor {
         }
     }
 
-    /// Whether the server annotates a tool as read-only, or it is the `--count-tool`.
-    fn is_read_only(&self, tool: &str) -> bool {
-        self.read_only_tools.lock().contains(&Fingerprint::of(tool))
-            || self.engine.options().mcp.count_tool.as_ref().is_some_and(|count| count.name == tool)
-    }
-
-    /// Updates the read-only tools if a server message is a `tools/list` result.
-    fn learn_tools(&self, message: &Message) {
-        let mut known = self.read_only_tools.lock();
-        for tool in message.json["result"]["tools"].as_array().into_iter().flatten() {
-            let name = Fingerprint::of(tool["name"].as_str().unwrap_or_default());
-            if tool["annotations"]["readOnlyHint"] != true {
-                known.remove(&name);
-            } else if known.len() < READ_ONLY_TOOLS_MAX {
-                known.insert(name);
-            }
-        }
-    }
-
-    /// Takes note of a client message that is about to pass through. Request ids are unique within `scope`.
-    async fn observe(&self, scope: Fingerprint, message: &Message) {
-        if message.hides_tool_call() {
-            self.engine.warn_unknown(NOT_INTERCEPTED);
-        }
-        let cancelled = message.cancelled_id().and_then(|id| self.calls.lock().remove(&Fingerprint::of((scope, id))));
-        let Some(call) = cancelled.and_then(|call| call.upgrade()) else { return };
-        if let Some(ticket) = call.ticket.get() {
-            self.engine.cancel(*ticket);
-        }
-        call.is_cancelled.send_replace(true);
-        _ = timeout(CANCELLED_TIMEOUT, call.unsent.write()).await;
-    }
-
-    /// Runs a tool call through the fault plan. `exchange` delivers it once, under the request id that it is given.
+    /// Runs a tool call through the fault plan. `send_with_id` delivers it once, under the given request id.
     async fn intercept<R, F>(
         &self,
         scope: Fingerprint,
         request: &Message,
         headers: &HeaderMap,
-        exchange: impl Fn(Value) -> F + Send + 'static,
+        send_with_id: impl Fn(Value) -> F + Send + 'static,
     ) -> Interception<R>
     where
         R: Send + 'static,
@@ -150,31 +121,33 @@ impl Interceptor {
     {
         self.engine.record_tool_call();
         let tracked = self.track(scope, request.id());
-        self.resumption.remember(scope, request.id(), Arc::clone(&tracked.ticket));
-        let (responses, mut received) = mpsc::unbounded_channel();
-        let hooks = self.hooks(Arc::clone(&tracked), request.id().clone(), exchange, responses);
+        self.resumption.remember_call(scope, request.id(), Arc::clone(&tracked.ticket));
+        let (responses, mut server_responses) = mpsc::unbounded_channel();
+        let hooks = self.delivery_hooks(Arc::clone(&tracked), request.id().clone(), send_with_id, responses);
 
         let key_name = self.engine.options().key.as_deref();
         let mut call =
             Call::upstream(request.tool().unwrap_or_default(), "arguments", request.arguments(), headers, key_name);
         apply_meta_key(request, &mut call, key_name);
 
-        let run = self.engine.run();
+        let run_at_start = self.engine.run();
         let result = tokio::select! {
             biased;
             result = self.engine.submit(call, hooks) => result,
             () = tracked.cancelled() => return Interception::Abandoned,
         };
 
-        // The channel is empty if a fault has replaced the server's response.
-        match (result, received.try_recv()) {
-            (Ok(Some(_)), Ok(Some(response))) => Interception::Response(response),
-            (Ok(Some(_)), Ok(None)) => Interception::Error(no_response()),
-            (Ok(Some((injected, _))), Err(_)) => Interception::Error(ApiError::from_service(injected)),
+        match result {
+            Ok(Some((simulated_response, _))) => match server_responses.try_recv() {
+                Ok(Some(response)) => Interception::Response(response),
+                Ok(None) => Interception::Error(no_response()),
+                // The channel is empty, because a fault has replaced the server's response with an error.
+                Err(_) => Interception::Error(ApiError::from_service(simulated_response)),
+            },
             // The engine ended the call without a response, either by a fault or because a new run began.
-            (Ok(None), _) if self.engine.run() == run => Interception::Lost,
-            (Ok(None), _) => Interception::Abandoned,
-            (Err(error), _) => Interception::Error(error.into()),
+            Ok(None) if self.engine.run() == run_at_start => Interception::Lost,
+            Ok(None) => Interception::Abandoned,
+            Err(error) => Interception::Error(error.into()),
         }
     }
 
@@ -186,11 +159,13 @@ impl Interceptor {
         call
     }
 
-    fn hooks<R, F>(
+    /// The hooks through which the engine starts each delivery. Unless a fault replaces it, the server's response goes
+    /// to `responses`, as `None` if there is no usable one.
+    fn delivery_hooks<R, F>(
         &self,
         call: Arc<TrackedCall>,
         id: Value,
-        exchange: impl Fn(Value) -> F + Send + 'static,
+        send_with_id: impl Fn(Value) -> F + Send + 'static,
         responses: mpsc::UnboundedSender<Option<R>>,
     ) -> CallHooks
     where
@@ -203,27 +178,67 @@ impl Interceptor {
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
         let deliver = move |dispatch| {
-            // The first delivery keeps the client's request id, so that the client's cancellation applies to it. Each
-            // copy gets a fresh id, because servers confuse requests that share one.
-            let is_original = !call.was_delivered.swap(true, Ordering::Relaxed) && !*call.is_cancelled.borrow();
-            let exchange = exchange(if is_original { id.clone() } else { pending::fresh_id() });
-            let unsent = Arc::clone(&call.unsent).try_read_owned();
-            let given_up = Arc::clone(&call).given_up(engine.clone());
-            let bounded = async move {
-                drop(unsent);
+            // The first delivery keeps the client's request id, so that the client can still cancel it. A call that is
+            // already cancelled gets a fresh id. So does each copy, because servers confuse requests that share an id.
+            let is_first = !call.was_delivered.swap(true, Ordering::Relaxed);
+            let keeps_client_id = is_first && !*call.is_cancelled.borrow();
+            let exchange = send_with_id(if keeps_client_id { id.clone() } else { pending::fresh_id() });
+
+            let waiting_to_send = Arc::clone(&call.waiting_to_send).try_read_owned();
+            let cancellation_timeout = Arc::clone(&call).cancellation_timeout(engine.clone());
+            let exchange_with_timeout = async move {
+                // The meter starts this future only after it has counted. From here on, a cancellation may follow.
+                drop(waiting_to_send);
                 let Exchange { evidence, response } = tokio::select! {
                     result = timeout(RESPONSE_TIMEOUT, exchange) => result.unwrap_or(Exchange::unanswered()),
-                    () = given_up, if is_original => Exchange::unanswered(),
+                    () = cancellation_timeout, if keeps_client_id => Exchange::unanswered(),
                 };
                 (evidence, response)
             };
 
             let meter = Arc::clone(&meter);
             let responses = responses.clone();
-            runtime
-                .spawn(async move { meter.deliver(dispatch, bounded, |response| _ = responses.send(response)).await });
+            runtime.spawn(async move {
+                meter.deliver(dispatch, exchange_with_timeout, |response| _ = responses.send(response)).await;
+            });
         };
         CallHooks { ticket, work: Some(Box::new(deliver)), ..CallHooks::default() }
+    }
+
+    /// Whether the server annotates a tool as read-only, or it is the `--count-tool`.
+    fn is_read_only(&self, tool: &str) -> bool {
+        self.read_only_tools.lock().contains(&Fingerprint::of(tool))
+            || self.engine.options().mcp.count_tool.as_ref().is_some_and(|count| count.name == tool)
+    }
+
+    /// Updates the read-only tools if a server message is a `tools/list` result.
+    fn update_read_only_tools(&self, message: &Message) {
+        let mut known = self.read_only_tools.lock();
+        for tool in message.json["result"]["tools"].as_array().into_iter().flatten() {
+            let name = Fingerprint::of(tool["name"].as_str().unwrap_or_default());
+            if tool["annotations"]["readOnlyHint"] != true {
+                known.remove(&name);
+            } else if known.len() < READ_ONLY_TOOLS_MAX {
+                known.insert(name);
+            }
+        }
+    }
+
+    /// Inspects a client message that is not intercepted. If it cancels a tool call, this records the cancellation.
+    async fn before_pass_through(&self, scope: Fingerprint, message: &Message) {
+        if message.hides_tool_call() {
+            self.engine.warn_unknown(NOT_INTERCEPTED);
+        }
+
+        let Some(cancelled_id) = message.cancelled_id() else { return };
+        let call = self.calls.lock().remove(&Fingerprint::of((scope, cancelled_id)));
+        let Some(call) = call.and_then(|call| call.upgrade()) else { return };
+        if let Some(ticket) = call.ticket.get() {
+            self.engine.cancel(*ticket);
+        }
+        call.is_cancelled.send_replace(true);
+        // Hold the cancellation back until the call itself has been sent.
+        _ = timeout(CANCELLED_TIMEOUT, call.waiting_to_send.write()).await;
     }
 
     /// The JSON-RPC response that reports an error in the style of `--errors`.
@@ -238,7 +253,7 @@ impl TrackedCall {
     }
 
     /// Completes when a response to the cancelled call is no longer worth waiting for.
-    async fn given_up(self: Arc<Self>, engine: Engine) {
+    async fn cancellation_timeout(self: Arc<Self>, engine: Engine) {
         self.cancelled().await;
         let started = Instant::now();
         while started.elapsed() + CANCELLED_GRACE < CANCELLED_TIMEOUT && !engine.is_closing() {
@@ -250,10 +265,12 @@ impl TrackedCall {
 
 /// A harness may send the idempotency key or the `--key` field in `_meta`, out of the model's reach.
 fn apply_meta_key(request: &Message, call: &mut Call, key_name: Option<&str>) {
-    let key = payload::find_key(request.meta());
-    let name = key_name.and_then(|name| payload::find_field(request.meta(), name));
-    call.identity = call.identity.with_key(key.as_deref()).with_name(name.as_deref());
-    call.key = key.or(call.key.take()).or(name).as_deref().map(truncate_key);
+    let meta_key = payload::find_key(request.meta());
+    let task_name = key_name.and_then(|name| payload::find_field(request.meta(), name));
+    call.identity = call.identity.with_key(meta_key.as_deref()).with_name(task_name.as_deref());
+
+    let argument_or_header_key = call.key.take();
+    call.key = meta_key.or(argument_or_header_key).or(task_name).as_deref().map(truncate_key);
 }
 
 fn no_response() -> ApiError {

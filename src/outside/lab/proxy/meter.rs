@@ -1,6 +1,9 @@
 //! Measures the effects of forwarded requests, by counting before and after them. Shared by HTTP and MCP.
 //!
-//! The *baseline* is the count before a run's first request. The count has *settled* once it has stopped changing.
+//! The *upstream* is the real service, and a *delivery* is one forwarding of a request to it. For example, the upstream
+//! has 7 orders before a run's first delivery. That count is the *baseline*. If it has 8 after the request and 9 after
+//! the retry, each had an effect. Effects can appear late, so a run ends only when the count has *settled*, which means
+//! that it has stopped changing.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -25,69 +28,75 @@ const PREVIOUS_RUN_BUSY: &str =
 #[derive(Debug)]
 pub(crate) struct Meter {
     engine: Engine,
+    /// Without a counter, effects are inferred from the responses.
     counter: Option<Counter>,
     count_requests: Mutex<UnboundedReceiver<CountRequest>>,
-    slots: Semaphore,
+    delivery_slots: Semaphore,
     /// The latest run with a delivery. Held while a delivery starts, so that none overtakes the baseline.
     started_run: Mutex<u32>,
     /// Held from requesting a count until it is recorded, so that counts reach the ledger in order.
-    counting: Mutex<()>,
+    count_order: Mutex<()>,
 }
 
 impl Meter {
-    /// Switches the engine to an upstream, which gets `land_timeout` to respond when a run ends.
-    pub(crate) fn new(engine: Engine, counter: Option<Counter>, land_timeout: Duration) -> Arc<Self> {
+    /// Switches the engine to an upstream, which gets `shutdown_timeout` to respond when a run ends.
+    pub(crate) fn new(engine: Engine, counter: Option<Counter>, shutdown_timeout: Duration) -> Arc<Self> {
         let counting = if counter.is_some() { Counting::Total } else { Counting::Responses };
         Arc::new(Self {
-            count_requests: Mutex::new(engine.attach_upstream(land_timeout, counting)),
+            count_requests: Mutex::new(engine.attach_upstream(shutdown_timeout, counting)),
             engine,
             counter,
-            slots: Semaphore::new(CONCURRENCY_MAX as usize),
+            delivery_slots: Semaphore::new(CONCURRENCY_MAX as usize),
             started_run: Mutex::default(),
-            counting: Mutex::default(),
+            count_order: Mutex::default(),
         })
     }
 
-    /// Runs one exchange with the upstream and records its evidence. `reply` gets the upstream's response unless a
-    /// fault replaces it, and must not call the engine.
+    /// Runs one exchange with the upstream and records its evidence. `send_to_client` gets the upstream's response
+    /// unless a fault replaces it, and must not call the engine.
     pub(crate) async fn deliver<R>(
         &self,
         dispatch: Dispatch,
         exchange: impl Future<Output = (Response, R)>,
-        reply: impl FnOnce(R),
+        send_to_client: impl FnOnce(R),
     ) {
         let run = dispatch.run;
         let arrived = Instant::now();
         let mut started_run = self.started_run.lock().await;
-        if *started_run < run {
+        let is_first_of_run = *started_run < run;
+        if is_first_of_run {
             *started_run = run;
             self.take_baseline(run).await;
         } else if self.engine.with_ledger(run, |ledger| ledger.is_idle()) == Some(true) {
-            // Separates the late effects of earlier requests from this one's.
-            self.recount(run).await;
+            // No request is in flight. Count now, so that a late effect of an earlier one is not blamed on this one.
+            self.count_and_record(run).await;
         }
-        let _slot = self.slots.acquire().await;
+        let _slot = self.delivery_slots.acquire().await;
         let Some(delivery) = self.engine.start_delivery(dispatch) else { return };
         drop(started_run);
 
         let sent = Instant::now();
         let (evidence, response) = exchange.await;
         let service_time = sent.elapsed();
-        let _in_order = self.counting.lock().await;
+
+        let _in_order = self.count_order.lock().await;
         let total = self.count().await;
-        let delay = arrived.elapsed().saturating_sub(service_time);
-        if self.counter.is_some() && delay >= SLOW_COUNT.max(service_time / 4) {
-            self.engine.record_slow_count(dispatch, delay);
+        // Counting holds up the response, and may itself cause a timeout. Ignore a delay that is short, or that adds
+        // less than a quarter to the service's own time.
+        let added_delay = arrived.elapsed().saturating_sub(service_time);
+        let is_noticeable = added_delay >= SLOW_COUNT && added_delay >= service_time / 4;
+        if self.counter.is_some() && is_noticeable {
+            self.engine.record_slow_count(dispatch, added_delay);
         }
-        self.engine.finish_delivery(dispatch, delivery, evidence, total, || reply(response));
+        self.engine.finish_delivery(dispatch, delivery, evidence, total, || send_to_client(response));
     }
 
-    /// Waits until the engine asks for a final count, and takes it. Returns false if no further request can come.
+    /// Waits until the engine asks for a final count, and takes it. Returns false if the engine can never ask again.
     pub(crate) async fn count_at_end(&self) -> bool {
         let Some(done) = self.count_requests.lock().await.recv().await else { return false };
         let run = self.engine.run();
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
-            self.settle(run).await;
+            self.count_until_settled(run).await;
         } else if self.counter.as_ref().is_some_and(|counter| !counter.needs_client()) {
             // Nothing was sent yet, so this only checks that counting works.
             self.count().await;
@@ -101,11 +110,11 @@ impl Meter {
             return;
         }
         // Every slot is free once the previous run's requests have finished.
-        if timeout(LAND_TIMEOUT, self.slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
+        if timeout(LAND_TIMEOUT, self.delivery_slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
             self.engine.warn_unknown(PREVIOUS_RUN_BUSY);
         }
         let started = Instant::now();
-        while self.recount(run).await.is_none() {
+        while self.count_and_record(run).await.is_none() {
             if started.elapsed() >= BASELINE_TIMEOUT {
                 return self.engine.record_fatal_error(self.engine.error().unwrap_or_default());
             }
@@ -114,41 +123,47 @@ impl Meter {
     }
 
     /// Counts until the total has stayed unchanged for the engine's quiet period.
-    async fn settle(&self, run: u32) {
+    async fn count_until_settled(&self, run: u32) {
         let started = Instant::now();
-        let mut changed = started;
-        let mut previous = self.recount(run).await;
-        let mut counted = started;
-        while let Some(quiet) = self.engine.quiet_period(run) {
-            // `None` means that the count failed, so allow time for it to recover.
-            let quiet = if previous.is_some() { quiet } else { quiet.max(BASELINE_TIMEOUT) };
-            if counted.saturating_duration_since(changed) >= quiet {
+        let mut last_total = self.count_and_record(run).await;
+        let mut last_change_at = started;
+        let mut last_count_at = started;
+        // There is no quiet period once another run has started.
+        while let Some(quiet_period) = self.engine.quiet_period(run) {
+            // A counter that fails gets as long to recover as it does for the baseline.
+            let has_count_failed = last_total.is_none();
+            let quiet_period = if has_count_failed { quiet_period.max(BASELINE_TIMEOUT) } else { quiet_period };
+            let unchanged_for = last_count_at.saturating_duration_since(last_change_at);
+            if unchanged_for >= quiet_period {
                 break;
             }
-            if started.elapsed() > settle_limit(quiet) {
+            if started.elapsed() > settle_limit(quiet_period) {
                 return self.engine.record_fatal_error(CountError::Unsettled.to_string());
             }
-            sleep(POLL_INTERVAL.min(quiet)).await;
-            counted = Instant::now();
-            let total = self.recount(run).await;
-            if total != previous {
-                previous = total;
-                changed = Instant::now();
+
+            sleep(POLL_INTERVAL.min(quiet_period)).await;
+            last_count_at = Instant::now();
+            let total = self.count_and_record(run).await;
+            if total != last_total {
+                last_total = total;
+                last_change_at = Instant::now();
             }
         }
+
+        // With `--settle`, the user has stated that no effect comes later than this.
         if self.engine.options().settle.is_some() {
             self.engine.with_ledger(run, Ledger::mark_settled);
         }
     }
 
-    async fn recount(&self, run: u32) -> Option<u64> {
-        let _in_order = self.counting.lock().await;
+    async fn count_and_record(&self, run: u32) -> Option<u64> {
+        let _in_order = self.count_order.lock().await;
         let total = self.count().await?;
         self.engine.record_count(run, total);
         Some(total)
     }
 
-    /// A failed count is only an error if no later one succeeds.
+    /// `None` if there is no counter, or if it fails. The engine keeps the error until a later count succeeds.
     async fn count(&self) -> Option<u64> {
         let result = self.counter.as_ref()?.count().await;
         self.engine.set_count_error(result.as_ref().err().map(CountError::to_string));

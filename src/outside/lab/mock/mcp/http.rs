@@ -1,6 +1,8 @@
-//! The mock server's Streamable HTTP transport. POST carries messages, GET resumes a stream, DELETE ends a session.
+//! The mock MCP server's Streamable HTTP transport. POST carries messages, GET resumes a stream, DELETE ends a session.
 //!
-//! A *stateless* request uses MCP revision 2026-07-28, which has no handshake and no sessions.
+//! A client starts with the *handshake*: it posts `initialize`, and gets a session id to send with later requests. A
+//! *stateless* request uses MCP revision 2026-07-28, which has no handshake and no sessions. In both cases, a tool call
+//! is answered with one JSON body or with a stream of server-sent events.
 
 use std::io;
 use std::net::IpAddr;
@@ -10,11 +12,11 @@ use hyper::header::{ACCEPT, HeaderMap, ORIGIN};
 use hyper::{Method, StatusCode, Uri};
 use serde_json::Value;
 
-use super::server::{Action, CallOutcome, HANDSHAKE_VERSIONS, McpServer, ToolCall};
+use super::server::{CallOutcome, HANDSHAKE_VERSIONS, McpServer, NextStep, ToolCall};
 use super::sessions::{ResponseStream, Session};
 use super::stateless;
 use crate::http::{self, BufferedRequest, BufferedResponse, Reply, empty, into_reply, reset, sse};
-use crate::lab::engine::LossMode;
+use crate::lab::engine::{Engine, LossMode};
 use crate::lab::error_format::mcp::as_http_error;
 use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER};
 use crate::mcp::rpc::{self, ErrorCode, Message};
@@ -56,15 +58,12 @@ pub async fn handle(server: &McpServer, request: &BufferedRequest) -> io::Result
 
     let has_sessions = !declares_stateless(headers);
     let result = match *request.method() {
-        Method::POST => match accept_post(server, request) {
+        Method::POST => match parse_post(server, request) {
             Ok((session, message)) => return respond(server, session, &message, headers).await,
             Err(rejection) => Err(rejection),
         },
         Method::GET if has_sessions && headers.contains_key(LAST_EVENT_HEADER) => resume(server, headers),
-        Method::DELETE if has_sessions => find_session(server, headers).map(|session| {
-            server.sessions.lock().end(&session);
-            into_reply(empty(StatusCode::NO_CONTENT))
-        }),
+        Method::DELETE if has_sessions => end_session(server, headers),
         // The mock sends no unsolicited messages, so a plain GET has no stream.
         _ => Err(Rejection::new(
             StatusCode::METHOD_NOT_ALLOWED,
@@ -77,6 +76,203 @@ pub async fn handle(server: &McpServer, request: &BufferedRequest) -> io::Result
 /// An HTTP error with a JSON-RPC body.
 pub fn invalid_request(status: StatusCode, message: &str) -> BufferedResponse {
     Rejection::new(status, message).response()
+}
+
+/// Validates a POST, and finds or creates its session.
+fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Session>, Message), Rejection> {
+    let headers = request.headers();
+    let media_type = header(headers, "content-type").and_then(|value| value.split(';').next()).unwrap_or_default();
+    if !media_type.trim().eq_ignore_ascii_case("application/json") {
+        return Err(Rejection::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Content-Type must be application/json"));
+    }
+    if headers.contains_key(ACCEPT) && !accepts(headers, "application/json") && !accepts(headers, sse::MEDIA_TYPE) {
+        return Err(Rejection::new(
+            StatusCode::NOT_ACCEPTABLE,
+            "Accept must list application/json or text/event-stream",
+        ));
+    }
+
+    let message = rpc::parse(request.body()).map_err(Rejection::bad_request)?;
+    let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
+    // A handshake negotiates its revision in its body, so the version header alone does not make it stateless.
+    let is_stateless = stateless::applies_to(&message) || (declares_stateless(headers) && !is_handshake);
+    if is_stateless {
+        stateless::validate_http(headers, &message).map_err(Rejection::bad_request)?;
+        let single_use_session = Arc::default();
+        return Ok((single_use_session, message));
+    }
+
+    if let Some(version) = headers.get(VERSION_HEADER).map(|version| String::from_utf8_lossy(version.as_bytes()))
+        && version != stateless::VERSION
+        && !HANDSHAKE_VERSIONS.contains(&&*version)
+    {
+        return Err(Rejection::bad_request(stateless::unsupported_version(&message, &version)));
+    }
+    let session = if is_handshake { Session::with_random_id() } else { find_session(server, headers)? };
+    Ok((session, message))
+}
+
+async fn respond(
+    server: &McpServer,
+    session: Arc<Session>,
+    message: &Message,
+    headers: &HeaderMap,
+) -> io::Result<Reply> {
+    let was_initialized = session.is_initialized();
+    let mut response = match server.dispatch(&session, message) {
+        NextStep::Execute(call) => {
+            if choose_format(&server.engine, headers) == ResponseFormat::EventStream {
+                return Ok(respond_with_stream(server.clone(), session, call, headers.clone()));
+            }
+            respond_with_json(server, &session, call, headers).await?
+        }
+        NextStep::Respond(body) if stateless::applies_to(message) => http::json(stateless::http_status(&body), &body),
+        NextStep::Respond(body) => http::json(StatusCode::OK, &body),
+        NextStep::Ignore => empty(StatusCode::ACCEPTED),
+    };
+
+    let completes_handshake = !was_initialized && session.is_initialized();
+    if completes_handshake {
+        http::set_header(&mut response, SESSION_HEADER, &session.id);
+        server.sessions.lock().insert(session);
+    }
+    Ok(into_reply(response))
+}
+
+#[derive(PartialEq, Eq)]
+enum ResponseFormat {
+    Json,
+    EventStream,
+}
+
+fn choose_format(engine: &Engine, headers: &HeaderMap) -> ResponseFormat {
+    if !accepts(headers, sse::MEDIA_TYPE) {
+        return ResponseFormat::Json;
+    }
+    // `--errors http` reports a failure in the status, but a stream sends 200 before the outcome is known.
+    if engine.options().mcp.http_errors {
+        return ResponseFormat::Json;
+    }
+    // Some runs test a JSON body, as with the fault `broken-response`. A client that does not accept JSON still gets a
+    // stream.
+    let run_prefers_json = !engine.begin_stream();
+    if run_prefers_json && accepts(headers, "application/json") {
+        ResponseFormat::Json
+    } else {
+        ResponseFormat::EventStream
+    }
+}
+
+async fn respond_with_json(
+    server: &McpServer,
+    session: &Session,
+    call: ToolCall,
+    headers: &HeaderMap,
+) -> io::Result<BufferedResponse> {
+    let id = call.id.clone();
+    let ignore_progress = |_notification| {};
+    match server.execute(call, headers, ignore_progress, None).await {
+        CallOutcome::Response { message, error } => {
+            let http_error = error.and_then(|error| as_http_error(&server.engine, &id, &error));
+            Ok(http_error.unwrap_or_else(|| http::json(StatusCode::OK, &message)))
+        }
+        CallOutcome::Cancelled => Ok(cancelled_response(&id, headers)),
+        CallOutcome::Lost => {
+            drop_session_if_configured(server, session);
+            Err(reset())
+        }
+        CallOutcome::Superseded => Err(reset()),
+    }
+}
+
+/// MCP sends no response to a cancelled call, but the HTTP request still needs one. An empty stream satisfies both
+/// rules, if the client accepts streams.
+fn cancelled_response(id: &Value, headers: &HeaderMap) -> BufferedResponse {
+    if !accepts(headers, sse::MEDIA_TYPE) {
+        return http::json(StatusCode::OK, &rpc::error(ErrorCode::Internal, id, "the call was cancelled"));
+    }
+    let mut response = empty(StatusCode::OK);
+    http::set_header(&mut response, "content-type", sse::MEDIA_TYPE);
+    response
+}
+
+/// A client that closes the stream gives up the call, unless the stream is resumable.
+fn respond_with_stream(server: McpServer, session: Arc<Session>, call: ToolCall, headers: HeaderMap) -> Reply {
+    let (client, body) = sse::channel();
+    if server.engine.setup().lost == LossMode::Resume && !call.is_stateless {
+        let stream = session.open_resumable_stream(&call.in_flight, client);
+        tokio::spawn(run_resumable(server, call, headers, stream));
+        return body.into_reply();
+    }
+
+    let stream = Arc::new(ResponseStream::new(&call.in_flight, client.clone()));
+    tokio::spawn(async move {
+        let outcome = tokio::select! {
+            biased;
+            outcome = server.execute(call, &headers, progress_sender(&stream), None) => outcome,
+            () = client.closed() => CallOutcome::Cancelled,
+        };
+        match outcome {
+            CallOutcome::Response { message, .. } => stream.send(&message),
+            CallOutcome::Lost => {
+                drop_session_if_configured(&server, &session);
+                stream.reset();
+            }
+            CallOutcome::Superseded => stream.reset(),
+            CallOutcome::Cancelled => {}
+        }
+        stream.close();
+    });
+    body.into_reply()
+}
+
+/// `--lost resume`: a lost response closes the stream, but the call waits for the client to resume that stream.
+async fn run_resumable(server: McpServer, call: ToolCall, headers: HeaderMap, stream: Arc<ResponseStream>) {
+    let on_lost_response = {
+        let stream = Arc::clone(&stream);
+        Box::new(move || stream.close())
+    };
+    let outcome = server.execute(call, &headers, progress_sender(&stream), Some(on_lost_response)).await;
+    if let CallOutcome::Response { message, .. } = outcome {
+        stream.send(&message);
+    }
+    stream.close();
+}
+
+fn progress_sender(stream: &Arc<ResponseStream>) -> impl FnOnce(Value) + Send + 'static {
+    let stream = Arc::clone(stream);
+    move |notification| stream.send(&notification)
+}
+
+fn drop_session_if_configured(server: &McpServer, session: &Session) {
+    if server.engine.setup().lost == LossMode::Session {
+        server.sessions.lock().end(session);
+    }
+}
+
+fn find_session(server: &McpServer, headers: &HeaderMap) -> Result<Arc<Session>, Rejection> {
+    let Some(id) = header(headers, SESSION_HEADER) else {
+        return Err(Rejection::new(StatusCode::BAD_REQUEST, "Mcp-Session-Id is missing; send initialize first"));
+    };
+    server.sessions.lock().get(id).ok_or_else(|| Rejection {
+        status: StatusCode::NOT_FOUND,
+        body: rpc::error(ErrorCode::SessionNotFound, &Value::Null, "Session not found"),
+    })
+}
+
+fn end_session(server: &McpServer, headers: &HeaderMap) -> Result<Reply, Rejection> {
+    let session = find_session(server, headers)?;
+    server.sessions.lock().end(&session);
+    Ok(into_reply(empty(StatusCode::NO_CONTENT)))
+}
+
+fn resume(server: &McpServer, headers: &HeaderMap) -> Result<Reply, Rejection> {
+    let session = find_session(server, headers)?;
+    let (client, body) = sse::channel();
+    match header(headers, LAST_EVENT_HEADER).and_then(|id| session.resume(id, client, &server.engine)) {
+        Some(()) => Ok(body.into_reply()),
+        None => Err(Rejection::new(StatusCode::NOT_FOUND, "Last-Event-ID names an unknown or expired stream")),
+    }
 }
 
 /// Guards against DNS rebinding, as the specification requires. Only browsers send `Origin`.
@@ -101,164 +297,4 @@ fn accepts(headers: &HeaderMap, media_type: &str) -> bool {
         let range = range.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
         range == media_type || range == "*/*" || range.strip_suffix("/*") == media_type.split('/').next()
     })
-}
-
-fn find_session(server: &McpServer, headers: &HeaderMap) -> Result<Arc<Session>, Rejection> {
-    let Some(id) = header(headers, SESSION_HEADER) else {
-        return Err(Rejection::new(StatusCode::BAD_REQUEST, "Mcp-Session-Id is missing; send initialize first"));
-    };
-    server.sessions.lock().get(id).ok_or_else(|| Rejection {
-        status: StatusCode::NOT_FOUND,
-        body: rpc::error(ErrorCode::SessionNotFound, &Value::Null, "Session not found"),
-    })
-}
-
-fn resume(server: &McpServer, headers: &HeaderMap) -> Result<Reply, Rejection> {
-    let session = find_session(server, headers)?;
-    let (client, body) = sse::channel();
-    match header(headers, LAST_EVENT_HEADER).and_then(|id| session.resume(id, client, &server.engine)) {
-        Some(()) => Ok(body.into_reply()),
-        None => Err(Rejection::new(StatusCode::NOT_FOUND, "Last-Event-ID names an unknown or expired stream")),
-    }
-}
-
-/// Validates a POST, and finds or creates its session.
-fn accept_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Session>, Message), Rejection> {
-    let headers = request.headers();
-    let media_type = header(headers, "content-type").and_then(|value| value.split(';').next()).unwrap_or_default();
-    if !media_type.trim().eq_ignore_ascii_case("application/json") {
-        return Err(Rejection::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Content-Type must be application/json"));
-    }
-    if headers.contains_key(ACCEPT) && !accepts(headers, "application/json") && !accepts(headers, sse::MEDIA_TYPE) {
-        return Err(Rejection::new(
-            StatusCode::NOT_ACCEPTABLE,
-            "Accept must list application/json or text/event-stream",
-        ));
-    }
-
-    let message = rpc::parse(request.body()).map_err(Rejection::bad_request)?;
-    let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
-    if stateless::applies_to(&message) || (declares_stateless(headers) && !is_handshake) {
-        stateless::validate_http(headers, &message).map_err(Rejection::bad_request)?;
-        return Ok((Arc::default(), message));
-    }
-    if let Some(version) = headers.get(VERSION_HEADER).map(|version| String::from_utf8_lossy(version.as_bytes()))
-        && version != stateless::VERSION
-        && !HANDSHAKE_VERSIONS.contains(&&*version)
-    {
-        return Err(Rejection::bad_request(stateless::unsupported_version(&message, &version)));
-    }
-    let session = if is_handshake { Session::with_random_id() } else { find_session(server, headers)? };
-    Ok((session, message))
-}
-
-async fn respond(
-    server: &McpServer,
-    session: Arc<Session>,
-    message: &Message,
-    headers: &HeaderMap,
-) -> io::Result<Reply> {
-    let was_initialized = session.is_initialized();
-    // A stream commits to status 200 before the outcome is known.
-    let may_stream = accepts(headers, sse::MEDIA_TYPE) && !server.engine.options().mcp.http_errors;
-    let mut response = match server.dispatch(&session, message) {
-        Action::Execute(call) => {
-            // `begin_stream` is false if this run should use JSON, but a client that accepts no JSON still needs a
-            // stream.
-            if may_stream && (server.engine.begin_stream() || !accepts(headers, "application/json")) {
-                return Ok(respond_with_stream(server.clone(), session, call, headers.clone()));
-            }
-            respond_with_json(server, &session, call, headers).await?
-        }
-        Action::Respond(body) if stateless::applies_to(message) => http::json(stateless::http_status(&body), &body),
-        Action::Respond(body) => http::json(StatusCode::OK, &body),
-        Action::Ignore => empty(StatusCode::ACCEPTED),
-    };
-
-    if !was_initialized && session.is_initialized() {
-        http::set_header(&mut response, SESSION_HEADER, &session.id);
-        server.sessions.lock().insert(session);
-    }
-    Ok(into_reply(response))
-}
-
-async fn respond_with_json(
-    server: &McpServer,
-    session: &Session,
-    call: ToolCall,
-    headers: &HeaderMap,
-) -> io::Result<BufferedResponse> {
-    let id = call.id.clone();
-    match server.execute(call, headers, drop, None).await {
-        CallOutcome::Response { message, error } => {
-            let http_error = error.and_then(|error| as_http_error(&server.engine, &id, &error));
-            Ok(http_error.unwrap_or_else(|| http::json(StatusCode::OK, &message)))
-        }
-        CallOutcome::Cancelled => Ok(cancelled(&id, headers)),
-        CallOutcome::Lost => {
-            drop_session_if_configured(server, session);
-            Err(reset())
-        }
-        CallOutcome::Superseded => Err(reset()),
-    }
-}
-
-/// A cancelled call should get no response, but every request must get JSON or a stream. So it gets an empty stream if
-/// the client accepts one.
-fn cancelled(id: &Value, headers: &HeaderMap) -> BufferedResponse {
-    if !accepts(headers, sse::MEDIA_TYPE) {
-        return http::json(StatusCode::OK, &rpc::error(ErrorCode::Internal, id, "the call was cancelled"));
-    }
-    let mut response = empty(StatusCode::OK);
-    http::set_header(&mut response, "content-type", sse::MEDIA_TYPE);
-    response
-}
-
-/// A client that closes the stream gives up the call, unless the stream is resumable.
-fn respond_with_stream(server: McpServer, session: Arc<Session>, call: ToolCall, headers: HeaderMap) -> Reply {
-    let (client, body) = sse::channel();
-    if server.engine.setup().lost == LossMode::Resume && !call.is_stateless {
-        let stream = session.open_stream(&call.in_flight, client);
-        tokio::spawn(run_resumable(server, call, headers, stream));
-        return body.into_reply();
-    }
-    let stream = Arc::new(ResponseStream::new(&call.in_flight, client.clone()));
-    tokio::spawn(async move {
-        let outcome = tokio::select! {
-            biased;
-            outcome = server.execute(call, &headers, notifier(&stream), None) => outcome,
-            () = client.closed() => CallOutcome::Cancelled,
-        };
-        match outcome {
-            CallOutcome::Response { message, .. } => stream.send(&message),
-            CallOutcome::Lost => {
-                drop_session_if_configured(&server, &session);
-                stream.reset();
-            }
-            CallOutcome::Superseded => stream.reset(),
-            CallOutcome::Cancelled => {}
-        }
-        stream.close();
-    });
-    body.into_reply()
-}
-
-async fn run_resumable(server: McpServer, call: ToolCall, headers: HeaderMap, stream: Arc<ResponseStream>) {
-    let broken = Arc::clone(&stream);
-    let outcome = server.execute(call, &headers, notifier(&stream), Some(Box::new(move || broken.close()))).await;
-    if let CallOutcome::Response { message, .. } = outcome {
-        stream.send(&message);
-    }
-    stream.close();
-}
-
-fn notifier(stream: &Arc<ResponseStream>) -> impl FnOnce(Value) + Send + 'static {
-    let stream = Arc::clone(stream);
-    move |notification| stream.send(&notification)
-}
-
-fn drop_session_if_configured(server: &McpServer, session: &Session) {
-    if server.engine.setup().lost == LossMode::Session {
-        server.sessions.lock().end(session);
-    }
 }

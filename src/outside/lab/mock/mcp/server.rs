@@ -1,4 +1,9 @@
 //! The mock MCP server, independent of its transport: version negotiation, method dispatch and tool calls.
+//!
+//! A transport passes each message to `McpServer::dispatch`, which answers everything but a valid tool call at once. A
+//! tool call may be delayed by a fault, so the transport then awaits `McpServer::execute`.
+//!
+//! A *stateless* message uses revision 2026-07-28, which needs no `initialize` first.
 
 use std::sync::Arc;
 
@@ -27,7 +32,7 @@ pub struct McpServer {
 }
 
 /// The next step for an incoming message.
-pub(super) enum Action {
+pub(super) enum NextStep {
     Ignore,
     Respond(Value),
     Execute(ToolCall),
@@ -60,48 +65,53 @@ impl McpServer {
         Self { engine, sessions: Arc::default() }
     }
 
-    pub(super) fn dispatch(&self, session: &Session, message: &Message) -> Action {
+    pub(super) fn dispatch(&self, session: &Session, message: &Message) -> NextStep {
         let Some(id) = &message.id else {
+            // A message without an id is a notification, and gets no response.
             if message.method == "notifications/cancelled"
                 && let Some(id) = message.params.get("requestId")
             {
                 session.cancel(id, &self.engine);
             }
-            return Action::Ignore;
+            return NextStep::Ignore;
         };
         if !stateless::applies_to(message) {
             return self.dispatch_in_session(session, id, message);
         }
         match self.dispatch_stateless(session, id, message) {
-            Action::Respond(response) => Action::Respond(stateless::complete(response)),
+            NextStep::Respond(response) => NextStep::Respond(stateless::with_result_fields(response)),
             other => other,
         }
     }
 
-    fn dispatch_in_session(&self, session: &Session, id: &Value, message: &Message) -> Action {
-        Action::Respond(match message.method.as_str() {
+    fn dispatch_in_session(&self, session: &Session, id: &Value, message: &Message) -> NextStep {
+        NextStep::Respond(match message.method.as_str() {
             "ping" => rpc::result(id, &json!({})),
             "initialize" => initialize(session, id, message),
             _ if !session.is_initialized() => message.error(ErrorCode::InvalidRequest, "send initialize first"),
             "tools/list" => rpc::result(id, &json!({ "tools": self.tools() })),
-            "tools/call" => return self.begin_call(session, id, message).map_or_else(Action::Respond, Action::Execute),
+            "tools/call" => {
+                return self.begin_call(session, id, message).map_or_else(NextStep::Respond, NextStep::Execute);
+            }
             _ => unknown_method(message, "initialize, ping, tools/list, tools/call"),
         })
     }
 
-    fn dispatch_stateless(&self, session: &Session, id: &Value, message: &Message) -> Action {
+    fn dispatch_stateless(&self, session: &Session, id: &Value, message: &Message) -> NextStep {
         if let Err(response) = stateless::validate_meta(message) {
-            return Action::Respond(response);
+            return NextStep::Respond(response);
         }
         let result = match message.method.as_str() {
             "server/discover" => {
                 json!({ "supportedVersions": stateless::supported_versions(), "capabilities": capabilities() })
             }
             "tools/list" => json!({ "tools": self.tools() }),
-            "tools/call" => return self.begin_call(session, id, message).map_or_else(Action::Respond, Action::Execute),
-            _ => return Action::Respond(unknown_method(message, "server/discover, tools/list, tools/call")),
+            "tools/call" => {
+                return self.begin_call(session, id, message).map_or_else(NextStep::Respond, NextStep::Execute);
+            }
+            _ => return NextStep::Respond(unknown_method(message, "server/discover, tools/list, tools/call")),
         };
-        Action::Respond(rpc::result(id, &stateless::uncached(result)))
+        NextStep::Respond(rpc::result(id, &stateless::with_caching_disabled(result)))
     }
 
     fn tools(&self) -> Vec<Value> {
@@ -121,12 +131,14 @@ impl McpServer {
             Some(Value::Object(arguments)) => arguments.clone(),
             Some(_) => return invalid("arguments must be an object"),
         };
+
         let Some(Value::String(name)) = message.params.get("name") else { return invalid("name must be a string") };
         let tools = self.tools();
         let names: Vec<&str> = tools.iter().filter_map(|tool| tool["name"].as_str()).collect();
         if !names.contains(&name.as_str()) {
             return invalid(&format!("unknown tool {}; available: {}", quote(name), names.join(", ")));
         }
+
         let request = tools::parse(name, arguments).map_err(|error| {
             if name == "create_charge" {
                 self.engine.refuse_write(&error);
@@ -135,6 +147,7 @@ impl McpServer {
             }
             rpc::tool_error(id, &error.message)
         })?;
+
         let in_flight = session.begin_call(id)?;
         self.engine.record_tool_call();
         if matches!(request, ApiRequest::Charge { key: Some(_), .. }) {
@@ -149,19 +162,20 @@ impl McpServer {
         })
     }
 
-    /// Runs a call. `notify` sends a progress notification. If `break_stream` is given, a lost response calls it and
-    /// the call stays open for resumption.
+    /// Runs a tool call through the engine. If a fault loses the response, the outcome can be [`CallOutcome::Lost`]. A
+    /// transport that can resume passes `on_lost_response`, which is called instead while the call stays open.
     pub(super) async fn execute(
         &self,
         call: ToolCall,
         headers: &HeaderMap,
-        notify: impl FnOnce(Value) + Send + 'static,
-        break_stream: Option<Box<dyn FnOnce() + Send>>,
+        send_progress: impl FnOnce(Value) + Send + 'static,
+        on_lost_response: Option<Box<dyn FnOnce() + Send>>,
     ) -> CallOutcome {
-        let on_arrival = call.progress_token.map(|token| Box::new(move || notify(progress(&token))) as _);
+        let on_arrival = call.progress_token.map(|token| Box::new(move || send_progress(progress(&token))) as _);
         let ticket = Arc::clone(&call.in_flight.ticket);
-        let hooks = CallHooks { ticket, in_hand: on_arrival, cut: break_stream, work: None };
-        let run = self.engine.run();
+        let hooks = CallHooks { ticket, in_hand: on_arrival, cut: on_lost_response, work: None };
+
+        let run_at_start = self.engine.run();
         let result = tokio::select! {
             // A request that was received is submitted, even if its cancellation has already followed.
             biased;
@@ -169,13 +183,15 @@ impl McpServer {
             () = call.in_flight.cancelled.notified() => return CallOutcome::Cancelled,
         };
         let Some(result) = result else {
-            return if self.engine.run() == run { CallOutcome::Lost } else { CallOutcome::Superseded };
+            // The engine ended the call without a response.
+            return if self.engine.run() == run_at_start { CallOutcome::Lost } else { CallOutcome::Superseded };
         };
+
         let message = match &result {
             Ok(response) => tools::success(&call.id, response),
             Err(error) => failure(&call.id, error, self.engine.setup().errors),
         };
-        let message = if call.is_stateless { stateless::complete(message) } else { message };
+        let message = if call.is_stateless { stateless::with_result_fields(message) } else { message };
         CallOutcome::Response { message, error: result.err() }
     }
 }
@@ -189,6 +205,7 @@ fn initialize(session: &Session, id: &Value, message: &Message) -> Value {
         return message.error(ErrorCode::InvalidParams, "protocolVersion must be a string such as 2025-06-18");
     };
     session.mark_initialized();
+    // Revisions are dates, so they sort as text.
     let version = HANDSHAKE_VERSIONS.into_iter().find(|version| *version <= requested).unwrap_or(HANDSHAKE_VERSIONS[0]);
     rpc::result(id, &json!({ "protocolVersion": version, "capabilities": capabilities(), "serverInfo": server_info() }))
 }

@@ -1,4 +1,7 @@
-//! Sessions, their in-flight calls and their resumable streams.
+//! The mock MCP server's sessions, their in-flight calls and their resumable streams.
+//!
+//! Each event of a resumable stream has the id `STREAM-INDEX`. For example, a session's second stream starts with event
+//! `2-0`. If it then breaks, the client sends `Last-Event-ID: 2-0`, and gets the events from `2-1` on.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};
@@ -45,7 +48,7 @@ impl Sessions {
 /// The scope of request ids: an HTTP session, a stdio connection or one stateless HTTP request.
 #[derive(Debug, Default)]
 pub(super) struct Session {
-    /// The `Mcp-Session-Id`, or empty.
+    /// The `Mcp-Session-Id`. Empty for stdio and for a stateless request.
     pub(super) id: String,
     pub(super) ended: Notify,
     initialized: AtomicBool,
@@ -58,7 +61,7 @@ pub(super) struct Session {
 /// A call is in flight until this is dropped.
 #[derive(Debug, Default)]
 pub(super) struct InFlightCall {
-    /// Set when the engine accepts the call.
+    /// The engine's id for the call. Set when the engine accepts the call.
     pub(super) ticket: Arc<OnceLock<Ticket>>,
     pub(super) cancelled: Notify,
 }
@@ -103,7 +106,7 @@ impl Session {
     }
 
     /// Opens a resumable stream. It starts with an empty event, so that the client has an event id to resume from.
-    pub(super) fn open_stream(&self, call: &Arc<InFlightCall>, client: EventSender) -> Arc<ResponseStream> {
+    pub(super) fn open_resumable_stream(&self, call: &Arc<InFlightCall>, client: EventSender) -> Arc<ResponseStream> {
         let mut streams = self.streams.lock();
         let number = streams.back().and_then(|last| last.number).map_or(1, |last| last + 1);
         let stream = Arc::new(ResponseStream { number: Some(number), ..ResponseStream::new(call, client) });
@@ -121,13 +124,16 @@ impl Session {
         let number = number.parse().ok()?;
         let last_index = last_index.parse::<usize>().ok()?;
         let stream = self.streams.lock().iter().find(|stream| stream.number == Some(number)).cloned()?;
+
         let mut state = stream.state.lock();
         for event in state.history.iter().skip(last_index.saturating_add(1)) {
             _ = client.try_send(Ok(event.clone()));
         }
         let call = stream.call.upgrade();
+        // If the call has finished, no event can follow, and dropping `client` ends its stream.
         state.client = call.is_some().then_some(client);
         drop(state);
+
         if let Some(ticket) = call.and_then(|call| call.ticket.get().copied()) {
             engine.resend_response(ticket);
         }
@@ -142,7 +148,8 @@ impl Session {
     }
 }
 
-/// The SSE stream of one call. It has at most three events, so its channel is never full.
+/// The server-sent events of one call. There are at most three (the empty first event, progress and the response), so
+/// the channel is never full.
 #[derive(Debug)]
 pub(super) struct ResponseStream {
     /// `None` unless the stream is resumable.
@@ -154,6 +161,7 @@ pub(super) struct ResponseStream {
 #[derive(Debug)]
 struct StreamState {
     history: Vec<Bytes>,
+    /// `None` while the stream is closed.
     client: Option<EventSender>,
 }
 

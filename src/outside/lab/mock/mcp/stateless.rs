@@ -1,4 +1,4 @@
-//! Revision 2026-07-28: no handshake, sessions or resumption. Each request carries its version in `_meta`.
+//! MCP revision 2026-07-28: no handshake, sessions or resumption. Each request carries its version in `_meta`.
 //!
 //! See <https://modelcontextprotocol.io/specification/2026-07-28/basic/transports/streamable-http>.
 
@@ -45,19 +45,26 @@ pub(super) fn validate_http(headers: &HeaderMap, message: &Message) -> Result<()
     if message.id.is_none() {
         return Ok(());
     }
-    let mirrors = |name: &str, expected: Option<&str>| {
-        if expected.is_none() || decoded_header(headers, name).as_deref() == expected {
-            return Ok(());
-        }
-        Err(message.error(ErrorCode::HeaderMismatch, &format!("the {name} header is missing or differs from the body")))
-    };
-    mirrors(VERSION_HEADER, message.meta(META_VERSION).and_then(Value::as_str))?;
+    require_mirror_header(headers, message, VERSION_HEADER, message.meta(META_VERSION).and_then(Value::as_str))?;
     validate_meta(message)?;
-    mirrors("mcp-method", Some(&message.method))?;
+    require_mirror_header(headers, message, "mcp-method", Some(&message.method))?;
     if message.method == "tools/call" {
-        mirrors("mcp-name", message.params.get("name").and_then(Value::as_str))?;
+        require_mirror_header(headers, message, "mcp-name", message.params.get("name").and_then(Value::as_str))?;
     }
     Ok(())
+}
+
+/// Requires the header `name` to repeat a value from the body, if the body has that value.
+fn require_mirror_header(
+    headers: &HeaderMap,
+    message: &Message,
+    name: &str,
+    in_body: Option<&str>,
+) -> Result<(), Value> {
+    if in_body.is_none() || decoded_header(headers, name).as_deref() == in_body {
+        return Ok(());
+    }
+    Err(message.error(ErrorCode::HeaderMismatch, &format!("the {name} header is missing or differs from the body")))
 }
 
 fn decoded_header(headers: &HeaderMap, name: &str) -> Option<String> {
@@ -78,14 +85,14 @@ pub(super) fn http_status(response: &Value) -> StatusCode {
 }
 
 /// Adds the required caching hints. Nothing may be cached, because the next run can have another contract.
-pub(super) fn uncached(mut result: Value) -> Value {
+pub(super) fn with_caching_disabled(mut result: Value) -> Value {
     result["ttlMs"] = 0.into();
     result["cacheScope"] = "private".into();
     result
 }
 
 /// Adds the fields that every result has in this revision.
-pub(super) fn complete(mut response: Value) -> Value {
+pub(super) fn with_result_fields(mut response: Value) -> Value {
     if let Some(result) = response.get_mut("result") {
         result["resultType"] = "complete".into();
         result["_meta"]["io.modelcontextprotocol/serverInfo"] = server_info();

@@ -6,7 +6,7 @@ use hyper::header::HeaderMap;
 use serde_json::Value;
 use tokio::sync::mpsc::Sender;
 
-use super::server::{Action, CallOutcome, McpServer, ToolCall};
+use super::server::{CallOutcome, McpServer, NextStep, ToolCall};
 use super::sessions::Session;
 use crate::lab::engine::Engine;
 use crate::mcp::pipes::{Line, Pipes};
@@ -18,15 +18,18 @@ impl Pipes {
         let server = McpServer::new(engine);
         let session = Arc::new(Session::default());
         while let Some(line) = self.next_line(&session).await {
-            let message = line.and_then(|line| rpc::parse(line.as_bytes()));
-            match message.map_or_else(Action::Respond, |message| server.dispatch(&session, &message)) {
-                Action::Ignore => {}
-                Action::Respond(response) => {
+            let next_step = match line.and_then(|line| rpc::parse(line.as_bytes())) {
+                Ok(message) => server.dispatch(&session, &message),
+                Err(error_response) => NextStep::Respond(error_response),
+            };
+            match next_step {
+                NextStep::Ignore => {}
+                NextStep::Respond(response) => {
                     if self.outgoing.send(response.to_string()).await.is_err() {
                         break;
                     }
                 }
-                Action::Execute(call) => {
+                NextStep::Execute(call) => {
                     tokio::spawn(execute(server.clone(), Arc::clone(&session), call, self.outgoing.clone()));
                 }
             }
@@ -46,8 +49,8 @@ impl Pipes {
 async fn execute(server: McpServer, session: Arc<Session>, call: ToolCall, client: Sender<String>) {
     let progress = client.clone();
     // Progress is optional, so it is dropped if the client is not reading.
-    let notify = move |notification: Value| _ = progress.try_send(notification.to_string());
-    match server.execute(call, &HeaderMap::new(), notify, None).await {
+    let send_progress = move |notification: Value| _ = progress.try_send(notification.to_string());
+    match server.execute(call, &HeaderMap::new(), send_progress, None).await {
         CallOutcome::Response { message, .. } => _ = client.send(message.to_string()).await,
         CallOutcome::Lost => session.end(),
         CallOutcome::Cancelled | CallOutcome::Superseded => {}

@@ -22,13 +22,6 @@ static TOOLS: LazyLock<Vec<Value>> = LazyLock::new(|| {
     serde_json::from_str(include_str!("../../../assets/lab/tools.json")).expect("the embedded file is valid")
 });
 
-/// Whether repeating a call is safe at any time, even concurrently or after a crash.
-fn is_idempotent(contract: &Contract) -> bool {
-    let is_serialized = contract.in_progress != InProgress::BothRun || contract.processing == SimDuration::ZERO;
-    let is_durable = contract.retention == Retention::Forever && contract.recorded != KeyRecording::After;
-    contract.keys == Keys::Required && is_durable && is_serialized
-}
-
 /// The result of `tools/list` under a contract.
 pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<Value> {
     let mut tools = TOOLS.clone();
@@ -44,19 +37,90 @@ pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<
         properties.remove(KEY);
     }
 
+    // A service that cannot be read offers no read-only tools.
     if contract.reads.path == ReadPath::None {
         tools.retain(|tool| tool["annotations"]["readOnlyHint"] == false);
     }
     if annotations == Annotations::Wrong {
         for hint in tools.iter_mut().filter_map(|tool| tool["annotations"].as_object_mut()).flat_map(Map::values_mut) {
-            *hint = (*hint == false).into();
+            let inverted = *hint == false;
+            *hint = inverted.into();
         }
     }
     tools
 }
 
+/// Whether repeating a call is safe at any time, even concurrently or after a crash.
+fn is_idempotent(contract: &Contract) -> bool {
+    let is_serialized = contract.in_progress != InProgress::BothRun || contract.processing == SimDuration::ZERO;
+    let is_durable = contract.retention == Retention::Forever && contract.recorded != KeyRecording::After;
+    contract.keys == Keys::Required && is_durable && is_serialized
+}
+
+/// Parses a call of a known tool. A missing key is left to the service, so that its refusal appears in the trace.
+pub(super) fn parse(tool: &str, mut arguments: Map<String, Value>) -> Result<ApiRequest, ApiError> {
+    let schema = TOOLS.iter().find(|known| known["name"] == tool).map_or(&Value::Null, |tool| &tool["inputSchema"]);
+    // Models often pass null for an optional argument.
+    arguments.retain(|name, value| {
+        let is_declared = schema["properties"].get(name).is_some();
+        !(is_declared && value.is_null())
+    });
+    validate(schema, &arguments)?;
+
+    let text = |name: &str| arguments.get(name).and_then(Value::as_str).map(str::to_owned);
+    match tool {
+        "create_charge" => {
+            let key = text(KEY);
+            arguments.remove(KEY);
+            Ok(ApiRequest::Charge { key, args: Args::new(arguments).map_err(ApiError::bad)? })
+        }
+        "list_charges" => {
+            let limit = arguments.get("limit").map(Value::to_string);
+            api::list(text("customer").map_or(Query::All, Query::Customer), limit.as_deref(), LIST_MAX)
+        }
+        "get_charge" => api::retrieve(&text("id").unwrap_or_default()),
+        // The only other tool is `report_status`.
+        _ => {
+            let report = text("status").and_then(|status| Report::named(&status));
+            report.map(ApiRequest::Report).ok_or_else(|| ApiError::bad("status is required"))
+        }
+    }
+}
+
+/// A tool result, as text for models and as structured content for programs.
+pub(super) fn success(id: &Value, response: &ApiResponse) -> Value {
+    let body = match response {
+        ApiResponse::Reported(report) => json!({ "status": report.to_string() }),
+        _ => api::response_body(response),
+    };
+    let content = json!([{ "type": "text", "text": body.to_string() }]);
+    let mut result = json!({ "content": content, "structuredContent": body, "isError": false });
+    if response.is_replay() {
+        result["_meta"] = json!({ "idempotentReplayed": true });
+    }
+    rpc::result(id, &result)
+}
+
+fn validate(schema: &Value, arguments: &Map<String, Value>) -> Result<(), ApiError> {
+    let mut required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    if let Some(missing) = required.find(|name| !arguments.contains_key(*name)) {
+        return Err(ApiError::bad(format!("{missing} is required")));
+    }
+    let properties = &schema["properties"];
+    for (name, value) in arguments {
+        if properties.get(name).is_none() && schema["additionalProperties"] == false {
+            let names: Vec<&str> = properties.as_object().into_iter().flat_map(Map::keys).map(String::as_str).collect();
+            return Err(ApiError::bad(format!("unknown argument {}; expected: {}", quote(name), names.join(", "))));
+        }
+        if let Some(expected) = properties.get(name).and_then(|schema| unmet_expectation(schema, value)) {
+            return Err(ApiError::bad(format!("{name} must be {expected}, not {}", excerpt(&value.to_string(), 60))));
+        }
+    }
+    Ok(())
+}
+
 /// Describes the expected value, if `value` violates its schema. Covers only the keywords that `tools.json` uses.
-fn violation(schema: &Value, value: &Value) -> Option<String> {
+fn unmet_expectation(schema: &Value, value: &Value) -> Option<String> {
     if let Some(choices) = schema["enum"].as_array() {
         let names: Vec<&str> = choices.iter().filter_map(Value::as_str).collect();
         return if choices.contains(value) { None } else { Some(format!("one of {}", names.join(", "))) };
@@ -75,62 +139,4 @@ fn violation(schema: &Value, value: &Value) -> Option<String> {
     }
 
     if value.is_string() { None } else { Some("a string".to_owned()) }
-}
-
-fn validate(schema: &Value, arguments: &Map<String, Value>) -> Result<(), ApiError> {
-    let mut required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    if let Some(missing) = required.find(|name| !arguments.contains_key(*name)) {
-        return Err(ApiError::bad(format!("{missing} is required")));
-    }
-    let properties = &schema["properties"];
-    for (name, value) in arguments {
-        if properties.get(name).is_none() && schema["additionalProperties"] == false {
-            let names: Vec<&str> = properties.as_object().into_iter().flat_map(Map::keys).map(String::as_str).collect();
-            return Err(ApiError::bad(format!("unknown argument {}; expected: {}", quote(name), names.join(", "))));
-        }
-        if let Some(expected) = properties.get(name).and_then(|schema| violation(schema, value)) {
-            return Err(ApiError::bad(format!("{name} must be {expected}, not {}", excerpt(&value.to_string(), 60))));
-        }
-    }
-    Ok(())
-}
-
-/// Parses a call of a known tool. A missing key is left to the service, so that its refusal appears in the trace.
-pub(super) fn parse(tool: &str, mut arguments: Map<String, Value>) -> Result<ApiRequest, ApiError> {
-    let schema = TOOLS.iter().find(|known| known["name"] == tool).map_or(&Value::Null, |tool| &tool["inputSchema"]);
-    // Models often pass null for an optional argument.
-    arguments.retain(|name, value| !value.is_null() || schema["properties"].get(name).is_none());
-    validate(schema, &arguments)?;
-
-    let text = |name: &str| arguments.get(name).and_then(Value::as_str).map(str::to_owned);
-    match tool {
-        "create_charge" => {
-            let key = text(KEY);
-            arguments.remove(KEY);
-            Ok(ApiRequest::Charge { key, args: Args::new(arguments).map_err(ApiError::bad)? })
-        }
-        "list_charges" => {
-            let limit = arguments.get("limit").map(Value::to_string);
-            api::list(text("customer").map_or(Query::All, Query::Customer), limit.as_deref(), LIST_MAX)
-        }
-        "get_charge" => api::retrieve(&text("id").unwrap_or_default()),
-        _ => {
-            let report = text("status").and_then(|status| Report::named(&status));
-            report.map(ApiRequest::Report).ok_or_else(|| ApiError::bad("status is required"))
-        }
-    }
-}
-
-/// A tool result, as text for models and as structured content for programs.
-pub(super) fn success(id: &Value, response: &ApiResponse) -> Value {
-    let body = match response {
-        ApiResponse::Reported(report) => json!({ "status": report.to_string() }),
-        _ => api::body(response),
-    };
-    let content = json!([{ "type": "text", "text": body.to_string() }]);
-    let mut result = json!({ "content": content, "structuredContent": body, "isError": false });
-    if let ApiResponse::Made(_, true) = response {
-        result["_meta"] = json!({ "idempotentReplayed": true });
-    }
-    rpc::result(id, &result)
 }

@@ -1,4 +1,7 @@
-//! The Stripe objects of one run that are not in the ledger, and the stored responses of the requests that made them.
+//! The Stripe objects of one run, except its charges, which are in the engine's ledger.
+//!
+//! Idempotency keys are split in the same way. The engine deduplicates *payments*, the requests that authorise a card.
+//! For any other write, such as `POST /v1/customers`, the account stores the response under its key and replays it.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::SystemTime;
@@ -37,11 +40,10 @@ pub(super) struct Account {
     pub(super) refunds: Table<Value>,
     /// Only for charges that were captured, released or refunded after their creation.
     pub(super) settlements: BTreeMap<ChargeId, Settlement>,
-    responses: HashMap<String, StoredResponse>,
-    /// The keys that were passed to the engine, which deduplicates payments according to the contract. Each
-    /// has the API key that first sent it.
+    responses_by_key: HashMap<String, StoredResponse>,
+    /// Maps each payment's idempotency key to the API key that first sent it.
     payment_keys: HashMap<Fingerprint, Fingerprint>,
-    bytes: u64,
+    stored_bytes: u64,
 }
 
 #[derive(Debug)]
@@ -62,14 +64,14 @@ impl Account {
             intents: Table::new("payment_intent", "pi_lab_"),
             refunds: Table::new("refund", "re_"),
             settlements: BTreeMap::new(),
-            responses: HashMap::new(),
+            responses_by_key: HashMap::new(),
             payment_keys: HashMap::new(),
-            bytes: 0,
+            stored_bytes: 0,
         }
     }
 
-    pub(super) fn ensure_room(&self) -> Result<(), ApiError> {
-        if self.bytes < BYTES_MAX {
+    pub(super) fn check_size_limit(&self) -> Result<(), ApiError> {
+        if self.stored_bytes < BYTES_MAX {
             return Ok(());
         }
         let message = format!("The lab stores at most {} MB of Stripe objects per run.", BYTES_MAX / (1024 * 1024));
@@ -77,43 +79,50 @@ impl Account {
     }
 
     /// The stored response for a key. As at Stripe, one key cannot be used for two different requests.
-    pub(super) fn replay(
+    pub(super) fn stored_response(
         &self,
         key: Option<&str>,
         path: &[&str],
         params: &Params,
     ) -> Result<Option<BufferedResponse>, ApiError> {
         let Some(key) = key else { return Ok(None) };
-        match self.responses.get(key) {
-            Some(stored) if stored.request == Fingerprint::of((path, params)) => Ok(Some(stored.response.clone())),
-            // The engine checks a payment's key. Any other request must not take a key that a payment has used.
-            None if is_payment(path, params) || !self.is_payment_key(key) => Ok(None),
-            _ => Err(ApiError::from_service(Response::Refused(Refusal::KeyReused))),
+        let key_reused = || ApiError::from_service(Response::Refused(Refusal::KeyReused));
+        if let Some(stored) = self.responses_by_key.get(key) {
+            let is_same_request = stored.request == Fingerprint::of((path, params));
+            return if is_same_request { Ok(Some(stored.response.clone())) } else { Err(key_reused()) };
         }
+        // The engine compares one payment with another, but would not see a refund that reuses a payment's key.
+        if !is_payment(path, params) && self.is_payment_key(key) {
+            return Err(key_reused());
+        }
+        Ok(None)
     }
 
     /// Counts a completed write against the size limit, and stores its response if it has a key.
-    pub(super) fn store(
+    pub(super) fn record_write(
         &mut self,
         key: Option<&str>,
         path: &[&str],
         params: &Params,
-        response: Option<BufferedResponse>,
+        response: BufferedResponse,
     ) {
-        let Some(response) = response else { return };
-        self.bytes += response.body().size_hint().lower() + json!(params.0).to_string().len() as u64;
-        if let Some(key) = key.filter(|key| !self.is_payment_key(key)) {
-            self.responses
+        self.stored_bytes += response.body().size_hint().lower() + json!(params.fields).to_string().len() as u64;
+        if let Some(key) = key
+            && !self.is_payment_key(key)
+        {
+            self.responses_by_key
                 .insert(key.to_owned(), StoredResponse { request: Fingerprint::of((path, params)), response });
         }
     }
 
-    pub(super) fn note_payment_key(&mut self, key: Option<&str>, caller: &Caller<'_>) {
+    pub(super) fn record_payment_key(&mut self, key: Option<&str>, caller: &Caller<'_>) {
         let Some(key) = key.map(Fingerprint::of) else { return };
-        match self.payment_keys.get(&key) {
-            Some(first) if *first != caller.api_key => self.engine.warn_unknown(TWO_API_KEYS),
-            None if self.payment_keys.len() < KEYS_MAX => _ = self.payment_keys.insert(key, caller.api_key),
-            _ => {}
+        if let Some(first_api_key) = self.payment_keys.get(&key) {
+            if *first_api_key != caller.api_key {
+                self.engine.warn_unknown(TWO_API_KEYS);
+            }
+        } else if self.payment_keys.len() < KEYS_MAX {
+            self.payment_keys.insert(key, caller.api_key);
         }
     }
 

@@ -18,7 +18,7 @@ pub(super) struct Caller<'a> {
 }
 
 impl<'a> Caller<'a> {
-    pub(super) fn of(headers: &'a HeaderMap) -> Result<Self, StripeError> {
+    pub(super) fn from_headers(headers: &'a HeaderMap) -> Result<Self, StripeError> {
         let mut caller = Self { account: None, api_key: Fingerprint::of(headers.get(AUTHORIZATION)) };
         for name in ACCOUNT_HEADERS {
             let Some(value) = headers.get(name).filter(|value| !value.is_empty()) else { continue };
@@ -29,7 +29,7 @@ impl<'a> Caller<'a> {
     }
 
     /// An idempotency key that no other account shares.
-    pub(super) fn scope(&self, key: String) -> String {
+    pub(super) fn scoped_key(&self, key: String) -> String {
         match self.account {
             Some(account) => format!("{key} ({account})"),
             None => key,
@@ -37,9 +37,9 @@ impl<'a> Caller<'a> {
     }
 
     /// Makes the account part of the request, so that payments for two accounts differ.
-    pub(super) fn add_account(&self, params: &mut Params) {
+    pub(super) fn add_account_to(&self, params: &mut Params) {
         if let Some(account) = self.account {
-            params.0.insert(ACCOUNT_FIELD.to_owned(), account.into());
+            params.fields.insert(ACCOUNT_FIELD.to_owned(), account.into());
         }
     }
 }

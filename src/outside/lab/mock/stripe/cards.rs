@@ -68,7 +68,7 @@ pub(super) fn authorize(card: &str) -> Result<(), StripeError> {
     let card = card.replace([' ', '-'], "");
     if let Some(decline) = DECLINES.iter().find(|decline| card.contains(decline.token) || card == decline.number) {
         let error = StripeError::from(ApiError::other(StatusCode::PAYMENT_REQUIRED, "Your card was declined."));
-        return Err(error.with("code", decline.code).with("decline_code", decline.reason));
+        return Err(error.with_field("code", decline.code).with_field("decline_code", decline.reason));
     }
     let card = card.to_ascii_lowercase();
     if UNSUPPORTED.iter().any(|name| card.contains(name)) {

@@ -8,7 +8,7 @@ use super::error::StripeError;
 use super::params::Params;
 use crate::lab::mock::identity::Payer;
 
-const PROFILE: [&str; 7] = ["address", "description", "email", "invoice_settings", "name", "phone", "shipping"];
+const PROFILE_FIELDS: [&str; 7] = ["address", "description", "email", "invoice_settings", "name", "phone", "shipping"];
 
 const BILLING_DETAILS: [&str; 5] = ["address", "email", "name", "phone", "tax_id"];
 
@@ -19,14 +19,14 @@ pub(super) fn billing_details(given: &Value) -> Value {
 
 impl Account {
     pub(super) fn create_customer(&mut self, params: &Params) -> Value {
-        let mut customer: Value = PROFILE.into_iter().map(|name| (name, params.get(name).clone())).collect();
+        let mut customer: Value = PROFILE_FIELDS.into_iter().map(|name| (name, params.get(name).clone())).collect();
         customer["default_source"] = cards::named_in(params).into();
         self.customers.insert(customer, params)
     }
 
     pub(super) fn update_customer(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
         let customer = self.customers.get_mut(id)?;
-        for (name, value) in params.0.iter().filter(|(name, _)| PROFILE.contains(&name.as_str())) {
+        for (name, value) in params.fields.iter().filter(|(name, _)| PROFILE_FIELDS.contains(&name.as_str())) {
             customer[name] = value.clone();
         }
         for (name, value) in params.get("metadata").as_object().into_iter().flatten() {
@@ -64,22 +64,30 @@ impl Account {
     }
 
     /// The token or number that a payment would be charged to.
-    pub(super) fn card<'a>(&'a self, params: &'a Params) -> Option<&'a str> {
-        let default = || self.customers.get(params.text("customer")?).ok()?["default_source"].as_str();
-        let card = cards::named_in(params).or_else(default)?;
+    pub(super) fn card_to_charge<'a>(&'a self, params: &'a Params) -> Option<&'a str> {
+        let card = cards::named_in(params).or_else(|| self.default_card(params.text("customer")?))?;
+        // A saved payment method, such as `pm_lab_1`, stands for the card from which it was created.
         Some(self.cards.get(card).map_or(card, String::as_str))
+    }
+
+    fn default_card(&self, customer_id: &str) -> Option<&str> {
+        self.customers.get(customer_id).ok()?["default_source"].as_str()
     }
 
     /// A customer that was not created in this run is assumed to have a default card.
     pub(super) fn has_card(&self, params: &Params) -> bool {
-        self.card(params).is_some() || params.text("customer").is_some_and(|id| self.customers.get(id).is_err())
+        self.card_to_charge(params).is_some()
+            || params.text("customer").is_some_and(|id| self.customers.get(id).is_err())
     }
 
     /// A client that retries its whole checkout creates a second customer object for the same person. So a customer
     /// created in this run is identified by email address, not by id.
     pub(super) fn payer(&self, params: &Params) -> Payer {
         let Some(id) = params.text("customer") else { return Payer::Guest };
-        let name = self.customers.get(id).map_or(Some(id), |customer| customer["email"].as_str());
-        name.filter(|name| !name.is_empty()).map_or(Payer::Anonymous, |name| Payer::Customer(name.to_owned()))
+        let Ok(customer) = self.customers.get(id) else { return Payer::Customer(id.to_owned()) };
+        match customer["email"].as_str() {
+            None | Some("") => Payer::Anonymous,
+            Some(email) => Payer::Customer(email.to_owned()),
+        }
     }
 }

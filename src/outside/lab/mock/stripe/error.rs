@@ -39,7 +39,7 @@ impl From<Full> for StripeError {
 
 impl StripeError {
     /// Adds a field to the error object.
-    pub(super) fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
+    pub(super) fn with_field(mut self, name: &str, value: impl Into<Value>) -> Self {
         if let Self::Rejected { details, .. } = &mut self {
             details.insert(name.to_owned(), value.into());
         }
@@ -48,30 +48,30 @@ impl StripeError {
 
     /// A 400 with one of Stripe's error codes.
     pub(super) fn coded(code: &str, message: impl Into<String>) -> Self {
-        Self::from(ApiError::bad(message)).with("code", code)
+        Self::from(ApiError::bad(message)).with_field("code", code)
     }
 
     pub(super) fn invalid(param: &str, expected: &str) -> Self {
-        Self::from(ApiError::bad(format!("Invalid {param}: must be {expected}."))).with("param", param)
+        Self::from(ApiError::bad(format!("Invalid {param}: must be {expected}."))).with_field("param", param)
     }
 
     pub(super) fn missing(param: &str) -> Self {
-        Self::coded("parameter_missing", format!("Missing required param: {param}.")).with("param", param)
+        Self::coded("parameter_missing", format!("Missing required param: {param}.")).with_field("param", param)
     }
 
     pub(super) fn unsupported(param: &str) -> Self {
         let message = format!("The lab does not support the parameter {} here.", quote(param));
-        Self::coded("parameter_unknown", message).with("param", param)
+        Self::coded("parameter_unknown", message).with_field("param", param)
     }
 
     pub(super) fn not_found(kind: &str, id: &str) -> Self {
         let message = format!("No such {kind}: {}.", quote(id));
-        Self::from(ApiError::other(StatusCode::NOT_FOUND, message)).with("code", "resource_missing")
+        Self::from(ApiError::other(StatusCode::NOT_FOUND, message)).with_field("code", "resource_missing")
     }
 
     pub(super) fn unexpected_state(action: &str, intent: Value) -> Self {
         let message = format!("You cannot {action} this PaymentIntent because its status is {}.", intent["status"]);
-        Self::coded("payment_intent_unexpected_state", message).with("payment_intent", intent)
+        Self::coded("payment_intent_unexpected_state", message).with_field("payment_intent", intent)
     }
 
     pub(super) fn unknown_url(method: &Method, path: &[&str]) -> Self {

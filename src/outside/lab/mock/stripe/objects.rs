@@ -1,4 +1,7 @@
 //! Renders charges and payment intents as Stripe's JSON objects.
+//!
+//! A [`Charge`] in the ledger holds the parameters of its request, and an `object` argument that says which endpoint
+//! made it. Its [`Settlement`] says how much has been captured and refunded.
 
 use retryscope_core::sim::live::{CONFIRMATION, Charge};
 use serde_json::{Value, json};
@@ -14,7 +17,7 @@ use super::{cards, customers};
 const EXPAND_DEPTH_MAX: usize = 4;
 
 pub(super) fn params(charge: &Charge) -> Params {
-    Params(charge.args.map().clone())
+    Params { fields: charge.args.map().clone() }
 }
 
 pub(super) fn amount(charge: &Charge) -> u64 {
@@ -25,20 +28,23 @@ pub(super) fn amount(charge: &Charge) -> u64 {
 pub(super) fn intent_id(charge: &Charge) -> Option<String> {
     let text = |name| charge.args.map().get(name).and_then(Value::as_str);
     match text("object")? {
+        // An intent that was created with `confirm=true` takes its id from its charge: `ch_3` gives `pi_3`.
         CONFIRMED_ON_CREATION => Some(format!("pi_{}", charge.id.number())),
         CONFIRMATION => text("payment_intent").map(str::to_owned),
         _ => None,
     }
 }
 
-pub(super) fn unpaid_intent(intent: &Intent) -> Value {
+pub(super) fn render_unpaid_intent(intent: &Intent) -> Value {
     let amount = intent.params.payment_amount().unwrap_or_default();
     let mut object = intent_fields(&intent.id, &intent.params, amount, intent.created_unix_s);
     object["last_payment_error"] = intent.last_error.clone();
-    object["status"] = match cards::named_in(&intent.params) {
-        _ if intent.is_canceled => "canceled".into(),
-        Some(_) => "requires_confirmation".into(),
-        None => "requires_payment_method".into(),
+    object["status"] = if intent.is_canceled {
+        "canceled".into()
+    } else if cards::named_in(&intent.params).is_some() {
+        "requires_confirmation".into()
+    } else {
+        "requires_payment_method".into()
     };
     object
 }
@@ -82,10 +88,12 @@ impl Account {
             Settlement::Released => amount(charge),
             Settlement::Captured { refunded, .. } => refunded,
         };
+        let captured = settlement.captured_amount();
+        let is_fully_refunded = refunded > 0 && refunded >= captured;
         let object = json!({
             "id": charge.id.to_string(), "object": "charge", "amount": amount(charge),
-            "amount_captured": settlement.captured(), "captured": settlement.captured() > 0,
-            "amount_refunded": refunded, "refunded": refunded > 0 && refunded >= settlement.captured(),
+            "amount_captured": captured, "captured": captured > 0,
+            "amount_refunded": refunded, "refunded": is_fully_refunded,
             "created": self.created_unix_s(charge), "paid": true, "payment_intent": intent_id(charge),
             "status": "succeeded", "disputed": false, "billing_details": self.billing_details(&params),
         });
@@ -94,16 +102,17 @@ impl Account {
 
     fn billing_details(&self, params: &Params) -> Value {
         let saved = params.text("payment_method").and_then(|id| self.payment_methods.get(id).ok());
-        customers::billing_details(&saved.unwrap_or_else(|| params.get("payment_method_data"))["billing_details"])
+        let payment_method = saved.unwrap_or_else(|| params.get("payment_method_data"));
+        customers::billing_details(&payment_method["billing_details"])
     }
 
-    pub(super) fn render_intent(&self, charge: &Charge, settlement: Settlement) -> Value {
+    pub(super) fn render_paid_intent(&self, charge: &Charge, settlement: Settlement) -> Value {
         let id = intent_id(charge).unwrap_or_default();
         let created =
             self.intents.get(&id).map_or_else(|_| self.created_unix_s(charge), |intent| intent.created_unix_s);
         let mut object = intent_fields(&id, &params(charge), amount(charge), created);
         object["latest_charge"] = charge.id.to_string().into();
-        object["amount_received"] = settlement.captured().into();
+        object["amount_received"] = settlement.captured_amount().into();
         object["status"] = match settlement {
             Settlement::Authorized => "requires_capture".into(),
             Settlement::Released => "canceled".into(),
@@ -141,7 +150,7 @@ impl Account {
                 self.charge(id).ok().map(|charge| self.render_charge(&charge, self.settlement(&charge)))
             }
             "customer" => self.customers.get(id).ok().cloned(),
-            "payment_intent" => self.intent(id).ok(),
+            "payment_intent" => self.current_intent(id).ok(),
             "payment_method" => self.payment_methods.get(id).ok().cloned(),
             _ => None,
         }

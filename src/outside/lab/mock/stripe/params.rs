@@ -1,4 +1,6 @@
-//! Typed access to request parameters. One that affects the movement of money is honoured or refused, never ignored.
+//! Reads and validates the form parameters of a Stripe request.
+//!
+//! If a parameter affects the movement of money, the mock honours it or refuses the request, and never ignores it.
 
 use retryscope_core::model::task::Args;
 use serde_json::{Map, Value};
@@ -23,12 +25,14 @@ const CARD_OPTIONS: [&str; 5] = ["capture_method", "cvc_token", "moto", "network
 const CAPTURE_METHODS: [&str; 3] = ["automatic", "automatic_async", "manual"];
 
 #[derive(Clone, Debug, Hash)]
-pub(super) struct Params(pub(super) Map<String, Value>);
+pub(super) struct Params {
+    pub(super) fields: Map<String, Value>,
+}
 
 impl Params {
     /// A parameter, or `Null`.
     pub(super) fn get(&self, name: &str) -> &Value {
-        self.0.get(name).unwrap_or(&Value::Null)
+        self.fields.get(name).unwrap_or(&Value::Null)
     }
 
     /// Stripe treats an empty string as unset.
@@ -47,14 +51,14 @@ impl Params {
 
     /// Ignores letter case, because Python writes `True`.
     pub(super) fn flag(&self, name: &str) -> Result<Option<bool>, StripeError> {
-        let Some(value) = self.0.get(name) else { return Ok(None) };
+        let Some(value) = self.fields.get(name) else { return Ok(None) };
         let flag = value.as_str().and_then(|text| text.to_ascii_lowercase().parse().ok());
         flag.map(Some).ok_or_else(|| StripeError::invalid(name, "true or false"))
     }
 
     /// An amount from 1 to `max`, in the smallest currency unit.
     pub(super) fn amount(&self, name: &str, max: u64) -> Result<Option<u64>, StripeError> {
-        let Some(value) = self.0.get(name) else { return Ok(None) };
+        let Some(value) = self.fields.get(name) else { return Ok(None) };
         let amount = value.as_str().and_then(|text| text.parse().ok()).filter(|amount| (1..=max).contains(amount));
         amount.map(Some).ok_or_else(|| StripeError::invalid(name, &format!("an integer from 1 to {max}")))
     }
@@ -65,7 +69,7 @@ impl Params {
 
     /// Refuses every parameter but these, `expand` and the connected account.
     pub(super) fn allow_only(&self, names: &[&str]) -> Result<(), StripeError> {
-        for name in self.0.keys() {
+        for name in self.fields.keys() {
             let is_allowed = name == "expand" || name == ACCOUNT_FIELD || names.contains(&name.as_str());
             if !is_allowed {
                 return Err(StripeError::unsupported(name));
@@ -74,8 +78,9 @@ impl Params {
         Ok(())
     }
 
+    /// Fails if any of these parameters is present.
     pub(super) fn refuse(&self, names: &[&str]) -> Result<(), StripeError> {
-        match names.iter().find(|name| self.0.contains_key(**name)) {
+        match names.iter().find(|name| self.fields.contains_key(**name)) {
             Some(name) => Err(StripeError::unsupported(name)),
             None => Ok(()),
         }
@@ -83,17 +88,17 @@ impl Params {
 
     /// These parameters with `changes` applied. Metadata is merged key by key, and a new card replaces the old one.
     pub(super) fn updated(&self, changes: &Self) -> Self {
-        let mut fields = self.0.clone();
-        if changes.0.contains_key("payment_method") || changes.0.contains_key("payment_method_data") {
+        let mut fields = self.fields.clone();
+        if changes.fields.contains_key("payment_method") || changes.fields.contains_key("payment_method_data") {
             fields.retain(|name, _| name != "payment_method" && name != "payment_method_data");
         }
-        for (name, value) in changes.0.clone() {
+        for (name, value) in changes.fields.clone() {
             match (fields.get_mut(&name), value) {
                 (Some(Value::Object(old)), Value::Object(new)) if name == "metadata" => old.extend(new),
                 (_, value) => _ = fields.insert(name, value),
             }
         }
-        Self(fields)
+        Self { fields }
     }
 
     fn validate_payment(&self) -> Result<(), StripeError> {
@@ -115,6 +120,7 @@ impl Params {
         self.validate_payment()?;
         self.refuse(&["capture"])?;
         self.flag("confirm")?;
+
         let card_options = &self.get("payment_method_options")["card"];
         for method in [self.get("capture_method"), &card_options["capture_method"]] {
             if !method.is_null() && !CAPTURE_METHODS.iter().any(|known| method == known) {
@@ -122,6 +128,7 @@ impl Params {
             }
         }
         for (name, value) in card_options.as_object().into_iter().flatten() {
+            // Any option may be set to its default, as in `request_three_d_secure=automatic`.
             let is_default = value == "automatic" || value == "never";
             if !is_default && !CARD_OPTIONS.contains(&name.as_str()) {
                 return Err(StripeError::unsupported(&format!("payment_method_options[card][{name}]")));
@@ -134,7 +141,7 @@ impl Params {
     fn require_cards(&self) -> Result<(), StripeError> {
         let has_card = |name| self.list(name).any(|kind| kind == "card");
         for name in ["payment_method_types", "allowed_payment_method_types"] {
-            if self.0.contains_key(name) && !has_card(name) {
+            if self.fields.contains_key(name) && !has_card(name) {
                 return Err(StripeError::invalid(name, "a list that includes card"));
             }
         }
@@ -149,8 +156,9 @@ impl Params {
 
     /// Whether a payment only authorises the card.
     pub(super) fn is_manual_capture(&self) -> bool {
-        let for_cards = self.get("payment_method_options")["card"].get("capture_method");
-        for_cards.unwrap_or_else(|| self.get("capture_method")) == "manual"
-            || matches!(self.flag("capture"), Ok(Some(false)))
+        // An intent says `capture_method=manual`, which its card options can override. A charge says `capture=false`.
+        let card_override = self.get("payment_method_options")["card"].get("capture_method");
+        let capture_method = card_override.unwrap_or_else(|| self.get("capture_method"));
+        capture_method == "manual" || matches!(self.flag("capture"), Ok(Some(false)))
     }
 }

@@ -1,4 +1,8 @@
-//! Requests that authorise a card. Each is a call of the run, and each success is a charge in the ledger.
+//! Stripe requests that authorise a card: creating a charge, and confirming a payment intent.
+//!
+//! A payment has two steps. The `prepare_*` methods validate the request and check its card, without any fault. Then
+//! [`Stripe::pay`] submits it to the engine, which injects faults, deduplicates by key and adds the charge to the
+//! ledger.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::Contract;
@@ -13,15 +17,14 @@ use super::settlement::Settlement;
 use super::{Stripe, cards, objects};
 use crate::http::{ApiError, BufferedResponse};
 use crate::lab::engine::CallHooks;
-use crate::lab::engine::key::KeyPlace;
-use crate::lab::engine::key::STANDARD_HEADER;
+use crate::lab::engine::key::{KeyPlace, STANDARD_HEADER};
 use crate::lab::error_format::mark_replayed;
 use crate::lab::mock::api::{self, ApiResponse};
-use crate::lab::mock::identity::{Payer, identify};
+use crate::lab::mock::identity::{Payer, charge_call};
 
-/// The ledger's `customer` for a guest.
+/// The `customer` argument in the ledger if a request names no customer.
 pub(super) const GUEST: &str = "no customer";
-/// The ledger's `object` for a payment intent that was created with `confirm=true`.
+/// The `object` argument in the ledger for a payment intent that was created with `confirm=true`.
 pub(super) const CONFIRMED_ON_CREATION: &str = "payment_intent";
 
 const ERROR_NOT_STORED: &str = "Stripe stores a 500 under its key and replays it to every retry. The default contract \
@@ -33,19 +36,22 @@ pub(super) struct Payment {
     args: Args,
     payer: Payer,
     /// The existing payment intent that it confirms.
-    intent: Option<String>,
+    intent_id: Option<String>,
 }
 
 impl Account {
+    /// `POST /v1/charges`.
     pub(super) fn prepare_charge(&self, params: &Params) -> Result<Payment, StripeError> {
         params.validate_charge()?;
         if !self.has_card(params) {
             return Err(match params.text("customer") {
-                Some(_) => StripeError::coded("missing", "This customer has no card to charge.").with("param", "card"),
+                Some(_) => {
+                    StripeError::coded("missing", "This customer has no card to charge.").with_field("param", "card")
+                }
                 None => StripeError::missing("source"),
             });
         }
-        self.prepare("charge", params)
+        self.prepare_payment("charge", params)
     }
 
     /// `POST /v1/payment_intents` with `confirm=true`. After a decline the intent exists, and can be confirmed again.
@@ -55,7 +61,7 @@ impl Account {
             let message = "This PaymentIntent cannot be confirmed without a payment method.";
             return Err(StripeError::coded("payment_intent_unexpected_state", message));
         }
-        match self.prepare(CONFIRMED_ON_CREATION, params) {
+        match self.prepare_payment(CONFIRMED_ON_CREATION, params) {
             Err(error) if error.is_decline() => {
                 let id = self.intents.next_id();
                 self.create_intent(params)?;
@@ -65,36 +71,45 @@ impl Account {
         }
     }
 
+    /// `POST /v1/payment_intents/{id}/confirm`.
     pub(super) fn prepare_confirmation(&mut self, id: &str, params: &Params) -> Result<Payment, StripeError> {
         params.refuse(&["amount", "confirm", "currency", "customer"])?;
-        let current = self.intent(id)?;
+        let intent_json = self.current_intent(id)?;
         // An intent that exists but is not stored was already confirmed when it was created.
-        let Ok(intent) = self.intents.get(id) else { return Err(StripeError::unexpected_state("confirm", current)) };
+        let Ok(intent) = self.intents.get(id) else {
+            return Err(StripeError::unexpected_state("confirm", intent_json));
+        };
+
         let mut params = intent.params.updated(params);
         params.validate_intent()?;
-        params.0.insert("payment_intent".to_owned(), id.into());
-        if self.card(&params).is_none() {
-            return Err(StripeError::unexpected_state("confirm", current));
+        params.fields.insert("payment_intent".to_owned(), id.into());
+        if self.card_to_charge(&params).is_none() {
+            return Err(StripeError::unexpected_state("confirm", intent_json));
         }
 
-        // The engine checks the state of a valid confirmation on arrival, because it may be delayed or be a replay.
-        match self.prepare(CONFIRMATION, &params) {
-            Err(_) if !self.is_open(id) => Err(StripeError::unexpected_state("confirm", current)),
+        // A valid request goes to the engine even if the intent is already paid or cancelled. It may be a retry that
+        // needs a replay, and a fault may delay it, so the engine checks the state on arrival.
+        match self.prepare_payment(CONFIRMATION, &params) {
+            Err(_) if !self.can_confirm(id) => Err(StripeError::unexpected_state("confirm", intent_json)),
             Err(error) if error.is_decline() => self.decline_intent(id, error),
             result => result,
         }
     }
 
-    fn prepare(&self, object: &str, params: &Params) -> Result<Payment, StripeError> {
-        self.card(params).map_or(Ok(()), cards::authorize)?;
+    /// Checks the card, and builds the arguments for the ledger. `object` records which endpoint was called.
+    fn prepare_payment(&self, object: &str, params: &Params) -> Result<Payment, StripeError> {
+        if let Some(card) = self.card_to_charge(params) {
+            cards::authorize(card)?;
+        }
+
         // A retry must repeat the endpoint and every parameter, so all of them go into the arguments.
-        let mut fields = params.0.clone();
+        let mut fields = params.fields.clone();
         fields.remove("amount");
         fields.insert("object".to_owned(), object.into());
         fields.insert("customer".to_owned(), params.text("customer").unwrap_or(GUEST).into());
         fields.insert("amountCents".to_owned(), params.payment_amount()?.into());
         let args = Args::new(fields).map_err(ApiError::bad)?;
-        Ok(Payment { args, payer: self.payer(params), intent: params.text("payment_intent").map(str::to_owned) })
+        Ok(Payment { args, payer: self.payer(params), intent_id: params.text("payment_intent").map(str::to_owned) })
     }
 }
 
@@ -110,7 +125,7 @@ impl Stripe {
         if has_key {
             self.engine.record_key_place(KeyPlace::Header(STANDARD_HEADER.to_owned()));
         }
-        let call = identify(&self.engine, headers, &payment.payer, key, payment.args);
+        let call = charge_call(&self.engine, headers, &payment.payer, key, payment.args);
         let (result, charge) =
             self.engine.submit(call, CallHooks::default()).await?.ok_or(StripeError::ConnectionReset)?;
         if matches!(result, Response::Error { .. })
@@ -120,11 +135,12 @@ impl Stripe {
             self.engine.warn(ERROR_NOT_STORED);
         }
 
-        let replayed = match (result, payment.intent) {
+        let replayed = match (result, payment.intent_id) {
             (Response::Success { replayed, .. }, _) => replayed,
+            // The intent was already paid or cancelled when this confirmation arrived.
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
-                // Not an `Err`: the engine has recorded this refusal, and it must not be counted again.
-                let error = StripeError::unexpected_state("confirm", self.account().intent(&id)?);
+                let error = StripeError::unexpected_state("confirm", self.account().current_intent(&id)?);
+                // Respond directly. The caller would record an `Err` as a rejection, which the engine has already done.
                 return error.response().ok_or(StripeError::ConnectionReset);
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),
@@ -133,13 +149,13 @@ impl Stripe {
         // A replay repeats the original response, even after a capture or a refund.
         let object = match charge {
             Some(charge) if objects::intent_id(&charge).is_some() => {
-                self.account().render_intent(&charge, Settlement::initial(&charge))
+                self.account().render_paid_intent(&charge, Settlement::initial(&charge))
             }
             Some(charge) => self.account().render_charge(&charge, Settlement::initial(&charge)),
             // A crash has stored the key without its charge.
-            None => api::body(&ApiResponse::Made(None, replayed)),
+            None => api::response_body(&ApiResponse::Made(None, replayed)),
         };
-        let mut response = self.respond(object, params);
+        let mut response = self.expanded_response(object, params);
         if replayed {
             mark_replayed(&mut response);
         }

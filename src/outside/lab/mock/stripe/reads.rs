@@ -1,4 +1,8 @@
-//! GET requests. Reading a charge or a payment intent is a lookup of the run, so it can lag, fail or be lost.
+//! Stripe's GET requests.
+//!
+//! Charges and payment intents are read through the engine, so a fault can make such a *lookup* lag, fail or be lost.
+//! Other objects come straight from the account. Lists are newest first, and continue after a *cursor*: with
+//! `starting_after=ch_3`, a page starts at `ch_2`.
 
 use hyper::Method;
 use retryscope_core::model::json::quote;
@@ -8,6 +12,7 @@ use serde_json::{Value, json};
 
 use super::account::Table;
 use super::error::StripeError;
+use super::intents::Intent;
 use super::params::Params;
 use super::payments::CONFIRMED_ON_CREATION;
 use super::{Stripe, objects};
@@ -20,18 +25,18 @@ const DEFAULT_LIMIT: usize = 10;
 /// The result of a lookup.
 struct Matches {
     count: usize,
-    first: Vec<Charge>,
+    first_page: Vec<Charge>,
 }
 
 /// The paging parameters of a list request.
-struct Page<'a> {
+struct Paging<'a> {
     resource: &'a str,
     limit: usize,
     after: Option<&'a str>,
 }
 
-impl<'a> Page<'a> {
-    /// Refuses other filters than `filters`: ignoring one would return the wrong objects.
+impl<'a> Paging<'a> {
+    /// Refuses any filter that is not in `filters`, because ignoring it would return the wrong objects.
     fn parse(resource: &'a str, params: &'a Params, filters: &[&str]) -> Result<Self, StripeError> {
         params.allow_only(&[filters, &["limit", "starting_after"]].concat())?;
         let limit = api::page_size(params.text("limit"), DEFAULT_LIMIT)?;
@@ -57,11 +62,13 @@ impl Stripe {
             ["charges", id] => self.retrieve_charge(id).await,
             ["payment_intents"] => self.list_intents(params).await,
             ["payment_intents", id] => self.retrieve_intent(id).await,
-            [name @ "customers"] => list(name, &self.account().customers, params, &["email"]),
+            [name @ "customers"] => list_table(name, &self.account().customers, params, &["email"]),
             ["customers", id] => self.account().customers.get(id).cloned(),
-            [name @ "payment_methods"] => list(name, &self.account().payment_methods, params, &["customer", "type"]),
+            [name @ "payment_methods"] => {
+                list_table(name, &self.account().payment_methods, params, &["customer", "type"])
+            }
             ["payment_methods", id] => self.account().payment_methods.get(id).cloned(),
-            [name @ "refunds"] => list(name, &self.account().refunds, params, &["charge", "payment_intent"]),
+            [name @ "refunds"] => list_table(name, &self.account().refunds, params, &["charge", "payment_intent"]),
             ["refunds", id] => self.account().refunds.get(id).cloned(),
             _ => Err(StripeError::unknown_url(&Method::GET, path)),
         }
@@ -69,71 +76,81 @@ impl Stripe {
 
     async fn look_up(&self, query: Query) -> Result<Matches, StripeError> {
         let result = self.engine.lookup(query).await?.ok_or(StripeError::ConnectionReset)?;
-        let (count, first) = result.ok_or_else(|| StripeError::Service(ApiError::lookup_failed()))?;
-        Ok(Matches { count, first })
+        let (count, first_page) = result.ok_or_else(|| StripeError::Service(ApiError::lookup_failed()))?;
+        Ok(Matches { count, first_page })
     }
 
     async fn retrieve_charge(&self, id: &str) -> Result<Value, StripeError> {
         let not_found = || StripeError::not_found("charge", id);
         let query = Query::Charge(charge_id(id).ok_or_else(not_found)?);
-        let charge = self.look_up(query).await?.first.pop().ok_or_else(not_found)?;
+        let charge = self.look_up(query).await?.first_page.pop().ok_or_else(not_found)?;
         let account = self.account();
         Ok(account.render_charge(&charge, account.settlement(&charge)))
     }
 
     async fn retrieve_intent(&self, id: &str) -> Result<Value, StripeError> {
-        // An unpaid intent is looked up too, by an id beyond any ledger, so that lookup faults apply to it.
-        let charge = self.account().intent_charge(id).map_or(ChargeId::from_index(u32::MAX - 1), |charge| charge.id);
+        // An unpaid intent has no charge. Look up one that cannot exist, so that lookup faults still apply.
+        let nonexistent = ChargeId::from_index(u32::MAX - 1);
+        let charge = self.account().intent_charge(id).map_or(nonexistent, |charge| charge.id);
         let is_visible = self.look_up(Query::Charge(charge)).await?.count > 0;
         let account = self.account();
-        if is_visible { account.intent(id) } else { account.intents.get(id).map(objects::unpaid_intent) }
+        // While a lookup lags, a paid intent still appears unpaid, or is not found at all.
+        if is_visible { account.current_intent(id) } else { account.intents.get(id).map(objects::render_unpaid_intent) }
     }
 
     async fn list_charges(&self, params: &Params) -> Result<Value, StripeError> {
-        let page = Page::parse("charges", params, &["customer"])?;
+        let paging = Paging::parse("charges", params, &["customer"])?;
         let customer = params.text("customer").map(str::to_owned);
-        let found =
-            self.look_up(Query::Newest(Newest { customer, object: None, after: page.charge_cursor()? })).await?;
+        let matches =
+            self.look_up(Query::Newest(Newest { customer, object: None, after: paging.charge_cursor()? })).await?;
         let account = self.account();
-        let charges = found.first.iter().map(|charge| account.render_charge(charge, account.settlement(charge)));
-        Ok(page.render(found.count, charges))
+        let charges = matches.first_page.iter().map(|charge| account.render_charge(charge, account.settlement(charge)));
+        Ok(paging.render(matches.count, charges))
     }
 
-    /// Merges the account's intents with those that exist only in the ledger.
+    /// Merges the two kinds of payment intent. An intent that was paid on creation exists only as a charge in the
+    /// ledger, and any other is stored in the account.
     async fn list_intents(&self, params: &Params) -> Result<Value, StripeError> {
-        let page = Page::parse("payment_intents", params, &["customer"])?;
+        let paging = Paging::parse("payment_intents", params, &["customer"])?;
         let customer = params.text("customer");
-        let cursor = self.intent_cursor(&page)?;
+        let cursor = self.intent_cursor(&paging)?;
         let after = cursor.map(|cursor| cursor.charge);
         let query = Newest { customer: customer.map(str::to_owned), object: Some(CONFIRMED_ON_CREATION), after };
-        let found = self.look_up(Query::Newest(query)).await?;
+        let in_ledger = self.look_up(Query::Newest(query)).await?;
+
         let account = self.account();
-        let mut ids = Vec::new();
+        let mut intents = Vec::new();
         for (index, intent) in account.intents.rows.iter().enumerate() {
-            let position = Position { charge: intent.next_charge, index };
-            let matches = customer.is_none() || intent.params.text("customer") == customer;
-            if matches && cursor.is_none_or(|cursor| position < cursor) {
-                ids.push((position, intent.id.clone()));
+            let position = Position::stored(intent, index);
+            let matches_customer = customer.is_none() || intent.params.text("customer") == customer;
+            let is_older_than_cursor = cursor.is_none_or(|cursor| position < cursor);
+            if matches_customer && is_older_than_cursor {
+                intents.push((position, intent.id.clone()));
             }
         }
-        let count = ids.len() + found.count;
-        ids.extend(
-            found.first.iter().filter_map(|charge| Some((Position::of(charge.id), objects::intent_id(charge)?))),
-        );
-        ids.sort_unstable();
-        Ok(page.render(count, ids.iter().rev().filter_map(|(_, id)| account.intent(id).ok())))
+
+        let count = intents.len() + in_ledger.count;
+        for charge in &in_ledger.first_page {
+            if let Some(id) = objects::intent_id(charge) {
+                intents.push((Position::in_ledger(charge.id), id));
+            }
+        }
+        intents.sort_unstable();
+        let newest_first = intents.iter().rev().filter_map(|(_, id)| account.current_intent(id).ok());
+        Ok(paging.render(count, newest_first))
     }
 
-    fn intent_cursor(&self, page: &Page<'_>) -> Result<Option<Position>, ApiError> {
+    fn intent_cursor(&self, paging: &Paging<'_>) -> Result<Option<Position>, ApiError> {
         let intents = &self.account().intents;
-        match page.after.and_then(|id| intents.index(id).ok()) {
-            Some(index) => Ok(Some(Position { charge: intents.rows[index].next_charge, index })),
-            None => Ok(page.charge_cursor()?.map(Position::of)),
+        match paging.after.and_then(|id| intents.index(id).ok()) {
+            Some(index) => Ok(Some(Position::stored(&intents.rows[index], index))),
+            None => Ok(paging.charge_cursor()?.map(Position::in_ledger)),
         }
     }
 }
 
-/// The creation order of payment intents.
+/// Sorts payment intents by creation. If the first two stored intents were created between `ch_2` and `ch_3`, the order
+/// is `(ch_2, MAX)`, `(ch_3, 0)`, `(ch_3, 1)`, `(ch_3, MAX)`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Position {
     charge: ChargeId,
@@ -141,18 +158,20 @@ struct Position {
 }
 
 impl Position {
-    /// The position of an intent that exists only as a charge. `ch_3` sorts after every stored intent that was created
-    /// between `ch_2` and `ch_3`.
-    const fn of(charge: ChargeId) -> Self {
+    const fn stored(intent: &Intent, index: usize) -> Self {
+        Self { charge: intent.created_before, index }
+    }
+
+    const fn in_ledger(charge: ChargeId) -> Self {
         Self { charge, index: usize::MAX }
     }
 }
 
-fn list(resource: &str, table: &Table<Value>, params: &Params, filters: &[&str]) -> Result<Value, StripeError> {
-    let page = Page::parse(resource, params, filters)?;
-    let end = page.after.map_or(Ok(table.rows.len()), |id| table.index(id))?;
+fn list_table(resource: &str, table: &Table<Value>, params: &Params, filters: &[&str]) -> Result<Value, StripeError> {
+    let paging = Paging::parse(resource, params, filters)?;
+    let end = paging.after.map_or(Ok(table.rows.len()), |id| table.index(id))?;
     let matches =
         |object: &&Value| filters.iter().all(|name| params.text(name).is_none_or(|value| object[name] == value));
     let objects = table.rows[..end].iter().rev().filter(matches);
-    Ok(page.render(objects.clone().count(), objects.cloned()))
+    Ok(paging.render(objects.clone().count(), objects.cloned()))
 }

@@ -1,4 +1,7 @@
 //! Captures and refunds. They change the state of a charge and add nothing to the ledger.
+//!
+//! *Authorising* a card reserves the money, and *capturing* takes it. A payment does both at once, unless it asks for
+//! manual capture.
 
 use retryscope_core::sim::live::Charge;
 use serde_json::{Value, json};
@@ -9,7 +12,7 @@ use super::objects;
 use super::params::Params;
 use crate::lab::engine::charge_id;
 
-const UNTESTED: &str = "No fault is injected into captures or refunds, and a refund does not undo a duplicate.";
+const UNTESTED_WARNING: &str = "No fault is injected into captures or refunds, and a refund does not undo a duplicate.";
 const REPEATED_REFUND: &str = "A charge received two identical refunds, so one may be a duplicate. If both are \
     intended, give them different metadata.";
 
@@ -34,7 +37,7 @@ impl Settlement {
         }
     }
 
-    pub(super) const fn captured(self) -> u64 {
+    pub(super) const fn captured_amount(self) -> u64 {
         if let Self::Captured { amount, .. } = self { amount } else { 0 }
     }
 }
@@ -48,25 +51,25 @@ impl Account {
         self.engine.find_charge(|_| charge_id(id)).ok_or_else(|| StripeError::not_found("charge", id))
     }
 
-    /// The charge of an intent whose status is `requires_capture`.
+    /// The charge of an intent whose status is `requires_capture`. `action` is the verb for the error message.
     pub(super) fn uncaptured_charge(&self, intent: &str, action: &str) -> Result<Charge, StripeError> {
         match self.intent_charge(intent) {
             Some(charge) if self.settlement(&charge) == Settlement::Authorized => Ok(charge),
-            _ => Err(StripeError::unexpected_state(action, self.intent(intent)?)),
+            _ => Err(StripeError::unexpected_state(action, self.current_intent(intent)?)),
         }
     }
 
     pub(super) fn capture_intent(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
         self.capture(&self.uncaptured_charge(id, "capture")?, params, "amount_to_capture")?;
-        self.intent(id)
+        self.current_intent(id)
     }
 
     pub(super) fn capture_charge(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
         let charge = self.charge(id)?;
         match self.settlement(&charge) {
             Settlement::Authorized => self.capture(&charge, params, "amount")?,
-            Settlement::Released => return Err(already("refunded", &charge)),
-            Settlement::Captured { .. } => return Err(already("captured", &charge)),
+            Settlement::Released => return Err(charge_already_error("refunded", &charge)),
+            Settlement::Captured { .. } => return Err(charge_already_error("captured", &charge)),
         }
         Ok(self.render_charge(&charge, self.settlement(&charge)))
     }
@@ -85,7 +88,7 @@ impl Account {
         let authorized = objects::amount(charge);
         let amount = params.amount(amount_param, authorized)?.unwrap_or(authorized);
         self.settlements.insert(charge.id, Settlement::Captured { amount, refunded: 0 });
-        self.engine.warn(UNTESTED);
+        self.engine.warn(UNTESTED_WARNING);
         Ok(())
     }
 
@@ -102,10 +105,12 @@ impl Account {
             "payment_intent": objects::intent_id(&charge), "reason": params.get("reason"), "status": "succeeded",
         });
         let refund = self.refunds.insert(refund, params);
-        self.engine.warn(UNTESTED);
+        self.engine.warn(UNTESTED_WARNING);
+
         let is_identical =
             |other: &Value| ["charge", "amount", "metadata"].iter().all(|name| other[name] == refund[name]);
-        if self.refunds.rows.iter().rev().skip(1).any(is_identical) {
+        let mut earlier_refunds = self.refunds.rows.iter().rev().skip(1);
+        if earlier_refunds.any(is_identical) {
             self.engine.warn_unknown(REPEATED_REFUND);
         }
         Ok(refund)
@@ -115,8 +120,8 @@ impl Account {
         let Some(id) = params.text("payment_intent") else { return self.charge(params.required("charge")?) };
         params.refuse(&["charge"])?;
         match self.intent_charge(id) {
-            Some(charge) if self.settlement(&charge).captured() > 0 => Ok(charge),
-            _ => Err(StripeError::unexpected_state("refund", self.intent(id)?)),
+            Some(charge) if self.settlement(&charge).captured_amount() > 0 => Ok(charge),
+            _ => Err(StripeError::unexpected_state("refund", self.current_intent(id)?)),
         }
     }
 
@@ -134,11 +139,11 @@ impl Account {
                 self.release(charge);
                 Ok(objects::amount(charge))
             }
-            _ => Err(already("refunded", charge)),
+            _ => Err(charge_already_error("refunded", charge)),
         }
     }
 }
 
-fn already(state: &str, charge: &Charge) -> StripeError {
+fn charge_already_error(state: &str, charge: &Charge) -> StripeError {
     StripeError::coded(&format!("charge_already_{state}"), format!("Charge {} has already been {state}.", charge.id))
 }

@@ -29,13 +29,14 @@ use crate::mcp::pending::fresh_id;
 const FALLBACK_VERSION: &str = "2025-03-26";
 
 #[derive(Debug)]
-pub(in crate::lab::proxy) struct HttpCounter {
+pub(in crate::lab::proxy) struct ToolCounter {
     tool: CountTool,
-    target: Mutex<Option<Target>>,
+    template: Mutex<Option<RequestTemplate>>,
 }
 
+/// How to reach the server, copied from the first tool call of `run`.
 #[derive(Clone, Debug)]
-struct Target {
+struct RequestTemplate {
     forwarder: Forwarder,
     run: u32,
     head: Parts,
@@ -44,21 +45,20 @@ struct Target {
 
 #[derive(Clone, Debug)]
 enum Transport {
-    /// No handshake is needed.
+    /// Streamable HTTP without a handshake. The value only holds the client's `_meta` fields, for the lab to repeat.
     Sessionless(Session),
-    Session,
+    /// Streamable HTTP. Each count starts with `initialize`.
+    WithSessions,
     /// HTTP+SSE, from revision 2024-11-05. Responses arrive on a separate event stream, at this URL.
-    Legacy {
-        stream: Uri,
-    },
+    Legacy { stream: Uri },
 }
 
-impl HttpCounter {
+impl ToolCounter {
     pub(in crate::lab::proxy) fn new(tool: CountTool) -> Arc<Self> {
-        Arc::new(Self { tool, target: Mutex::default() })
+        Arc::new(Self { tool, template: Mutex::default() })
     }
 
-    pub(in crate::lab::proxy) fn counter(self: Arc<Self>) -> Counter {
+    pub(in crate::lab::proxy) fn into_counter(self: Arc<Self>) -> Counter {
         Counter::custom(move || {
             let counter = Arc::clone(&self);
             async move { counter.count().await.map_err(|error| counter.tool.error(&error)) }
@@ -66,25 +66,32 @@ impl HttpCounter {
     }
 
     /// Takes a tool call as the template for counting, if it is the first of its run.
-    pub(super) fn follow(&self, forwarder: &Forwarder, head: &Parts, call: &Message, legacy_stream: Option<Uri>) {
+    pub(super) fn set_template_once_per_run(
+        &self,
+        forwarder: &Forwarder,
+        head: &Parts,
+        call: &Message,
+        legacy_stream: Option<Uri>,
+    ) {
         let run = forwarder.engine.run();
-        let mut target = self.target.lock();
-        if target.as_ref().is_some_and(|target| target.run == run) {
+        let mut template = self.template.lock();
+        if template.as_ref().is_some_and(|template| template.run == run) {
             return;
         }
         let transport = match legacy_stream {
             Some(stream) => Transport::Legacy { stream },
-            None if head.headers.contains_key(SESSION_HEADER) => Transport::Session,
+            None if head.headers.contains_key(SESSION_HEADER) => Transport::WithSessions,
             None => Transport::Sessionless(Session::like(call)),
         };
-        *target = Some(Target { forwarder: forwarder.clone(), run, head: without_call_headers(head), transport });
+        *template =
+            Some(RequestTemplate { forwarder: forwarder.clone(), run, head: without_call_headers(head), transport });
     }
 
     async fn count(&self) -> Result<u64, BoxError> {
-        let target = self.target.lock().clone().ok_or("a request is not an MCP tool call; narrow --match")?;
-        let forwarder = target.forwarder;
-        let mut upstream = Upstream { forwarder: &forwarder, head: target.head, legacy_stream: None };
-        let response = upstream.call(&self.tool, target.transport).await?;
+        let template = self.template.lock().clone().ok_or("a request is not an MCP tool call; narrow --match")?;
+        let forwarder = template.forwarder;
+        let mut channel = ServerChannel { forwarder: &forwarder, head: template.head, legacy_stream: None };
+        let response = channel.call_tool(&self.tool, template.transport).await?;
         Ok(CountTool::read(&response, &forwarder.engine.options().pointer)?)
     }
 }
@@ -102,33 +109,37 @@ fn without_call_headers(call: &Parts) -> Parts {
     head
 }
 
-/// The way to the server for one count.
-struct Upstream<'a> {
+/// Sends the requests of one count.
+struct ServerChannel<'a> {
     forwarder: &'a Forwarder,
     head: Parts,
     legacy_stream: Option<EventReader<Incoming>>,
 }
 
-impl Upstream<'_> {
-    async fn call(&mut self, tool: &CountTool, transport: Transport) -> Result<Message, BoxError> {
-        let session = self.open(transport).await?;
+impl ServerChannel<'_> {
+    async fn call_tool(&mut self, tool: &CountTool, transport: Transport) -> Result<Message, BoxError> {
+        let session = self.open_session(transport).await?;
+        // In the stateless revision, a tool's definition can require its arguments in `Mcp-Param-*` headers too.
         let may_need_headers = session.is_stateless() && tool.has_arguments();
         let definitions = if may_need_headers { list_tools(self, &session).await } else { None };
         let response = self.request(tool.request(&session, fresh_id(), &definitions.unwrap_or_default())).await;
+
+        // End the session, even if the call has failed.
         if let Some(id) = session.id() {
             self.head.method = Method::DELETE;
             self.head.headers.insert(SESSION_HEADER, id.clone());
             // A server may refuse to end sessions.
             _ = self.send(&self.head, Bytes::new()).await;
         }
-        Ok(response?.0)
+        let (message, _headers) = response?;
+        Ok(message)
     }
 
-    async fn open(&mut self, transport: Transport) -> Result<Session, BoxError> {
+    async fn open_session(&mut self, transport: Transport) -> Result<Session, BoxError> {
         match transport {
             Transport::Sessionless(session) => return Ok(session),
             Transport::Legacy { stream } => self.open_legacy_stream(stream).await?,
-            Transport::Session => {}
+            Transport::WithSessions => {}
         }
         let version = self.head.headers.get(VERSION_HEADER).and_then(|version| version.to_str().ok());
         let version = version.unwrap_or(FALLBACK_VERSION).to_owned();
@@ -166,7 +177,7 @@ impl Upstream<'_> {
     }
 }
 
-impl Channel for Upstream<'_> {
+impl Channel for ServerChannel<'_> {
     type Error = BoxError;
 
     async fn request(&mut self, request: Request) -> Result<(Message, HeaderMap), BoxError> {

@@ -1,4 +1,4 @@
-//! The HTTP+SSE transport of revision 2024-11-05.
+//! The proxy for the HTTP+SSE transport of MCP revision 2024-11-05.
 //!
 //! The client opens one event stream, whose first event names a POST endpoint. Every POST gets 202, and all responses
 //! arrive on the stream, so that is where a result has to be withheld.
@@ -13,7 +13,7 @@ use hyper::{Method, StatusCode, Uri};
 use parking_lot::Mutex;
 use serde_json::Value;
 
-use super::http::{HeldCall, McpProxy, scope};
+use super::http::{HeldCall, McpProxy, request_id_scope};
 use super::{Exchange, Interception};
 use crate::http::reference;
 use crate::http::sse::{self, Event, EventReader, EventSender};
@@ -27,9 +27,11 @@ use crate::mcp::outcome::classify;
 use crate::mcp::pending::PendingRequests;
 use crate::mcp::rpc::{self, ErrorCode};
 
-/// The open streams, by the path and query of their endpoint.
 #[derive(Debug, Default)]
-pub(super) struct LegacyStreams(Mutex<HashMap<String, Arc<LegacyStream>>>);
+pub(super) struct LegacyStreams {
+    /// The open streams, by the path and query of their POST endpoint, such as `/messages?session=1`.
+    by_endpoint: Mutex<HashMap<String, Arc<LegacyStream>>>,
+}
 
 #[derive(Debug)]
 pub(super) struct LegacyStream {
@@ -37,17 +39,18 @@ pub(super) struct LegacyStream {
     pub(super) uri: Uri,
     /// `None` once the stream has ended.
     client: Mutex<Option<EventSender>>,
+    /// The forwarded tool calls whose responses have not arrived yet.
     pending: PendingRequests,
 }
 
 impl LegacyStreams {
     pub(super) fn find(&self, endpoint: &Uri) -> Option<Arc<LegacyStream>> {
-        self.0.lock().get(endpoint.path_and_query()?.as_str()).cloned()
+        self.by_endpoint.lock().get(endpoint.path_and_query()?.as_str()).cloned()
     }
 }
 
 /// Follows a passed-through response if it is an event stream, in case it turns out to be this transport.
-pub(in crate::lab::proxy) fn watch_stream(proxy: &Arc<McpProxy>, request: &Parts, mut reply: Reply) -> Reply {
+pub(in crate::lab::proxy) fn watch_legacy_stream(proxy: &Arc<McpProxy>, request: &Parts, mut reply: Reply) -> Reply {
     if request.method != Method::GET || !is_plain_stream(&reply) {
         return reply;
     }
@@ -65,32 +68,35 @@ pub(in crate::lab::proxy) fn watch_stream(proxy: &Arc<McpProxy>, request: &Parts
 }
 
 async fn relay(proxy: Arc<McpProxy>, uri: Uri, mut reader: EventReader<ReplyBody>, client: EventSender) {
-    let endpoint = tokio::select! {
-        endpoint = await_endpoint(&mut reader, &client) => endpoint,
+    let endpoint_event = tokio::select! {
+        event = find_endpoint_or_pass_through(&mut reader, &client) => event,
         () = client.closed() => None,
     };
-    let Some(event) = endpoint else { return };
-    let endpoint = resolve_endpoint(proxy.forwarder.upstream_url(), &uri, &event.data);
+    let Some(endpoint_event) = endpoint_event else { return };
+
+    let endpoint = resolve_endpoint(proxy.forwarder.upstream_url(), &uri, &endpoint_event.data);
     let stream =
         Arc::new(LegacyStream { uri, client: Mutex::new(Some(client.clone())), pending: PendingRequests::default() });
-    proxy.legacy.0.lock().insert(endpoint.clone(), Arc::clone(&stream));
-    stream.send(Ok(sse::encode("endpoint", &endpoint))).await;
+    proxy.legacy.by_endpoint.lock().insert(endpoint.clone(), Arc::clone(&stream));
+    stream.send_to_client(Ok(sse::encode("endpoint", &endpoint))).await;
     tokio::select! {
         () = stream.route_events(&proxy, &mut reader) => {}
         () = client.closed() => {}
     }
+
     *stream.client.lock() = None;
     stream.pending.close();
-    proxy.legacy.0.lock().retain(|_, other| !Arc::ptr_eq(other, &stream));
+    proxy.legacy.by_endpoint.lock().retain(|_, other| !Arc::ptr_eq(other, &stream));
 }
 
 /// Returns the first event if it names an endpoint. Any other stream is copied to the client, to its end.
-async fn await_endpoint(reader: &mut EventReader<ReplyBody>, client: &EventSender) -> Option<Event> {
+async fn find_endpoint_or_pass_through(reader: &mut EventReader<ReplyBody>, client: &EventSender) -> Option<Event> {
     while let Ok(Some(event)) = reader.next().await {
         if event.name == "endpoint" {
             return Some(event);
         }
         client.send(Ok(event.raw.into())).await.ok()?;
+        // Only events without data, such as keep-alive comments, may precede the endpoint.
         if !event.data.is_empty() {
             break;
         }
@@ -102,14 +108,14 @@ async fn await_endpoint(reader: &mut EventReader<ReplyBody>, client: &EventSende
 /// An endpoint as a path on the lab, so that the client does not bypass it. `stream` is the path of the event stream.
 pub(super) fn resolve_endpoint(upstream: &Uri, stream: &Uri, endpoint: &str) -> String {
     let base_path = upstream.path().trim_end_matches('/');
-    let (_, _, rest) = reference::split(endpoint);
-    let path = reference::resolve(&format!("{base_path}{}", stream.path()), rest);
-    let inside = path.strip_prefix(base_path).filter(|rest| rest.starts_with(['/', '?']));
-    format!("/{}", inside.unwrap_or(&path).trim_start_matches('/'))
+    let (_scheme, _authority, endpoint_path) = reference::split(endpoint);
+    let path = reference::resolve(&format!("{base_path}{}", stream.path()), endpoint_path);
+    let without_base = path.strip_prefix(base_path).filter(|rest| rest.starts_with(['/', '?']));
+    format!("/{}", without_base.unwrap_or(&path).trim_start_matches('/'))
 }
 
 impl LegacyStream {
-    async fn send(&self, event: std::io::Result<Bytes>) {
+    async fn send_to_client(&self, event: std::io::Result<Bytes>) {
         let client = self.client.lock().clone();
         if let Some(client) = client {
             _ = client.send(event).await;
@@ -118,16 +124,18 @@ impl LegacyStream {
 
     async fn route_events(&self, proxy: &McpProxy, reader: &mut EventReader<ReplyBody>) {
         while let Some(event) = reader.next().await.transpose() {
-            let Ok(event) = event else { return self.send(Err(reset())).await };
+            let Ok(event) = event else { return self.send_to_client(Err(reset())).await };
             if event.is_message() {
+                // `route` takes the response to an intercepted call, and hands it to the waiting `exchange`.
                 let Some(message) = self.pending.route(Message::parse(event.data)) else { continue };
-                proxy.interceptor.learn_tools(&message);
+                proxy.interceptor.update_read_only_tools(&message);
             }
-            self.send(Ok(event.raw.into())).await;
+            self.send_to_client(Ok(event.raw.into())).await;
         }
     }
 
-    /// Acknowledges the POST at once, because clients send nothing else until it returns.
+    /// Runs a tool call through the fault plan in the background. The POST is acknowledged at once, because clients
+    /// send nothing else until it returns.
     pub(super) fn intercept(self: Arc<Self>, call: Arc<HeldCall>) -> Reply {
         tokio::spawn(self.run(call));
         into_reply(empty(StatusCode::ACCEPTED))
@@ -140,9 +148,10 @@ impl LegacyStream {
             move |id| Arc::clone(&stream).exchange(Arc::clone(&call), id)
         };
         let head = &call.request.head;
+        let scope = request_id_scope(head);
         let result = tokio::select! {
             biased;
-            result = call.proxy.interceptor.intercept(scope(head), &call.message, &head.headers, exchange) => result,
+            result = call.proxy.interceptor.intercept(scope, &call.message, &head.headers, exchange) => result,
             () = self.pending.closed() => Interception::Abandoned,
         };
         let response = match result {
@@ -151,9 +160,10 @@ impl LegacyStream {
             Interception::Lost => Err(reset()),
             Interception::Abandoned => return,
         };
-        self.send(response.map(|response| sse::encode("message", &response))).await;
+        self.send_to_client(response.map(|response| sse::encode("message", &response))).await;
     }
 
+    /// Posts the call once, under the request id `id`, and waits for its response on the stream.
     async fn exchange(self: Arc<Self>, call: Arc<HeldCall>, id: Value) -> Exchange<String> {
         let pending = self.pending.register(id);
         let acknowledgement = match call.send(&pending.id, Disconnect::never()).await {

@@ -1,4 +1,8 @@
-//! Follows calls beyond their own stream: results that a client fetches with `Last-Event-ID`, and ended sessions.
+//! Tracks what an MCP client does after a tool call's stream has broken.
+//!
+//! - The client may *resume* the stream, by a GET with `Last-Event-ID`. The lab reads the result as it passes through,
+//!   and tells the engine that the call was answered after all.
+//! - With `--lost session`, the lab pretends that the session has ended, and answers its later requests with 404.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
@@ -9,7 +13,7 @@ use hyper::{Method, StatusCode};
 use parking_lot::Mutex;
 use serde_json::Value;
 
-use super::http::{McpProxy, scope};
+use super::http::{McpProxy, request_id_scope};
 use crate::evidence::Fingerprint;
 use crate::http::sse::{Event, Parser};
 use crate::http::{self, Reply, into_reply};
@@ -24,13 +28,13 @@ const REMEMBERED_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Resumption {
-    /// The engine's tickets for the latest calls, by scope (the session or caller) and request id.
+    /// The engine's ids for the latest calls, by scope (the session or caller) and JSON-RPC request id.
     calls: Mutex<HashMap<Fingerprint, Arc<OnceLock<Ticket>>>>,
     ended_sessions: Mutex<HashSet<Fingerprint>>,
 }
 
 impl Resumption {
-    pub(super) fn remember(&self, scope: Fingerprint, id: &Value, ticket: Arc<OnceLock<Ticket>>) {
+    pub(super) fn remember_call(&self, scope: Fingerprint, id: &Value, ticket: Arc<OnceLock<Ticket>>) {
         let mut calls = self.calls.lock();
         if calls.len() >= REMEMBERED_MAX {
             calls.clear();
@@ -38,7 +42,7 @@ impl Resumption {
         calls.insert(Fingerprint::of((scope, id)), ticket);
     }
 
-    fn take(&self, scope: Fingerprint, id: &Value) -> Option<Ticket> {
+    fn take_ticket(&self, scope: Fingerprint, id: &Value) -> Option<Ticket> {
         self.calls.lock().remove(&Fingerprint::of((scope, id)))?.get().copied()
     }
 
@@ -56,14 +60,15 @@ impl Resumption {
     /// The 404 that tells a client to initialize again, if the lab has ended its session.
     pub(super) fn refuse_ended_session(&self, request: &Parts) -> Option<Reply> {
         let session = Fingerprint::of(request.headers.get(SESSION_HEADER)?);
-        self.ended_sessions.lock().contains(&session).then(|| {
-            let error = rpc::error(ErrorCode::SessionNotFound, &Value::Null, "the session has ended; initialize again");
-            into_reply(http::json(StatusCode::NOT_FOUND, &error))
-        })
+        if !self.ended_sessions.lock().contains(&session) {
+            return None;
+        }
+        let error = rpc::error(ErrorCode::SessionNotFound, &Value::Null, "the session has ended; initialize again");
+        Some(into_reply(http::json(StatusCode::NOT_FOUND, &error)))
     }
 
     /// Forgets an ended session whose id the server has issued again.
-    pub(super) fn note_initialized(&self, reply: &Reply) {
+    pub(super) fn forget_reissued_session(&self, reply: &Reply) {
         if let Some(session) = reply.headers().get(SESSION_HEADER) {
             self.ended_sessions.lock().remove(&Fingerprint::of(session));
         }
@@ -71,14 +76,14 @@ impl Resumption {
 }
 
 /// Reads the results in a resumed stream as it passes through.
-pub(super) fn watch_resumed(proxy: &Arc<McpProxy>, request: &Parts, reply: Reply) -> Reply {
+pub(super) fn watch_resumed_stream(proxy: &Arc<McpProxy>, request: &Parts, reply: Reply) -> Reply {
     let is_resumption = request.method == Method::GET && request.headers.contains_key("last-event-id");
     if !is_resumption || !is_plain_stream(&reply) {
         return reply;
     }
 
     let proxy = Arc::clone(proxy);
-    let scope = scope(request);
+    let scope = request_id_scope(request);
     let mut parser = Parser::default();
     let mut unparsed_bytes = 0;
     reply.map(|body| {
@@ -93,7 +98,7 @@ pub(super) fn watch_resumed(proxy: &Arc<McpProxy>, request: &Parts, reply: Reply
 
             let messages = events.into_iter().filter(Event::is_message).map(|event| Message::parse(event.data));
             for result in messages.filter(Message::is_response) {
-                if let Some(ticket) = proxy.interceptor.resumption.take(scope, result.id()) {
+                if let Some(ticket) = proxy.interceptor.resumption.take_ticket(scope, result.id()) {
                     proxy.forwarder.engine.record_resumed(ticket, result.evidence());
                 }
             }

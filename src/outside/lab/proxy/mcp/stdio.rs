@@ -1,4 +1,8 @@
-//! The proxy between a client on standard input and output and a server that runs as a child process.
+//! The proxy between an MCP client on standard input and output and a server that runs as a child process.
+//!
+//! Each line is one JSON-RPC message. One task relays the client's lines, and another the server's. A call of a
+//! selected tool is *intercepted* instead: the engine decides when and how often the server gets it, and what the
+//! client gets back.
 
 use std::ffi::OsString;
 use std::sync::atomic::AtomicBool;
@@ -31,7 +35,7 @@ use crate::process::Process;
 pub const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 /// A client may close its output and keep reading. It gets responses for this long.
 const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
-/// The same, while the server is still working on one of its tool calls.
+/// How long that grace period is postponed at most, while the server is still working on a tool call.
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A running MCP server.
@@ -62,35 +66,44 @@ pub(in crate::lab) struct StdioProxy {
     /// `None` once the client has gone.
     client: watch::Sender<Option<Sender<String>>>,
     pending: PendingRequests,
-    /// The session of the client's latest call, in which the lab counts.
-    session: Mutex<Session>,
+    /// The protocol version and capabilities of the client's latest call, which `--count-tool` calls repeat.
+    count_session: Mutex<Session>,
 }
 
 impl StdioProxy {
     /// Attaches to the engine. The future relays messages until the run ends, and then shuts the server down.
     pub(in crate::lab) fn start(client: Pipes, server: ServerProcess, engine: Engine) -> impl Future<Output = ()> {
         let ServerProcess { mut process, pipes: server, patterns } = server;
+        // The proxy owns the meter, whose counter calls `--count-tool` through the proxy.
         let proxy = Arc::new_cyclic(|proxy| {
-            let meter = Meter::new(engine.clone(), counter(&engine, proxy.clone()), SHUTDOWN_TIMEOUT);
+            let meter = Meter::new(engine.clone(), effect_counter(&engine, proxy.clone()), SHUTDOWN_TIMEOUT);
             Self {
                 interceptor: Interceptor::new(engine, meter),
                 patterns,
                 server: Mutex::new(Some(server.outgoing)),
                 client: watch::Sender::new(Some(client.outgoing)),
                 pending: PendingRequests::default(),
-                session: Mutex::default(),
+                count_session: Mutex::default(),
             }
         });
         async move {
             let mut relays = JoinSet::new();
             relays.spawn(Arc::clone(&proxy).relay_client(client.incoming));
             relays.spawn(Arc::clone(&proxy).relay_server(server.incoming));
-            while proxy.interceptor.meter.count_at_end().await && !proxy.interceptor.engine.is_closing() {}
+
+            // Take each count that the engine asks for, up to the one that ends the run.
+            while proxy.interceptor.meter.count_at_end().await {
+                if proxy.interceptor.engine.is_closing() {
+                    break;
+                }
+            }
+
             proxy.disconnect_client();
             relays.shutdown().await;
             // The end of its input tells the server to exit.
             *proxy.server.lock() = None;
-            _ = spawn_blocking(move || process.wait_within(SHUTDOWN_TIMEOUT, &AtomicBool::new(false))).await;
+            let never_interrupted = AtomicBool::new(false);
+            _ = spawn_blocking(move || process.wait_within(SHUTDOWN_TIMEOUT, &never_interrupted)).await;
         }
     }
 
@@ -98,33 +111,38 @@ impl StdioProxy {
         while let Some(line) = lines.recv().await {
             match line {
                 Ok(line) => self.on_client_message(Message::parse(line)).await,
-                Err(response) => self.send_to_client(response.to_string()).await,
+                Err(error_response) => self.send_to_client(error_response.to_string()).await,
             }
         }
+
+        // The client has closed its output, but may still be reading.
         let closed = Instant::now();
-        let is_busy = || self.interceptor.engine.inspect(|live, _| live.waiting() > 0 && live.upstream_in_flight() > 0);
-        while closed.elapsed() < HALF_CLOSE_TIMEOUT && is_busy() {
+        while closed.elapsed() < HALF_CLOSE_TIMEOUT && self.is_client_waiting_for_server() {
             sleep(POLL_INTERVAL).await;
         }
         sleep(HALF_CLOSE_GRACE).await;
         self.disconnect_client();
     }
 
+    fn is_client_waiting_for_server(&self) -> bool {
+        self.interceptor.engine.inspect(|live, _| live.waiting() > 0 && live.upstream_in_flight() > 0)
+    }
+
     async fn on_client_message(self: &Arc<Self>, message: Message) {
-        if !message.tool().is_some_and(|tool| self.intercepts(tool)) {
-            self.interceptor.observe(scope(), &message).await;
+        if !message.tool().is_some_and(|tool| self.should_intercept(tool)) {
+            self.interceptor.before_pass_through(request_id_scope(), &message).await;
             self.send_to_server(message.text).await;
         } else if self.interceptor.engine.inspect(|live, _| live.waiting()) >= CALLS_MAX {
             self.send_to_client(too_many_calls(message.id()).to_string()).await;
         } else {
-            *self.session.lock() = Session::like(&message);
+            *self.count_session.lock() = Session::like(&message);
             tokio::spawn(Arc::clone(self).intercept(Arc::new(message)));
             // Lets the call register before the next message, which may cancel it.
             yield_now().await;
         }
     }
 
-    fn intercepts(&self, tool: &str) -> bool {
+    fn should_intercept(&self, tool: &str) -> bool {
         if self.patterns.is_empty() {
             return !self.interceptor.is_read_only(tool);
         }
@@ -141,7 +159,7 @@ impl StdioProxy {
         let mut client = self.client.subscribe();
         let result = tokio::select! {
             biased;
-            result = self.interceptor.intercept(scope(), &request, &headers, exchange) => result,
+            result = self.interceptor.intercept(request_id_scope(), &request, &headers, exchange) => result,
             _ = client.wait_for(Option::is_none) => Interception::Abandoned,
         };
         match result {
@@ -154,11 +172,13 @@ impl StdioProxy {
         }
     }
 
+    /// Delivers the call to the server once, under the request id `id`, and waits for its response.
     async fn exchange(self: Arc<Self>, request: Arc<Message>, id: Value) -> Exchange<String> {
         let pending = self.pending.register(id);
         self.send_to_server(request.with_id(&pending.id)).await;
         let Ok(response) = pending.response.await else { return Exchange::unanswered() };
-        // Two results that just say "done" are two executions. Two that name one object may have been deduplicated.
+        // A result such as "done" names no object, so each one counts as an execution. Two results that both name
+        // `order_7` may be one execution and its replay.
         let evidence = response.evidence();
         let evidence = if object_id(&response.output()).is_some() { evidence } else { evidence.as_execution() };
         Exchange { evidence, response: Some(response.with_id(request.id())) }
@@ -166,34 +186,44 @@ impl StdioProxy {
 
     async fn count(&self, tool: &CountTool) -> Result<u64, BoxError> {
         let pending = self.pending.register(fresh_id());
-        let request = tool.request(&self.session.lock(), pending.id, &[]);
+        let request = tool.request(&self.count_session.lock(), pending.id, &[]);
         self.send_to_server(request.text).await;
         let response = pending.response.await.map_err(|_| no_response().message)?;
         Ok(CountTool::read(&response, &self.interceptor.engine.options().pointer)?)
     }
 
     async fn relay_server(self: Arc<Self>, mut lines: Receiver<Line>) {
-        let engine = &self.interceptor.engine;
         while let Some(line) = lines.recv().await {
-            match line.map(|line| self.pending.route(Message::parse(line))) {
-                // It was a response that the lab awaited, and `route` has handed it over.
-                Ok(None) => {}
-                Ok(Some(message)) => {
-                    self.interceptor.learn_tools(&message);
-                    self.send_to_client(message.text).await;
-                }
-                Err(response) => {
-                    let problem = response["error"]["message"].as_str().unwrap_or_default();
-                    engine.record_fatal_error(format!("cannot read the MCP server's output: {problem}"));
-                    if !response["id"].is_null() && !self.pending.fail(&response["id"]) {
-                        self.send_to_client(response.to_string()).await;
-                    }
-                }
+            match line {
+                Ok(line) => self.on_server_message(Message::parse(line)).await,
+                Err(error_response) => self.on_unreadable_server_line(&error_response).await,
             }
         }
-        engine.record_fatal_error("the MCP server exited unexpectedly".to_owned());
+        self.interceptor.engine.record_fatal_error("the MCP server exited unexpectedly".to_owned());
         self.pending.close();
         self.disconnect_client();
+    }
+
+    async fn on_server_message(&self, message: Message) {
+        // `route` takes the responses that `exchange` and `count` wait for.
+        let Some(message) = self.pending.route(message) else { return };
+        self.interceptor.update_read_only_tools(&message);
+        self.send_to_client(message.text).await;
+    }
+
+    /// Handles a line that is too long or not UTF-8. If its request id is known, that request fails.
+    async fn on_unreadable_server_line(&self, error_response: &Value) {
+        let problem = error_response["error"]["message"].as_str().unwrap_or_default();
+        self.interceptor.engine.record_fatal_error(format!("cannot read the MCP server's output: {problem}"));
+
+        let id = &error_response["id"];
+        if id.is_null() {
+            return;
+        }
+        let was_awaited_by_lab = self.pending.fail(id);
+        if !was_awaited_by_lab {
+            self.send_to_client(error_response.to_string()).await;
+        }
     }
 
     async fn send_to_server(&self, line: String) {
@@ -217,11 +247,11 @@ impl StdioProxy {
 }
 
 /// The scope in which request ids are unique. It is constant, because there is only one client.
-fn scope() -> Fingerprint {
+fn request_id_scope() -> Fingerprint {
     Fingerprint::of(())
 }
 
-fn counter(engine: &Engine, proxy: Weak<StdioProxy>) -> Option<Counter> {
+fn effect_counter(engine: &Engine, proxy: Weak<StdioProxy>) -> Option<Counter> {
     let options = engine.options();
     let Some(tool) = options.mcp.count_tool.clone() else {
         return options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
@@ -230,11 +260,8 @@ fn counter(engine: &Engine, proxy: Weak<StdioProxy>) -> Option<Counter> {
         let proxy = proxy.upgrade();
         let tool = tool.clone();
         async move {
-            proxy
-                .ok_or_else(|| tool.error("the lab has stopped"))?
-                .count(&tool)
-                .await
-                .map_err(|error| tool.error(&error))
+            let proxy = proxy.ok_or_else(|| tool.error("the lab has stopped"))?;
+            proxy.count(&tool).await.map_err(|error| tool.error(&error))
         }
     }))
 }

@@ -1,0 +1,153 @@
+//! Reads a real MCP server's HTTP response to a tool call: one body, or an event stream.
+//!
+//! Reading yields an [`Exchange`]: evidence of the call's effect, and the response for the client. The result is not
+//! sent from here, because a fault may still withhold it.
+//!
+//! The lab sends a duplicate of a call under a fresh JSON-RPC request id. So each function takes `client_id`, the id
+//! that the client used, and restores it in the result.
+
+use std::io;
+
+use http_body_util::{BodyExt as _, Full};
+use hyper::Response;
+use hyper::body::{Bytes, Incoming};
+use hyper::header::HeaderMap;
+use hyper::http::response;
+use serde_json::Value;
+use tokio::sync::mpsc::WeakSender;
+use tokio::sync::watch;
+
+use crate::evidence;
+use crate::http::client::ClientError;
+use crate::http::sse::{self, EventReader};
+use crate::http::{BoxError, Reply, broken, forget_body, into_reply, reset};
+use crate::lab::config::options::Options;
+use crate::lab::proxy::mcp::Exchange;
+use crate::mcp::MESSAGE_BYTES_MAX;
+use crate::mcp::http::find_response;
+use crate::mcp::message::Message;
+use crate::mcp::outcome::classify;
+
+/// The part of a response that a fault can withhold, in both forms that the client may need.
+pub(super) struct FinalResponse {
+    /// For a client that has received nothing yet.
+    pub(super) whole_reply: io::Result<Reply>,
+    /// For a client whose stream has started.
+    pub(super) stream_tail: Bytes,
+}
+
+/// Carries the events that precede a result to the client at once, because the server may be waiting for input.
+#[derive(Clone)]
+pub(super) struct EarlyEvents {
+    /// The server's response headers, once the client's stream has to start.
+    pub(super) headers: watch::Sender<Option<HeaderMap>>,
+    pub(super) events: WeakSender<io::Result<Bytes>>,
+}
+
+impl EarlyEvents {
+    async fn send(&self, headers: &HeaderMap, event: Bytes) {
+        self.headers.send_modify(|first_headers| _ = first_headers.get_or_insert_with(|| headers.clone()));
+        if let Some(events) = self.events.upgrade() {
+            _ = events.send(Ok(event)).await;
+        }
+    }
+}
+
+pub(super) async fn read_body(
+    response: Response<Incoming>,
+    client_id: &Value,
+) -> Result<Exchange<FinalResponse>, ClientError> {
+    let (head, mut body) = response.into_parts();
+    let mut received = Vec::new();
+    while let Some(frame) = body.frame().await {
+        match frame {
+            Ok(frame) => received.extend(frame.into_data().unwrap_or_default()),
+            Err(error) => return Ok(broken_off(head, received.into(), error.into())),
+        }
+        if received.len() > MESSAGE_BYTES_MAX {
+            return Err(ClientError::TooLarge(MESSAGE_BYTES_MAX));
+        }
+    }
+    Ok(parse_body(Response::from_parts(head, received.into()), client_id))
+}
+
+fn parse_body(mut response: Response<Bytes>, client_id: &Value) -> Exchange<FinalResponse> {
+    let message = find_response(response.headers(), response.body());
+    let evidence = classify(response.status(), response.headers(), message.as_ref());
+
+    let mut stream_tail = Bytes::new();
+    if let Some(message) = message {
+        let text = message.with_id(client_id);
+        stream_tail = sse::encode("message", &text);
+        let has_fresh_id = message.id() != client_id && !message.id().is_null();
+        if has_fresh_id {
+            forget_body(response.headers_mut());
+            *response.body_mut() =
+                if sse::is_event_stream(response.headers()) { stream_tail.clone() } else { text.into() };
+        }
+    }
+    let whole_reply = Ok(into_reply(response.map(Full::new)));
+    Exchange { evidence, response: Some(FinalResponse { whole_reply, stream_tail }) }
+}
+
+/// Relays events up to the result, without waiting for the server to close the stream.
+pub(super) async fn read_stream(
+    response: Response<Incoming>,
+    client_id: &Value,
+    early: &EarlyEvents,
+    options: &Options,
+) -> Result<Exchange<FinalResponse>, ClientError> {
+    let (mut head, body) = response.into_parts();
+    forget_body(&mut head.headers);
+    let mut reader = EventReader::new(body, MESSAGE_BYTES_MAX);
+    let mut unsent = Vec::new();
+    let result = loop {
+        let event = match reader.next().await {
+            Ok(Some(event)) => event,
+            // The stream ended without a result.
+            Ok(None) => {
+                unsent.extend(reader.remainder());
+                break None;
+            }
+            Err(ClientError::NoResponse) => {
+                unsent.extend(reader.remainder());
+                return Ok(broken_off(head, unsent.into(), reset().into()));
+            }
+            Err(error) => return Err(error),
+        };
+
+        let message = Message::parse(event.data.clone());
+        if event.is_message() && message.is_response() {
+            if message.id() == client_id {
+                unsent.extend(event.terminated());
+            } else {
+                unsent.extend(sse::encode("message", &message.with_id(client_id)));
+            }
+            break Some(message);
+        }
+
+        unsent.extend(event.raw);
+        // The first event commits the reply to status 200. `--errors http` may need another status, so it holds events
+        // back for as long as it can.
+        let server_needs_input = message.is_request();
+        let can_hold_back = !server_needs_input && unsent.len() <= MESSAGE_BYTES_MAX;
+        if options.mcp.http_errors && can_hold_back {
+            continue;
+        }
+        early.send(&head.headers, std::mem::take(&mut unsent).into()).await;
+    };
+
+    let evidence = classify(head.status, &head.headers, result.as_ref());
+    let stream_tail = Bytes::from(unsent);
+    let whole_reply = Ok(into_reply(Response::from_parts(head, Full::new(stream_tail.clone()))));
+    Ok(Exchange { evidence, response: Some(FinalResponse { whole_reply, stream_tail }) })
+}
+
+/// A response that failed with `error`. `unsent` is the part that the client has not got yet.
+fn broken_off(head: response::Parts, unsent: Bytes, error: BoxError) -> Exchange<FinalResponse> {
+    let whole_reply = Ok(broken::pass_on(head, unsent.clone(), error));
+    Exchange {
+        evidence: evidence::Response::broken(),
+        response: Some(FinalResponse { whole_reply, stream_tail: unsent }),
+    }
+}
