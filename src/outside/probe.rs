@@ -66,9 +66,10 @@ impl Probe {
 
     /// Runs the checks, calling `progress` before each. Setting `stop` ends the run with [`Error::Interrupted`].
     pub fn run(&self, mut progress: impl FnMut(Check), stop: &AtomicBool) -> Result<Report, Error> {
-        let mut latest = None;
+        let mut reported_check = None;
         let on_new_check = |Progress { check, .. }| {
-            if latest.replace(check) != Some(check) {
+            if reported_check != Some(check) {
+                reported_check = Some(check);
                 progress(check);
             }
         };
@@ -79,7 +80,8 @@ impl Probe {
     pub fn run_with_progress(&self, mut progress: impl FnMut(Progress), stop: &AtomicBool) -> Result<Report, Error> {
         let tracker = Tracker::new(&mut progress);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::Runtime)?;
-        let interrupted = async {
+
+        let report_until_stopped = async {
             while !stop.load(Ordering::Relaxed) {
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 tracker.report();
@@ -88,7 +90,7 @@ impl Probe {
         let observations = runtime.block_on(async {
             tokio::select! {
                 observations = Box::pin(checks::run(&self.target, &tracker)) => observations,
-                () = interrupted => Err(Error::Interrupted),
+                () = report_until_stopped => Err(Error::Interrupted),
             }
         });
         runtime.shutdown_background();

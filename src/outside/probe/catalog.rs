@@ -1,4 +1,7 @@
 //! The list of checks, with the requests that each may send.
+//!
+//! A *copy* is a request that overlaps an identical one. To *hang up* is to abandon a request without reading its
+//! response. The *count* is the service's number of effects, read through an option such as `--count`.
 
 use clap::ValueEnum;
 use strum::{Display, VariantArray};
@@ -11,18 +14,22 @@ pub(super) const COPIES: usize = 8;
 /// The rounds of `concurrent`. In half of them the copies wait for each other before sending their first byte, and in
 /// the others before their last.
 pub(super) const ROUNDS: usize = 10;
-/// The rounds that are split between two instances.
-pub(super) const SPLIT_ROUNDS: usize = 4;
+/// The rounds of `second-instance`, in which the copies are split between two instances of the service.
+pub(super) const SECOND_INSTANCE_ROUNDS: usize = 4;
 /// How often `replay` asks for the stored response.
 pub(super) const REPLAYS: usize = 3;
-/// When `disconnect` hangs up and retries at once, in percent of the response time.
-pub(super) const INTERRUPTIONS: [Percent; 5] = [10, 70, 0, 40, 90];
-/// Each of those may be told to wait by `Retry-After`. After this many waits, the rest are left out.
-pub(super) const INTERRUPTION_WAITS_MAX: usize = 2;
-/// When it hangs up and retries after the handler has ended. They crowd towards the end, where handlers commit.
-pub(super) const HANG_UPS: [Percent; 8] = [0, 20, 40, 55, 70, 80, 90, 96];
+
+/// The times at which `disconnect` hangs up and retries at once, in percent of the response time. If a response takes
+/// 200 ms, 10 means a hang-up after 20 ms.
+pub(super) const HANG_UPS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
+/// An immediate retry may be told to wait by `Retry-After`. After this many waits, `disconnect` skips such retries.
+pub(super) const DISCONNECT_WAITS_MAX: usize = 2;
+/// The times at which `disconnect` hangs up, and retries only after the handler has ended. They are closer together
+/// towards 100 %, because handlers commit near their end.
+pub(super) const HANG_UPS_RETRIED_LATER: [Percent; 8] = [0, 20, 40, 55, 70, 80, 90, 96];
 /// All hang-ups of `disconnect`: the two lists above, and one in the middle of the request body.
-const DISCONNECTS: usize = INTERRUPTIONS.len() + HANG_UPS.len() + 1;
+const DISCONNECTS: usize = HANG_UPS_RETRIED_AT_ONCE.len() + HANG_UPS_RETRIED_LATER.len() + 1;
+
 /// The bursts of copies, and the retries after them, that tell the causes of a duplicate apart.
 pub(super) const DIAGNOSIS_BURSTS: usize = 2;
 pub(super) const DIAGNOSIS_RETRIES: usize = 6;
@@ -30,6 +37,7 @@ pub(super) const DIAGNOSIS_RETRIES: usize = 6;
 /// frees the key for the second.
 pub(super) const STAGGERED_STARTS: [Percent; 3] = [0, 25, 55];
 pub(super) const STAGGERED_TRIALS_MAX: usize = 3;
+
 /// Requests that belong to no check's own plan: tests of the count, resends after 429, second tries and diagnosis.
 pub(super) const RESERVE: usize = 100;
 /// The most times that a request is repeated while its key is locked.
@@ -55,6 +63,12 @@ pub enum Check {
     ReorderedJson,
     SecondInstance,
     History,
+}
+
+/// The waits that a check typically takes against a correct service, for the estimate of the time left.
+pub(super) struct Cost {
+    pub(super) response_times: u32,
+    pub(super) waits_for_count: u32,
 }
 
 impl Check {
@@ -85,6 +99,8 @@ impl Check {
         }
     }
 
+    /// An upper bound for the requests that [`Self::describe_requests`] lists. Each retry counts [`RETRIES`] times,
+    /// because it is repeated while its key is locked.
     pub(super) const fn requests_max(self) -> usize {
         match self {
             Self::NewKey => 2,
@@ -96,26 +112,25 @@ impl Check {
             Self::Replay => 1 + REPLAYS * RETRIES,
             Self::Disconnect => DISCONNECTS * (1 + RETRIES),
             Self::Concurrent => ROUNDS * (COPIES + RETRIES),
-            Self::SecondInstance => 2 + RETRIES + SPLIT_ROUNDS * (COPIES + RETRIES),
+            Self::SecondInstance => 2 + RETRIES + SECOND_INSTANCE_ROUNDS * (COPIES + RETRIES),
             Self::History => OPERATIONS * (STEPS_PER_OPERATION_MAX + RETRIES),
         }
     }
 
-    /// How many response times it takes against a correct service, and how often it waits for the count.
-    pub(super) const fn typical_cost(self) -> (u32, u32) {
+    pub(super) const fn typical_cost(self) -> Cost {
         match self {
-            Self::Concurrent => (10, 12),
-            Self::Disconnect => (32, 18),
-            Self::History => (9, 2),
-            Self::SecondInstance => (6, 6),
-            Self::UserScope | Self::RouteScope => (3, 3),
-            Self::NewKey | Self::ChangedBody | Self::AfterError => (2, 2),
-            _ => (1, 1),
+            Self::Concurrent => Cost { response_times: 10, waits_for_count: 12 },
+            Self::Disconnect => Cost { response_times: 32, waits_for_count: 18 },
+            Self::History => Cost { response_times: 9, waits_for_count: 2 },
+            Self::SecondInstance => Cost { response_times: 6, waits_for_count: 6 },
+            Self::UserScope | Self::RouteScope => Cost { response_times: 3, waits_for_count: 3 },
+            Self::NewKey | Self::ChangedBody | Self::AfterError => Cost { response_times: 2, waits_for_count: 2 },
+            _ => Cost { response_times: 1, waits_for_count: 1 },
         }
     }
 
     /// The requests in words, for `--dry-run`.
-    pub(super) fn requests(self) -> String {
+    pub(super) fn describe_requests(self) -> String {
         let text = match self {
             Self::Replay => &format!("a request, then {REPLAYS} retries"),
             Self::Concurrent => &format!("{ROUNDS} rounds of {COPIES} simultaneous copies, each followed by a retry"),
@@ -130,7 +145,9 @@ impl Check {
             Self::Retention => "a request, then a retry after --retention",
             Self::Restart => "a request, then a retry after --restart-command",
             Self::ReorderedJson => "a request, then a retry with its JSON members reordered",
-            Self::SecondInstance => &format!("a retry at --second-url, and {SPLIT_ROUNDS} rounds of copies to both"),
+            Self::SecondInstance => {
+                &format!("a retry at --second-url, and {SECOND_INSTANCE_ROUNDS} rounds of copies to both")
+            }
             Self::History => &format!("{OPERATIONS} interleaved operations, then a retry of each"),
         };
         text.to_owned()

@@ -26,7 +26,7 @@ use crate::evidence::fields;
 
 /// The pause before a single reuse of a key. A service may store its response just after sending it.
 const STORE_WAIT: Duration = Duration::from_millis(100);
-/// A race does not happen on every try.
+/// How often a check is rerun to confirm its failure. Once is not enough, because a race does not happen on every try.
 const CONFIRMATIONS_MAX: usize = 2;
 const UNCONFIRMED: &str = "the count was off once, but not on another try, so it may include a late effect of an earlier \
                            request; pass --settle with the longest delay of an effect";
@@ -38,8 +38,10 @@ pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Obser
             return Err(Error::Unreachable { target: target.describe(template), problem: error.to_string() });
         }
     }
-    let keyed = with_declared_key(target, &mut transport).await?;
-    let target = keyed.as_ref().unwrap_or(target);
+
+    let keyed_target = with_declared_key(target, &mut transport).await?;
+    let target = keyed_target.as_ref().unwrap_or(target);
+
     let mut runner = Runner::start(target, transport).await?;
     for check in target.checks() {
         progress.begin(check, target, runner.pace());
@@ -47,12 +49,16 @@ pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Obser
         runner.run_check(check).await?;
         runner.confirm_failure(check).await?;
         if check == Check::History {
+            // The diagnosis may explain the failure, which makes the search for a shorter history needless.
             runner.diagnose_duplicates().await;
             runner.shrink_history().await;
         }
     }
+
     runner.diagnose_duplicates().await;
     runner.diagnose_race().await;
+
+    // The count is evidence only if it stays still without writes, and rises with one more write.
     runner.verify_idle().await;
     runner.verify_count().await;
     Ok(runner.observations)
@@ -97,10 +103,10 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// A failure that only the count shows could be the late effect of an earlier trial. It stands if the count then
-    /// stays still, and the check fails again.
+    /// A failure that only the count shows could be the late effect of an earlier trial. Such a failure is confirmed
+    /// if the count then stays still and the check fails again. Otherwise the check becomes unknown.
     async fn confirm_failure(&mut self, check: Check) -> Result<(), Error> {
-        let finding = judge::check(check, &self.observations);
+        let finding = judge::finding_of(check, &self.observations);
         if finding.status != Status::Fail || !self.may_be_late_effect(check, &finding) {
             return Ok(());
         }
@@ -110,39 +116,41 @@ impl Runner<'_> {
             return Ok(());
         }
 
-        let mut earlier = self.observations.trials.remove(&check).unwrap_or_default();
+        // A check is judged by all its trials, so only one run may stay there. The other runs go to `auxiliary`.
+        let mut first_run = self.observations.trials.remove(&check).unwrap_or_default();
         for _ in 0..CONFIRMATIONS_MAX {
             if !self.can_afford(check.requests_max()) {
                 break;
             }
             Box::pin(self.run_check(check)).await?;
-            if judge::check(check, &self.observations).status == Status::Fail {
-                self.observations.auxiliary.extend(earlier);
+            if judge::finding_of(check, &self.observations).status == Status::Fail {
+                self.observations.auxiliary.extend(first_run);
                 return Ok(());
             }
             self.observations.auxiliary.extend(self.observations.trials.remove(&check).unwrap_or_default());
         }
-        earlier[finding.trial].problem = Some(UNCONFIRMED.to_owned());
-        self.observations.trials.insert(check, earlier);
+
+        first_run[finding.trial_index].problem = Some(UNCONFIRMED.to_owned());
+        self.observations.trials.insert(check, first_run);
         Ok(())
     }
 
     /// Whether a late effect of an earlier trial could explain a check's failure.
     fn may_be_late_effect(&self, check: Check, failure: &Finding) -> bool {
-        // Nothing precedes `replay`. `retention` and `restart` wait for late effects, and with `--settle` all checks
-        // do.
+        // `replay` runs first, so there is no earlier trial. `retention` and `restart` wait for late effects before
+        // they retry. With `--settle`, every check waits for its own late effects.
         let is_isolated = matches!(check, Check::Replay | Check::Retention | Check::Restart);
         if is_isolated || self.target.options.settle.is_some() {
             return false;
         }
 
         let is_shown_by_responses = judge::fails_without_count(check, &self.observations);
-        let is_shown_by_replay = judge::check(Check::Replay, &self.observations).defect == failure.defect;
+        let is_shown_by_replay = judge::finding_of(Check::Replay, &self.observations).defect == failure.defect;
         !is_shown_by_responses && !is_shown_by_replay
     }
 
     /// Sends a trial's first request and waits for its effect. Returns whether it succeeded.
-    async fn begin(&mut self, request: &Request) -> bool {
+    async fn send_first_request(&mut self, request: &Request) -> bool {
         self.send(Role::First, request).await;
         let succeeded = self.trial.first().success().is_some();
         if succeeded {
@@ -152,13 +160,19 @@ impl Runner<'_> {
     }
 
     /// Finishes a trial that should have one effect if any request succeeded.
-    async fn finish(&mut self, check: Check) {
+    async fn finish_single_operation(&mut self, check: Check) {
         let succeeded = self.trial.successes().next().is_some();
         let expected_effects = u64::from(succeeded);
         self.finish_trial(check, expected_effects).await;
     }
 
+    /// Adds the effects since the previous count to the latest request.
+    async fn count_without_waiting(&mut self) {
+        self.await_effects(0).await;
+    }
+
+    /// Whether any trial of the check so far has failed or is unknown.
     fn has_failed(&self, check: Check) -> bool {
-        judge::check_trials(check, &self.observations).status.fails()
+        judge::worst_trial_finding(check, &self.observations).status.fails()
     }
 }

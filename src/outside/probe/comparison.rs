@@ -2,6 +2,15 @@
 //!
 //! Field names are a poor guide: `order_number` identifies a result and `response_id` does not. So the probe measures
 //! it. A field is an *identifier* if it differs between separate operations and stays the same on a retry.
+//!
+//! | Field | Three separate orders | One order and its retry | So the field is |
+//! |---|---|---|---|
+//! | `order_number` | 7, 8, 9 | 7, 7 | an identifier |
+//! | `response_id` | a, b, c | a, d | *volatile* |
+//! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
+//!
+//! Names are only the fallback. A response's *named id* is a field that is named like an id, or else its `Location`.
+//! `Reply::names_same_object` and `Reply::names_other_object` compare named ids.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,12 +22,15 @@ use crate::evidence::{Fingerprint, fields};
 
 /// Bounds the memory that one response takes.
 const FIELDS_MAX: usize = 5_000;
-/// A clock may tick between two responses, so two prove nothing.
+const NAME_CHARS_MAX: usize = 64;
+/// The separate operations that it takes to find an identifier. With only two, a clock that ticked would look like one.
 pub(super) const SAMPLES_MIN: usize = 3;
 /// The path of the first word of a top-level `id`.
-const ID: &str = "/id#0";
+const TOP_LEVEL_ID: &str = "/id#0";
 
 /// A fingerprint of each word of a response, by JSON pointer and position in the value.
+///
+/// For example, `{"note": "order 7"}` has "order" at the path `/note#0`, and "7" at `/note#1`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Fields(BTreeMap<String, Fingerprint>);
 
@@ -41,7 +53,7 @@ impl Fields {
                 // An equal timestamp is weak evidence of an equal result, so it must not outweigh a different id.
                 let is_time = |name: &str| name.ends_with("_at") || name.ends_with("At") || fields::is_volatile(name);
                 for (name, field) in object.iter().filter(|(name, _)| !is_time(name)) {
-                    self.add(&format!("{path}/{name:.64}"), field);
+                    self.add(&format!("{path}/{name:.NAME_CHARS_MAX$}"), field);
                 }
             }
             Value::Array(items) => {
@@ -76,6 +88,7 @@ impl Fields {
     }
 }
 
+/// Whether two responses describe the same result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Relation {
     Same,
@@ -83,15 +96,15 @@ pub(super) enum Relation {
     Unclear,
 }
 
-/// What the calibration requests show about a service's responses.
+/// The roles of the fields in one service's responses.
 #[derive(Debug, Default)]
 pub(super) struct Comparison {
     identifiers: BTreeSet<String>,
     /// Fields that change on a retry.
     volatile: BTreeSet<String>,
-    /// Whether the field that is named like an id differs between separate operations.
+    /// Whether the named id differs between separate operations.
     has_unique_ids: bool,
-    /// Whether that field stays the same on a retry.
+    /// Whether the named id stays the same on a retry.
     has_stable_ids: bool,
 }
 
@@ -102,7 +115,7 @@ impl Comparison {
         let mut volatile = BTreeSet::new();
         if let Some(first) = repeated.first() {
             for path in first.fields.paths() {
-                if repeated.windows(2).any(|pair| pair[0].fields.differs_at(&pair[1].fields, path)) {
+                if neighbours(repeated).any(|(one, next)| one.fields.differs_at(&next.fields, path)) {
                     volatile.insert(path.clone());
                 }
             }
@@ -112,19 +125,19 @@ impl Comparison {
         let mut identifiers = BTreeSet::new();
         if separate.len() >= SAMPLES_MIN {
             for path in separate[0].fields.paths() {
-                let always_differs = separate.windows(2).all(|pair| pair[0].fields.differs_at(&pair[1].fields, path));
+                let always_differs = neighbours(separate).all(|(one, next)| one.fields.differs_at(&next.fields, path));
                 if always_differs && !volatile.contains(path) {
                     identifiers.insert(path.clone());
                 }
             }
         }
 
-        let has_unique_ids = separate.len() > 1 && separate.windows(2).all(|pair| pair[0].names_other_object(pair[1]));
-        let has_stable_ids = !repeated.windows(2).any(|pair| pair[0].names_other_object(pair[1]));
+        let has_unique_ids = separate.len() > 1 && neighbours(separate).all(|(one, next)| one.names_other_object(next));
+        let has_stable_ids = !neighbours(repeated).any(|(one, next)| one.names_other_object(next));
         Self { identifiers, volatile, has_unique_ids, has_stable_ids }
     }
 
-    /// Whether a result can be recognised by an id. An id that the request supplied does not qualify.
+    /// Whether a result can be recognised by its named id. An id that the request supplied does not qualify.
     pub(super) const fn has_unique_ids(&self) -> bool {
         self.has_unique_ids
     }
@@ -137,8 +150,8 @@ impl Comparison {
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
         // Another top-level `id` means another result, unless the result has an `id` of its own further down. In
         // `{"id": "msg_2", "order": {"id": 7}}`, the outer one only numbers the response.
-        let has_nested_id = self.identifiers.iter().any(|path| path.ends_with(ID) && path != ID);
-        if !has_nested_id && one.fields.differs_at(&other.fields, ID) {
+        let has_nested_id = self.identifiers.iter().any(|path| path.ends_with(TOP_LEVEL_ID) && path != TOP_LEVEL_ID);
+        if !has_nested_id && one.fields.differs_at(&other.fields, TOP_LEVEL_ID) {
             return Relation::Different;
         }
 
@@ -147,10 +160,13 @@ impl Comparison {
         if some_agree && !some_differ {
             return Relation::Same;
         }
-        // If the identifiers contradict each other, only an id that survives a retry can decide.
+
+        // If the identifiers contradict each other, only a named id that survives a retry can decide.
         if some_agree && some_differ && !self.has_stable_ids {
             return Relation::Unclear;
         }
+
+        // An equal named id outweighs differing identifiers, provided that each operation gets its own id.
         if self.has_unique_ids && one.names_same_object(other) {
             return Relation::Same;
         }
@@ -158,7 +174,8 @@ impl Comparison {
             return Relation::Different;
         }
 
-        // Without identifiers, an id that changes on a retry is all there is to go by.
+        // The identifiers did not decide, so a different named id does. An id that changes even on a retry is weak
+        // evidence, and counts only if the service has no identifiers.
         let trusts_id = self.has_stable_ids || self.identifiers.is_empty();
         if trusts_id && one.names_other_object(other) { Relation::Different } else { Relation::Unclear }
     }
@@ -172,4 +189,9 @@ impl Comparison {
             && one.fields.has_same_paths(&other.fields)
             && one.fields.paths().all(|path| self.volatile.contains(path) || one.fields.agrees_at(&other.fields, path))
     }
+}
+
+/// Each response, paired with the next one.
+fn neighbours<'a>(replies: &[&'a Reply]) -> impl Iterator<Item = (&'a Reply, &'a Reply)> {
+    replies.windows(2).map(|pair| (pair[0], pair[1]))
 }

@@ -1,6 +1,10 @@
 //! Describes the measured behaviour as a scenario, so that `explore` can check a retry policy against it.
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. A *finding* is the check's result.
+//!
+//! The contract starts as the default one, and each observed difference changes a field. For example, a duplicate in
+//! `concurrent` sets `in_progress` to `BothRun`. Anything that was not measured, or that no field can express, is
+//! listed as an assumption.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -20,14 +24,15 @@ impl Report {
         let unsaid = self.assumptions(&measured);
         let source = Source { address: Text::new(&self.target), read: Text::new(&today()), unsaid };
         let contract = Contract { name: Text::new("probed"), source: Some(source), ..measured };
-        Scenario { contract, ..record::scenario("probed service", self.observations.of(Check::Replay)[0].first()) }
+        let very_first_request = self.observations.trials_of(Check::Replay)[0].first();
+        Scenario { contract, ..record::scenario("probed service", very_first_request) }
     }
 
     /// Deduplication and locking count only if they were shown, so that `explore` cannot certify a policy on a guess.
     fn contract(&self) -> Contract {
         let processing = SimDuration::ms(record::millis(self.observations.latency).max(1));
         let mut contract = Contract { processing, ..Contract::default() };
-        if !self.deduplicates(Check::Replay) || self.has(Check::VolatileHeaders, Defect::Duplicate) {
+        if !self.showed_deduplication(Check::Replay) || self.found_defect(Check::VolatileHeaders, Defect::Duplicate) {
             return Contract { keys: Keys::Ignored, ..contract };
         }
 
@@ -36,11 +41,13 @@ impl Report {
         {
             contract.keys = Keys::Required;
         }
+        // The retry of a completed request got no success.
         if let Some(trial) = self.first_trial(Check::Replay)
             && trial.last().success().is_none()
         {
             contract.repeat = Repeat::Conflict;
         }
+        // The retry of a failed request got a replayed error.
         if let Some(trial) = self.first_trial(Check::AfterError)
             && trial.last().is_marked_replay()
             && trial.last().success().is_none()
@@ -48,48 +55,52 @@ impl Report {
             contract.stores = StoredOutcomes::Everything;
         }
 
-        if self.has(Check::ChangedBody, Defect::WrongReplay) {
+        if self.found_defect(Check::ChangedBody, Defect::WrongReplay) {
             contract.mismatch = Mismatch::Answer;
         }
-        if self.has(Check::Retention, Defect::Duplicate) {
+        if self.found_defect(Check::Retention, Defect::Duplicate) {
             contract.retention = Retention::For(self.retention.unwrap_or_default());
         }
 
-        // If no copy of a running request ran or was refused, the service made them wait for the result.
-        let mut copies = self.observations.of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
-        if !self.deduplicates(Check::Concurrent) || self.has(Check::Disconnect, Defect::Duplicate) {
+        let mut copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
+        if !self.showed_deduplication(Check::Concurrent) || self.found_defect(Check::Disconnect, Defect::Duplicate) {
             contract.in_progress = InProgress::BothRun;
         } else if copies.all(|copy| copy.success().is_some()) {
+            // Simultaneous copies all succeeded without a duplicate, so the service made them wait for the result.
             contract.in_progress = InProgress::Wait;
         }
 
-        // The harm that an interruption does shows whether the key is recorded before or after the effect.
-        if self.interruption_causes(Defect::Duplicate) {
+        // An interruption that leads to a duplicate has left an effect without its key, so the key is recorded after
+        // the effect. A lost write or a stuck key shows the opposite: a key without its effect.
+        if self.interruption_led_to(Defect::Duplicate) {
             contract.recorded = KeyRecording::After;
-        } else if self.interruption_causes(Defect::LostWrite) {
+        } else if self.interruption_led_to(Defect::LostWrite) {
             contract.recorded = KeyRecording::Before;
             contract.unfinished = UnfinishedKey::Success;
-        } else if self.interruption_causes(Defect::StuckKey) {
+        } else if self.interruption_led_to(Defect::StuckKey) {
             contract.recorded = KeyRecording::Before;
         }
         contract
     }
 
     fn first_trial(&self, check: Check) -> Option<&Trial> {
-        self.observations.of(check).first()
+        self.observations.trials_of(check).first()
     }
 
-    fn interruption_causes(&self, defect: Defect) -> bool {
-        self.has(Check::Disconnect, defect) || self.has(Check::AfterError, defect) || self.has(Check::Restart, defect)
+    /// An interruption is a hang-up, an error in the handler or a restart.
+    fn interruption_led_to(&self, defect: Defect) -> bool {
+        self.found_defect(Check::Disconnect, defect)
+            || self.found_defect(Check::AfterError, defect)
+            || self.found_defect(Check::Restart, defect)
     }
 
-    fn has(&self, check: Check, defect: Defect) -> bool {
+    fn found_defect(&self, check: Check, defect: Defect) -> bool {
         self.findings[&check].defect == Some(defect)
     }
 
-    fn deduplicates(&self, check: Check) -> bool {
+    fn showed_deduplication(&self, check: Check) -> bool {
         !matches!(self.findings[&check].status, Status::Skipped | Status::Unknown)
-            && !self.has(check, Defect::Duplicate)
+            && !self.found_defect(check, Defect::Duplicate)
     }
 
     fn assumptions(&self, contract: &Contract) -> Vec<Text> {
@@ -122,11 +133,11 @@ fn assumption(check: Check, finding: &Finding, contract: &Contract) -> Option<&'
     let defect = finding.defect?;
     let is_like_crash = matches!(check, Check::Disconnect | Check::AfterError | Check::Restart)
         && matches!(defect, Defect::Duplicate | Defect::LostWrite | Defect::StuckKey);
-    if is_like_crash && contract.recorded != KeyRecording::default() {
+    if is_like_crash && contract.recorded != KeyRecording::WithEffect {
         return Some("failed; approximated as a service crash, which explore injects by default");
     }
 
-    let is_expressed = match defect {
+    let is_in_contract = match defect {
         Defect::Duplicate => {
             contract.keys == Keys::Ignored
                 || matches!(check, Check::Replay | Check::Concurrent | Check::VolatileHeaders)
@@ -134,7 +145,7 @@ fn assumption(check: Check, finding: &Finding, contract: &Contract) -> Option<&'
         Defect::WrongReplay => check == Check::ChangedBody,
         _ => false,
     };
-    if is_expressed { None } else { Some("failed in a way that a contract cannot express") }
+    if is_in_contract { None } else { Some("failed in a way that a contract cannot express") }
 }
 
 fn today() -> String {

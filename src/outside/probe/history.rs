@@ -1,6 +1,16 @@
 //! Plans the `history` check: a seeded schedule of interleaved requests. No clock and no I/O.
+//!
+//! A plan has six operations, each with its own key and a [`Pattern`] of requests. All times are in percent of the
+//! service's response time, so a request that is sent at 40 gets its response at about 140. A plan might start:
+//!
+//! ```text
+//! at 40  operation 1  Send
+//! at 45  operation 2  HangUp { after: 30 }
+//! at 52  operation 1  Send                   (a *copy*, because the first request is still running)
+//! ```
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use retryscope_core::model::draw::{self, Stream};
 
@@ -8,7 +18,7 @@ use retryscope_core::model::draw::{self, Stream};
 pub(super) type Percent = u32;
 
 pub(super) const OPERATIONS: usize = PATTERNS.len();
-/// No pattern has more than this many steps.
+/// The longest pattern is `Copies`, with a first request, its copies and a retry.
 pub(super) const STEPS_PER_OPERATION_MAX: usize = COPIES as usize + 2;
 const COPIES: u32 = 8;
 /// Copies are spread a little beyond the response, because a service may store it after sending it.
@@ -43,18 +53,24 @@ enum Pattern {
 const PATTERNS: [Pattern; 6] =
     [Pattern::Retries, Pattern::Copies, Pattern::HangUps, Pattern::ChangedBodies, Pattern::Copies, Pattern::HangUps];
 
-/// The steps in time order. Without `changes_bodies`, plain retries take the place of changed bodies.
-pub(super) fn plan(seed: u64, changes_bodies: bool) -> Vec<Step> {
+#[derive(Clone, Copy)]
+pub(super) enum Bodies {
+    SomeChanged,
+    /// Ordinary retries take the place of the changed bodies.
+    Unchanged,
+}
+
+/// The steps in time order.
+pub(super) fn plan(seed: u64, bodies: Bodies) -> Vec<Step> {
     let mut planner = Planner { seed, draws: 0, operation: 0, now: 0, steps: Vec::new() };
-    let change = if changes_bodies { Action::ChangeBody } else { Action::Send };
     for (operation, pattern) in PATTERNS.into_iter().enumerate() {
         planner.operation = operation;
-        planner.now = planner.draw(0, 300);
+        planner.now = planner.random_in(0..300);
         match pattern {
             Pattern::Copies => planner.copies(),
             Pattern::HangUps => planner.hang_ups(),
             Pattern::Retries => planner.retries(),
-            Pattern::ChangedBodies => planner.changed_bodies(change),
+            Pattern::ChangedBodies => planner.changed_bodies(bodies),
         }
     }
     planner.steps.sort_by_key(|step| step.at);
@@ -70,20 +86,20 @@ struct Planner {
 }
 
 impl Planner {
-    /// A number from `low` up to but not including `high`.
-    fn draw(&mut self, low: Percent, high: Percent) -> Percent {
+    fn random_in(&mut self, range: Range<Percent>) -> Percent {
         self.draws += 1;
         let bits = draw::bits(self.seed, Stream::Sample, self.draws);
-        low + Percent::try_from(bits % u64::from(high - low)).expect("a remainder is below its divisor")
+        let offset = bits % u64::from(range.end - range.start);
+        range.start + Percent::try_from(offset).expect("a remainder is below its divisor")
     }
 
     fn push(&mut self, action: Action) {
         self.steps.push(Step { operation: self.operation, at: self.now, action });
     }
 
-    /// Adds a step after a random pause between `low` and `high`.
-    fn then(&mut self, low: Percent, high: Percent, action: Action) {
-        self.now += self.draw(low, high);
+    /// Adds a step after a random pause.
+    fn push_after(&mut self, pause: Range<Percent>, action: Action) {
+        self.now += self.random_in(pause);
         self.push(action);
     }
 
@@ -94,43 +110,49 @@ impl Planner {
         self.push(Action::Send);
         for index in 0..COPIES {
             self.now = start + index * slice;
-            self.then(0, slice, Action::Send);
+            self.push_after(0..slice, Action::Send);
         }
-        self.then(100, 200, Action::Send);
+        self.push_after(100..200, Action::Send);
     }
 
     /// Hangs up on the first request, on its retry, and later on a replay.
     fn hang_ups(&mut self) {
-        self.hang_up(0, 60);
-        self.hang_up(0, 120);
+        self.hang_up_and_pause(0..60);
+        self.hang_up_and_pause(0..120);
         self.push(Action::Send);
+
+        // Let that request complete, so that the next one is a replay.
         self.now += 130;
-        self.hang_up(50, 100);
+        self.hang_up_and_pause(50..100);
         self.push(Action::Send);
     }
 
-    /// Adds a hang-up, and after it a random pause between `low` and `high`.
-    fn hang_up(&mut self, low: Percent, high: Percent) {
-        let after = self.draw(5, 100);
+    fn hang_up_and_pause(&mut self, pause: Range<Percent>) {
+        let after = self.random_in(5..100);
         self.push(Action::HangUp { after });
-        self.now += after + self.draw(low, high);
+        self.now += after + self.random_in(pause);
     }
 
+    /// A request, and five retries after it has completed.
     fn retries(&mut self) {
         self.push(Action::Send);
         self.now += 100;
         for _ in 0..5 {
-            self.then(30, 100, Action::Send);
+            self.push_after(30..100, Action::Send);
         }
     }
 
     /// A change while the handler runs and one after it, each followed by a retry.
-    fn changed_bodies(&mut self, change: Action) {
+    fn changed_bodies(&mut self, bodies: Bodies) {
+        let change = match bodies {
+            Bodies::SomeChanged => Action::ChangeBody,
+            Bodies::Unchanged => Action::Send,
+        };
         self.push(Action::Send);
-        self.then(25, 45, change);
-        self.then(15, 35, Action::Send);
-        self.then(120, 180, change);
-        self.then(50, 100, Action::Send);
+        self.push_after(25..45, change);
+        self.push_after(15..35, Action::Send);
+        self.push_after(120..180, change);
+        self.push_after(50..100, Action::Send);
     }
 }
 
@@ -145,6 +167,7 @@ pub(super) fn reductions(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<Step
     // Put the suspect first, so that it is the first to run alone and the last to be left out.
     operations.sort_by_key(|operation| Some(*operation) != suspect);
 
+    // Try each operation alone, then only the first steps, and then the plan without each operation.
     let mut candidates: Vec<Vec<Step>> = Vec::new();
     for &kept in &operations {
         candidates.push(steps.iter().copied().filter(|step| step.operation == kept).collect());
@@ -157,7 +180,7 @@ pub(super) fn reductions(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<Step
     // Cut out each half of the steps, then each quarter, and so on.
     let mut size = steps.len() / 2;
     while size > 0 {
-        // Later steps go first, because the earliest one usually claims the key.
+        // Later steps are cut first, because the earliest one usually claims the key.
         for end in (1..=steps.len()).rev().step_by(size) {
             let start = end.saturating_sub(size);
             candidates.push([&steps[..start], &steps[end..]].concat());
@@ -181,14 +204,14 @@ mod tests {
 
     #[test]
     fn a_seed_determines_a_bounded_plan() {
-        assert_ne!(plan(1, true), plan(2, true));
+        assert_ne!(plan(1, Bodies::SomeChanged), plan(2, Bodies::SomeChanged));
         for seed in 0..100 {
-            let steps = plan(seed, true);
-            assert_eq!(steps, plan(seed, true));
+            let steps = plan(seed, Bodies::SomeChanged);
+            assert_eq!(steps, plan(seed, Bodies::SomeChanged));
             assert_eq!(operations(&steps).len(), OPERATIONS);
             assert!(steps.len() <= OPERATIONS * STEPS_PER_OPERATION_MAX);
             assert!(steps.iter().any(|step| step.action == Action::ChangeBody));
-            assert!(plan(seed, false).iter().all(|step| step.action != Action::ChangeBody));
+            assert!(plan(seed, Bodies::Unchanged).iter().all(|step| step.action != Action::ChangeBody));
         }
     }
 
@@ -199,7 +222,7 @@ mod tests {
             let follows = |index: usize| steps[..index].iter().any(|step| step.operation == steps[index].operation);
             (0..steps.len()).any(|index| steps[index].action == Action::ChangeBody && follows(index))
         };
-        let mut steps = plan(1, true);
+        let mut steps = plan(1, Bodies::SomeChanged);
         while let Some(shorter) = reductions(&steps, None).into_iter().find(|candidate| fails(candidate)) {
             steps = shorter;
         }

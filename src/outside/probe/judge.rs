@@ -1,12 +1,15 @@
 //! Turns observations into a status per check. No clock and no I/O.
 //!
-//! Harm fails, a harmless deviation from the IETF `Idempotency-Key` draft warns, and ambiguous evidence is unknown.
+//! A check *fails* if the service did harm, such as a duplicate. It *warns* about a harmless deviation from the IETF
+//! `Idempotency-Key` draft, and is *unknown* if the evidence is ambiguous. Each trial is judged separately, and the
+//! check gets the most severe finding.
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
 //! effects, read through an option such as `--count`. A *control* sends the changed request under a fresh key, to show
 //! that the service accepts it at all.
 
 mod advice;
+mod after_error;
 mod diagnosis;
 mod history;
 mod repeat;
@@ -54,19 +57,20 @@ pub(super) struct Finding {
     pub(super) status: Status,
     pub(super) summary: String,
     pub(super) defect: Option<Defect>,
-    /// Set if the trial shows more than [`Cause::usual`] assumes.
+    /// The cause of the defect, if the trial itself shows one. Otherwise [`Cause::usual`] applies.
     pub(super) cause: Option<Cause>,
-    /// The index of the trial that shows it.
-    pub(super) trial: usize,
+    /// Which of the check's trials led to this finding.
+    pub(super) trial_index: usize,
 }
 
 impl Finding {
     pub(super) fn new(status: Status, summary: impl Into<String>) -> Self {
-        Self { status, summary: summary.into(), defect: None, cause: None, trial: 0 }
+        Self { status, summary: summary.into(), defect: None, cause: None, trial_index: 0 }
     }
 
-    fn because(self, cause: Cause) -> Self {
-        Self { cause: self.defect.map(|_| cause), ..self }
+    /// Only a defect has a cause, so any other finding stays as it is.
+    fn with_cause(self, cause: Cause) -> Self {
+        if self.defect.is_some() { Self { cause: Some(cause), ..self } } else { self }
     }
 }
 
@@ -86,12 +90,13 @@ fn fail(defect: Defect, summary: impl Into<String>) -> Finding {
     Finding { defect: Some(defect), ..Finding::new(Status::Fail, summary) }
 }
 
-/// A rule returns `Err` with its finding if it decides the trial, so that rules chain with `?`.
+/// A rule returns `Err` with its finding if it decides the trial, so that `?` skips the later rules.
+/// In a `Rule<Finding>`, `Ok` and `Err` both hold the result of the trial, and `Ok` need not be a pass.
 type Rule<T = ()> = Result<T, Finding>;
 
 /// The result of a check.
-pub(super) fn check(check: Check, observations: &Observations) -> Finding {
-    let worst = check_trials(check, observations);
+pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
+    let worst = worst_trial_finding(check, observations);
     // The responses can still prove a defect, but the user asked for a count and must not get a pass without one.
     if worst.status == Status::Fail {
         return worst;
@@ -104,21 +109,22 @@ pub(super) fn check(check: Check, observations: &Observations) -> Finding {
     }
 }
 
-/// The most severe finding among a check's trials, whatever has become of the count.
-pub(super) fn check_trials(check: Check, observations: &Observations) -> Finding {
-    worst(check, observations, |trial| observations.effects(trial))
+/// The most severe finding among a check's trials, even if the count has turned out to be unreliable.
+pub(super) fn worst_trial_finding(check: Check, observations: &Observations) -> Finding {
+    judge_trials(check, observations, |trial| observations.effects(trial))
 }
 
 /// Whether the responses alone prove a defect.
 pub(super) fn fails_without_count(check: Check, observations: &Observations) -> bool {
-    worst(check, observations, |_| None).status == Status::Fail
+    judge_trials(check, observations, |_| None).status == Status::Fail
 }
 
-/// The position, in order of first use, of a key whose own responses in a history are wrong.
-pub(super) fn suspect_operation(trial: &Trial, observations: &Observations) -> Option<usize> {
+/// Finds a key with wrong responses in a trial of `history`, which uses several keys. The first key used is number 0.
+pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -> Option<usize> {
     let judge = Judge { observations, comparison: &observations.comparison(), trial, effects: None };
     let operations = trial.by_key();
-    let duplicated = operations.iter().position(|operation| judge.of_operation(operation).no_duplicate().is_err());
+    let duplicated =
+        operations.iter().position(|operation| judge.narrowed_to(operation).ensure_no_duplicate().is_err());
     if duplicated.is_some() || judge.retry_is_answered() {
         return duplicated;
     }
@@ -127,15 +133,17 @@ pub(super) fn suspect_operation(trial: &Trial, observations: &Observations) -> O
     operations.iter().position(|operation| operation.first().key == trial.last().key)
 }
 
-fn worst(check: Check, observations: &Observations, effects: impl Fn(&Trial) -> Option<u64>) -> Finding {
-    let trials = observations.of(check);
+fn judge_trials(check: Check, observations: &Observations, effects_of: impl Fn(&Trial) -> Option<u64>) -> Finding {
+    let trials = observations.trials_of(check);
     let comparison = &observations.comparison();
     let mut worst = Finding::new(Status::Skipped, "not run");
     for (index, trial) in trials.iter().enumerate().filter(|(_, trial)| trial.first().role != Role::Control) {
-        let judge = Judge { observations, comparison, trial, effects: effects(trial) };
-        let (Ok(finding) | Err(finding)) = judge.decide(check, trials.get(index + 1));
+        let judge = Judge { observations, comparison, trial, effects: effects_of(trial) };
+        // In the checks that have a control, it directly follows the trial that it belongs to.
+        let control = trials.get(index + 1);
+        let (Ok(finding) | Err(finding)) = judge.decide(check, control);
         if finding.status > worst.status {
-            worst = Finding { trial: index, ..finding };
+            worst = Finding { trial_index: index, ..finding };
         }
     }
     worst
@@ -147,13 +155,13 @@ struct Judge<'a> {
     observations: &'a Observations,
     comparison: &'a Comparison,
     trial: &'a Trial,
-    /// `None` without a reliable count.
+    /// The trial's number of effects. `None` without a reliable count.
     effects: Option<u64>,
 }
 
 impl Judge<'_> {
     fn decide(&self, check: Check, control: Option<&Trial>) -> Rule<Finding> {
-        self.was_carried_out()?;
+        self.ensure_trial_was_carried_out()?;
         match check {
             Check::Replay => self.replay().map_err(|finding| self.explain_replay(finding)),
             Check::Concurrent => self.concurrent(),
@@ -174,37 +182,42 @@ impl Judge<'_> {
         }
     }
 
-    fn was_carried_out(&self) -> Rule {
+    fn ensure_trial_was_carried_out(&self) -> Rule {
         if let Some(problem) = &self.trial.problem {
             return Err(unknown(problem));
         }
         if let Ending::NotSent(problem) = &self.trial.last().ending {
             return Err(unknown(format!("a request was not sent: {problem}")));
         }
-        // More effects than keys prove a duplicate despite the rate limit. Without a count (`None`), nothing does.
-        if self.trial.last().is_rate_limited() && self.effects <= Some(self.trial.by_key().len() as u64) {
+        // A rate limit spoils the trial, unless more effects than keys have proved a duplicate anyway.
+        if self.trial.last().is_rate_limited() && !self.counted_more_than(self.trial.by_key().len() as u64) {
             return Err(unknown("the service answered 429; lift its rate limit for the probe, or raise --lock-wait"));
         }
         Ok(())
     }
 
+    /// Whether the trial had more than `limit` effects. `false` without a reliable count.
+    fn counted_more_than(&self, limit: u64) -> bool {
+        self.effects.is_some_and(|effects| effects > limit)
+    }
+
     /// The response to the trial's first request, which must be a new, successful operation.
-    fn original(&self) -> Rule<&Reply> {
+    fn require_first_success(&self) -> Rule<&Reply> {
         let first = self.trial.first();
         match first.success() {
-            None => Err(self.not_accepted()),
+            None => Err(self.not_accepted_finding()),
             Some(_) if self.effects == Some(0) => Err(unknown(NO_EFFECT)),
             Some(reply) => Ok(reply),
         }
     }
 
-    fn not_accepted(&self) -> Finding {
+    fn not_accepted_finding(&self) -> Finding {
         let status = self.trial.first().brief();
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }
 
-    /// Whether `reply` provably describes the same operation as `original`: by measured identifiers, and with no other
-    /// id or number that could belong to a second effect.
+    /// Whether `reply` provably describes the same operation as `original`. The fields that identify a result must
+    /// agree, and so must the id or the whole content, because any new id or number could belong to a second effect.
     fn is_same_result(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.relation(reply, original) == Relation::Same
             && (reply.names_same_object(original) || reply.has_same_content(original))

@@ -1,4 +1,8 @@
 //! Generates idempotency keys, and puts them into a header, a JSON body, a form or a query.
+//!
+//! The *sample* is the request as the user gave it, and shows where the key belongs. For example, with the body
+//! `{"order": {"idempotencyKey": "x"}}`, each generated key replaces the `x`. If the sample has no key, the probe adds
+//! an `Idempotency-Key` header, or the name given with `--key`.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -18,6 +22,7 @@ pub(super) fn random() -> u64 {
 /// A version 4 UUID, which some services require as the key.
 pub(super) fn uuid() -> String {
     let hex = format!("{:016x}{:016x}", random(), random());
+    // The fixed digits `4` and `a` are the version and the variant.
     format!("{}-{}-4{}-a{}-{}", &hex[..8], &hex[8..12], &hex[13..16], &hex[17..20], &hex[20..])
 }
 
@@ -40,21 +45,21 @@ impl KeyLocation {
     /// header. A name without a hyphen could equally be a field, so it is also added to a JSON body.
     pub(super) fn find(name: Option<&str>, headers: &HeaderMap, query: &str, body: &str) -> Result<Self, Error> {
         let mut location = Self::find_present(name, headers, query, body);
-        if location == Self::default() {
+        if location.is_nowhere() {
             let name = name.unwrap_or("Idempotency-Key");
             location.header = name.parse().ok();
             if is_json_object(body) && !name.contains(['-', ' ', ':']) {
                 location.json = field_path(name);
             }
         }
-        location.or_invalid()
+        location.require_somewhere()
     }
 
-    /// The same for the arguments of an MCP tool. If the key is absent, it is added as an argument, or without a name
-    /// to `_meta`, which no input schema rejects.
+    /// Finds the key in a sample call of an MCP tool. If it is absent, it is added under `name`. Without a `name`, it
+    /// is added to `_meta`, which no input schema rejects.
     pub(super) fn find_for_tool(name: Option<&str>, headers: &HeaderMap, arguments: &str) -> Result<Self, Error> {
         let mut location = Self::find_present(name, headers, "", arguments);
-        if location == Self::default() {
+        if location.is_nowhere() {
             let Some(name) = name else {
                 return Ok(Self { meta: Some("idempotencyKey".to_owned()), is_fallback: true, ..location });
             };
@@ -63,11 +68,14 @@ impl KeyLocation {
                 None => location.json = field_path(name),
             }
         }
-        location.or_invalid()
+        location.require_somewhere()
     }
 
     fn find_present(name: Option<&str>, headers: &HeaderMap, query: &str, body: &str) -> Self {
-        let is_key = |field: &str| name.map_or_else(|| fields::is_key(field), |name| name.eq_ignore_ascii_case(field));
+        let is_key = |field: &str| match name {
+            Some(name) => name.eq_ignore_ascii_case(field),
+            None => fields::is_key(field),
+        };
         let in_form = |form: &str| form.split('&').map(field_name).find(|field| is_key(field)).map(str::to_owned);
         Self {
             header: headers.keys().find(|header| is_key(header.as_str())).cloned(),
@@ -78,8 +86,12 @@ impl KeyLocation {
         }
     }
 
-    fn or_invalid(self) -> Result<Self, Error> {
-        if self == Self::default() {
+    fn is_nowhere(&self) -> bool {
+        *self == Self::default()
+    }
+
+    fn require_somewhere(self) -> Result<Self, Error> {
+        if self.is_nowhere() {
             return Err(Error::invalid("--key", "expected the name of a header or a field, such as Idempotency-Key"));
         }
         Ok(self)
@@ -116,7 +128,9 @@ impl KeyLocation {
     /// The JSON field that is to hold the key, if this body has no object to put it in.
     pub(super) fn unreachable_field(&self, body: &str) -> Option<String> {
         let path = self.json.as_ref()?;
-        json_text::set(body, path, Some("0")).is_none().then(|| path.join("."))
+        let dummy_key = Some("0");
+        let is_reachable = json_text::set(body, path, dummy_key).is_some();
+        if is_reachable { None } else { Some(path.join(".")) }
     }
 
     /// Sets the key in a body, or removes it if `key` is `None`. The rest of the body keeps its bytes.
@@ -130,10 +144,13 @@ impl KeyLocation {
             };
             return json_text::set(&body, path, key.map(as_json).as_deref()).unwrap_or(body);
         }
-        self.form.as_ref().map(|name| set_form_field(&body, name, key)).unwrap_or(body)
+        match &self.form {
+            Some(name) => set_form_field(&body, name, key),
+            None => body,
+        }
     }
 
-    /// The same for a path and query.
+    /// Sets the key in the query of a `target` such as `/run?ClientToken=1`, or removes it if `key` is `None`.
     pub(super) fn apply_to_path(&self, target: String, key: Option<&str>) -> String {
         let Some(name) = &self.query else { return target };
         let (path, query) = target.split_once('?').unwrap_or((&target, ""));
@@ -172,11 +189,12 @@ fn form_value(form: &str, name: &str) -> Option<String> {
     form.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')).map(str::to_owned)
 }
 
-/// Replaces the field in its place, or else adds it at the end.
+/// Replaces the field in its place, or else adds it at the end. Removes the field if `key` is `None`.
 fn set_form_field(form: &str, name: &str, key: Option<&str>) -> String {
     let field = key.map(|key| format!("{name}={key}"));
     let mut pairs: Vec<&str> = if form.is_empty() { Vec::new() } else { form.split('&').collect() };
     if !pairs.iter().any(|pair| field_name(pair) == name) {
+        // The bare name marks the place, and is replaced below like an existing field.
         pairs.push(name);
     }
     let pairs =
@@ -185,14 +203,20 @@ fn set_form_field(form: &str, name: &str, key: Option<&str>) -> String {
 }
 
 /// The path of a key in nested objects. An object's own members come first, in the order of their names.
-fn find_path(json: &str, is_key: &dyn Fn(&str) -> bool, depth: usize) -> Option<Vec<String>> {
-    let depth = depth.checked_sub(1)?;
+fn find_path(json: &str, is_key: &dyn Fn(&str) -> bool, depth_left: usize) -> Option<Vec<String>> {
+    let depth_left = depth_left.checked_sub(1)?;
     let members = json_text::members(json)?;
     let object: BTreeMap<String, &str> = members.iter().map(|member| (member.name(), member.value)).collect();
     if let Some(name) = object.keys().find(|name| is_key(name)) {
         return Some(vec![name.clone()]);
     }
-    object.iter().find_map(|(name, value)| Some([vec![name.clone()], find_path(value, is_key, depth)?].concat()))
+    for (name, value) in object {
+        if let Some(mut path) = find_path(value, is_key, depth_left) {
+            path.insert(0, name);
+            return Some(path);
+        }
+    }
+    None
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ use super::trial::{Exchange, Trial};
 /// How far the count can be trusted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Counting {
+    /// The user gave no way to count, or no write has been sent yet.
     #[default]
     Off,
     /// One operation raises the count by `unit`.
@@ -32,7 +33,7 @@ pub(super) struct Observations {
     pub(super) trials: BTreeMap<Check, Vec<Trial>>,
     /// Trials that no check rests on: tests of the count, and shorter histories that did not fail.
     pub(super) auxiliary: Vec<Trial>,
-    /// The repeats of a completed request that follow a duplicate, to find its cause.
+    /// Many repeats of one completed request. They are sent if a check finds a duplicate, to learn its cause.
     pub(super) diagnosis: Option<Trial>,
     /// Copies that were sent one after another while a request ran, to learn whether refusing one frees the key.
     pub(super) staggered: Vec<Trial>,
@@ -45,15 +46,16 @@ pub(super) struct Observations {
 }
 
 impl Observations {
-    pub(super) fn of(&self, check: Check) -> &[Trial] {
+    pub(super) fn trials_of(&self, check: Check) -> &[Trial] {
         self.trials.get(&check).map_or(&[], Vec::as_slice)
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = &Trial> {
+    pub(super) fn all_trials(&self) -> impl Iterator<Item = &Trial> {
         self.trials.values().flatten().chain(&self.auxiliary).chain(&self.diagnosis).chain(&self.staggered)
     }
 
-    /// A trial's effects in operations, if the count is reliable. A partial operation counts as one.
+    /// A trial's effects, if the count is reliable. If one order writes 3 rows, then 3 rows are one effect, and 4 to 6
+    /// rows are two.
     pub(super) fn effects(&self, trial: &Trial) -> Option<u64> {
         let Counting::Reliable { unit } = self.counting else { return None };
         trial.counted().map(|counted| counted.div_ceil(unit))
@@ -64,63 +66,91 @@ impl Observations {
         if let Counting::Reliable { unit } = self.counting { unit } else { 1 }
     }
 
-    /// The response to the very first request.
-    fn first_success(&self) -> Option<&Reply> {
-        self.of(Check::Replay).first()?.first().success()
+    /// The response to the very first request, which shows what a finished operation looks like.
+    fn usual_success(&self) -> Option<&Reply> {
+        self.trials_of(Check::Replay).first()?.first().success()
     }
 
     /// The responses to the separate operations of the calibration checks.
-    pub(super) fn samples(&self) -> Vec<&Reply> {
-        self.first_success().into_iter().chain(self.of(Check::NewKey).iter().flat_map(Trial::successes)).collect()
+    pub(super) fn calibration_successes(&self) -> Vec<&Reply> {
+        self.usual_success()
+            .into_iter()
+            .chain(self.trials_of(Check::NewKey).iter().flat_map(Trial::successes))
+            .collect()
     }
 
+    /// Whether any new operation of `new-key` succeeded after the very first request.
     pub(super) fn accepts_new_operations(&self) -> bool {
-        self.samples().len() > 1
+        self.calibration_successes().len() > 1
     }
 
+    /// Learns which fields of a response identify its result.
     pub(super) fn comparison(&self) -> Comparison {
-        let repeated: Vec<_> = self.of(Check::Replay).iter().flat_map(|trial| self.results(trial)).collect();
-        // A service that refuses an equal payload leaves `new-key` one sample short.
-        let later = [Check::Concurrent, Check::VolatileHeaders, Check::ReorderedJson].map(|check| self.of(check));
+        let repeated: Vec<_> = self.trials_of(Check::Replay).iter().flat_map(|trial| self.results(trial)).collect();
+
+        // `new-key` sends one payload twice. If the service refuses the second, a later check supplies that sample.
+        let later =
+            [Check::Concurrent, Check::VolatileHeaders, Check::ReorderedJson].map(|check| self.trials_of(check));
         let spares = later.into_iter().flatten().filter_map(|trial| self.results(trial).next());
-        let separate: Vec<_> = self.samples().into_iter().chain(spares).take(SAMPLES_MIN).collect();
+        let separate: Vec<_> = self.calibration_successes().into_iter().chain(spares).take(SAMPLES_MIN).collect();
         Comparison::learn(&separate, &repeated)
     }
 
     /// The successes of a trial that report a finished operation.
     pub(super) fn results<'a>(&'a self, trial: &'a Trial) -> impl Iterator<Item = &'a Reply> {
-        trial.successes().filter(|reply| self.first_success().is_none_or(|usual| !is_interim(reply, usual)))
+        trial.successes().filter(|reply| self.usual_success().is_none_or(|usual| !is_interim(reply, usual)))
     }
 
     /// Whether a retry got a final answer: the result, or the refusal that this service gives to every completed
     /// repeat.
     pub(super) fn is_answered(&self, retry: &Exchange) -> bool {
-        let trial = self.of(Check::Replay).first();
-        let (Some(reply), Some(trial)) = (retry.reply(), trial) else { return false };
-        let Some(original) = trial.first().success() else { return false };
+        let Some(reply) = retry.reply() else { return false };
+        let Some(replay_trial) = self.trials_of(Check::Replay).first() else { return false };
+        let Some(usual_success) = replay_trial.first().success() else { return false };
         if reply.is_success() {
-            return !is_interim(reply, original);
+            return !is_interim(reply, usual_success);
         }
-        // An error that contains the stored result may well mention an order that is "processing".
-        let is_usual = |usual: &Reply| {
-            is_final_refusal(usual, original) && reply.resembles(usual) && reply.is_temporary() == usual.is_temporary()
-        };
-        trial.last().reply().is_some_and(is_usual)
+
+        // The last retry of `replay` shows how the service answers a completed repeat. That answer may look temporary,
+        // if it quotes an order that is "processing". So `reply` need only match it in that respect.
+        let Some(usual_answer) = replay_trial.last().reply() else { return false };
+        is_final_refusal(usual_answer, usual_success)
+            && reply.resembles(usual_answer)
+            && reply.is_temporary() == usual_answer.is_temporary()
     }
 }
 
-/// Whether `reply` is a success that only stands in for a result, from a service that normally responds like `usual`.
+/// Whether the count was read after this request, and had risen since the previous reading.
+pub(super) fn raised_count(exchange: &Exchange) -> bool {
+    exchange.counted.is_some_and(|increase| increase > 0)
+}
+
+/// Whether the successful `reply` only says that the result is not ready, such as a 202 from a service whose `usual`
+/// success is a 201.
 pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
-    // A result in its usual form may well describe an order that is "processing".
+    // If the service always responds with 202, or in these words, that is its result.
+    if usual.status == Some(202) || reply.evidence.same_wording(&usual.evidence) {
+        return false;
+    }
+
+    let asks_to_wait = reply.status == Some(202) || (reply.retry_after.is_some() && usual.retry_after.is_none());
+    // A response with the usual fields is a result, even if it describes an order that is "processing".
     let reports_progress =
         reply.mentions_progress && !usual.mentions_progress && !reply.fields.has_same_paths(&usual.fields);
-    let asks_to_wait = reply.status == Some(202) || (reply.retry_after.is_some() && usual.retry_after.is_none());
-    // If the service always responds with 202, or in these words, that is its result.
-    usual.status != Some(202) && !reply.evidence.same_wording(&usual.evidence) && (asks_to_wait || reports_progress)
+    asks_to_wait || reports_progress
 }
 
 /// Whether `reply` refuses a repeat of `original` for good, and not because the key is still locked.
 pub(super) fn is_final_refusal(reply: &Reply, original: &Reply) -> bool {
+    if !reply.is_refusal() {
+        return false;
+    }
+    if !reply.is_temporary() {
+        return true;
+    }
+
+    // A 409 that contains the stored order looks temporary if that order is "processing". It is final all the same,
+    // unless it asks the client to come back.
     let has_result = reply.has_same_content(original) || reply.names_same_object(original);
-    reply.is_refusal() && (!reply.is_temporary() || (has_result && reply.retry_after.is_none()))
+    has_result && reply.retry_after.is_none()
 }

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use super::Check;
 use super::target::{Target, duration};
 
-/// The final test of the count, apart from its one request.
-const ENDING: Duration = Duration::from_secs(1);
+/// A run ends by testing its count of effects: it stays idle for about this long, and then sends one more request.
+const FINAL_IDLE_TIME: Duration = Duration::from_secs(1);
 
 /// The state of a running probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub struct Progress {
     pub remaining: Option<Duration>,
 }
 
-/// What one response and one wait for the count take.
+/// How long one response takes, and one wait for the count of effects.
 #[derive(Clone, Copy)]
 pub(super) struct Pace {
     pub(super) response: Duration,
@@ -31,47 +31,62 @@ pub(super) struct Pace {
 }
 
 #[derive(Clone, Copy)]
-struct Running {
+struct RunningCheck {
     progress: Progress,
-    /// When this check should end, and the time of all later ones.
-    estimate: Option<(Instant, Duration)>,
+    estimate: Option<Estimate>,
+}
+
+#[derive(Clone, Copy)]
+struct Estimate {
+    check_ends_at: Instant,
+    time_after_check: Duration,
+}
+
+impl Estimate {
+    fn remaining(self) -> Duration {
+        self.check_ends_at.saturating_duration_since(Instant::now()) + self.time_after_check
+    }
 }
 
 /// Reports progress when a check begins, and on request.
 pub(super) struct Tracker<'a> {
-    report: RefCell<&'a mut dyn FnMut(Progress)>,
-    running: Cell<Option<Running>>,
+    callback: RefCell<&'a mut dyn FnMut(Progress)>,
+    running: Cell<Option<RunningCheck>>,
 }
 
 impl<'a> Tracker<'a> {
-    pub(super) fn new(report: &'a mut dyn FnMut(Progress)) -> Self {
-        Self { report: RefCell::new(report), running: Cell::new(None) }
+    pub(super) fn new(callback: &'a mut dyn FnMut(Progress)) -> Self {
+        Self { callback: RefCell::new(callback), running: Cell::new(None) }
     }
 
     pub(super) fn begin(&self, check: Check, target: &Target, pace: Option<Pace>) {
         let number = target.checks().take_while(|earlier| *earlier != check).count() + 1;
         let estimate = pace.map(|pace| {
-            let later: Duration = target.checks().skip(number).map(|check| time(check, target, pace)).sum();
-            (Instant::now() + time(check, target, pace), later + pace.response + ENDING)
+            let later_checks: Duration =
+                target.checks().skip(number).map(|check| estimated_time(check, target, pace)).sum();
+            Estimate {
+                check_ends_at: Instant::now() + estimated_time(check, target, pace),
+                time_after_check: later_checks + pace.response + FINAL_IDLE_TIME,
+            }
         });
         let progress = Progress { check, number, total: target.checks().count(), remaining: None };
-        self.running.set(Some(Running { progress, estimate }));
+        self.running.set(Some(RunningCheck { progress, estimate }));
         self.report();
     }
 
     pub(super) fn report(&self) {
-        if let Some(Running { progress, estimate }) = self.running.get() {
-            let remaining = estimate.map(|(end, later)| end.saturating_duration_since(Instant::now()) + later);
-            self.report.borrow_mut()(Progress { remaining, ..progress });
+        if let Some(RunningCheck { progress, estimate }) = self.running.get() {
+            let remaining = estimate.map(Estimate::remaining);
+            self.callback.borrow_mut()(Progress { remaining, ..progress });
         }
     }
 }
 
-fn time(check: Check, target: &Target, pace: Pace) -> Duration {
-    let (responses, counts) = check.typical_cost();
+fn estimated_time(check: Check, target: &Target, pace: Pace) -> Duration {
+    let cost = check.typical_cost();
     let wait = match target.options.retention {
         Some(retention) if check == Check::Retention => duration(retention),
         _ => Duration::ZERO,
     };
-    pace.response * responses + pace.count * counts + wait
+    pace.response * cost.response_times + pace.count * cost.waits_for_count + wait
 }

@@ -4,7 +4,14 @@
 //! and which of several overlapping requests wrote, are estimates.
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. An *exchange* is one request and how it
-//! ended.
+//! ended. A *task* is an intended operation, and a trace calls every effect a *charge*.
+//!
+//! Each exchange becomes five phases. For a request that took 100 ms, they are:
+//!
+//! ```text
+//! 0 ms    20 ms     60 ms     80 ms      100 ms
+//! Send    Arrive    Commit    Respond    End
+//! ```
 
 mod attribution;
 
@@ -32,7 +39,7 @@ impl Report {
     /// For each check that ran, the trace of the trial that decided it.
     pub fn traces(&self) -> impl Iterator<Item = (Check, Trace)> {
         self.findings.iter().filter_map(|(&check, finding)| {
-            Some((check, build(check, finding, self.trial(check)?, &self.observations)))
+            Some((check, build_trace(check, finding, self.deciding_trial(check)?, &self.observations)))
         })
     }
 }
@@ -61,7 +68,7 @@ fn args(request: &Exchange) -> Args {
 
 /// Identifies the intended operation of a request within its trial.
 #[derive(PartialEq, Eq)]
-struct TaskName<'a> {
+struct TaskIdentity<'a> {
     key: Option<&'a str>,
     /// Whether another user or endpoint makes it a separate operation under the same key.
     is_other_scope: bool,
@@ -69,8 +76,8 @@ struct TaskName<'a> {
     is_other_keyless_body: bool,
 }
 
-fn task(request: &Exchange) -> TaskName<'_> {
-    TaskName {
+fn task_of(request: &Exchange) -> TaskIdentity<'_> {
+    TaskIdentity {
         key: request.key.as_deref(),
         is_other_scope: matches!(request.role, Role::OtherUser | Role::OtherUrl),
         is_other_keyless_body: request.key.is_none() && request.role == Role::OtherBody,
@@ -87,14 +94,14 @@ enum Phase {
     End,
 }
 
-fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observations) -> Trace {
+fn build_trace(check: Check, finding: &Finding, trial: &Trial, observations: &Observations) -> Trace {
     let mut scenario = scenario("", trial.first());
-    // The run screen's title is "source × fault".
+    // The run screen's title is "source × fault", so this makes it "probe × replay", for example.
     scenario.fault.name = Text::new(&check.to_string());
     let mut builder = Builder {
         trace: Trace::new(Arc::new(scenario)),
         trial,
-        effects: attribute_effects(trial, observations.counting),
+        effects_per_exchange: attribute_effects(trial, observations.counting),
         keys: BTreeMap::new(),
         requests: BTreeMap::new(),
         responses: BTreeMap::new(),
@@ -103,49 +110,58 @@ fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observat
         now: Time::ZERO,
     };
 
+    // Exchanges may overlap, so their phases are merged by time.
     let mut steps = Vec::new();
     for index in 0..trial.exchanges.len() {
         for phase in [Phase::Send, Phase::Arrive, Phase::Commit, Phase::Respond, Phase::End] {
-            steps.push((builder.offset(index, phase), phase, index));
+            steps.push((builder.time_of(index, phase), phase, index));
         }
     }
     steps.sort_unstable();
     for (offset, phase, index) in steps {
         builder.now = Time::from_ms(millis(offset));
-        builder.step(index, phase);
+        builder.record_phase(index, phase);
     }
 
     let succeeded = trial.successes().next().is_some();
     let report = if succeeded { trace::Report::Completed } else { trace::Report::UnknownEscalate };
     builder.record(EventKind::Reported(report));
     builder.record(EventKind::Ended { never_landed: 0 });
+
+    // In a wrong replay, one task got the response of another, and so had no effect.
+    let tasks_missing = usize::from(finding.defect == Some(Defect::WrongReplay));
     builder.trace.observe(Observed {
         ledger_known: observations.effects(trial).is_some() && trial.problem.is_none(),
         promise_known: false,
-        tasks_missing: (finding.defect == Some(Defect::WrongReplay)).into(),
+        tasks_missing,
         notes: vec![Text::new(&format!("{check}: {}: {}.", finding.status, finding.summary)), Text::new(ESTIMATES)],
         ..Observed::whole(Text::new("probe"))
     });
     builder.trace
 }
 
-/// Records phases in time order. Its maps are keyed by exchange index.
+/// Records phases in time order. Each `index`, and each `usize` key of a map, is a position in `trial.exchanges`.
 struct Builder<'a> {
     trace: Trace,
     trial: &'a Trial,
-    effects: Vec<u64>,
+    effects_per_exchange: Vec<u64>,
     keys: BTreeMap<&'a str, Key>,
     requests: BTreeMap<usize, MessageId>,
     responses: BTreeMap<usize, MessageId>,
     charges: BTreeMap<usize, ChargeId>,
     /// Tasks are numbered in the order of their first effect.
-    effects_per_task: Vec<(TaskName<'a>, u32)>,
+    effects_per_task: Vec<TaskEffects<'a>>,
     now: Time,
 }
 
-impl Builder<'_> {
+struct TaskEffects<'a> {
+    task: TaskIdentity<'a>,
+    count: u32,
+}
+
+impl<'a> Builder<'a> {
     /// The time of a phase since the trial began. Each direction is drawn as a fifth of the round trip.
-    fn offset(&self, index: usize, phase: Phase) -> Duration {
+    fn time_of(&self, index: usize, phase: Phase) -> Duration {
         let exchange = &self.trial.exchanges[index];
         let fifths = match phase {
             Phase::Send => 0,
@@ -158,33 +174,30 @@ impl Builder<'_> {
             + exchange.ended.saturating_sub(exchange.sent) * fifths / 5
     }
 
-    fn step(&mut self, index: usize, phase: Phase) {
+    fn record_phase(&mut self, index: usize, phase: Phase) {
         let exchange = &self.trial.exchanges[index];
-        let attempt = number(index + 1);
-        let key = exchange
-            .key
-            .as_deref()
-            .map(|text| *self.keys.entry(text).or_insert_with(|| Key::Given(self.trace.learn_key(Text::new(text)))));
+        let attempt = to_u32(index + 1);
+        let key = exchange.key.as_deref().map(|text| self.intern_key(text));
 
         match phase {
             Phase::Send => {
-                let is_changed = task(exchange).is_other_scope || exchange.body != self.trial.first().body;
+                let is_changed = task_of(exchange).is_other_scope || exchange.body != self.trial.first().body;
                 let args = if is_changed { self.trace.learn_args(args(exchange)) } else { ArgsId::default() };
                 self.record(EventKind::AttemptStarted { attempt, key, times_out_at: None });
                 let payload = Payload::Request { attempt, call: attempt, copy_of: None, key, args };
-                let id = self.send(payload, self.offset(index, Phase::Arrive));
+                let id = self.send(payload, self.time_of(index, Phase::Arrive));
                 self.requests.insert(index, id);
             }
             Phase::Arrive => self.record(EventKind::Arrived(self.requests[&index])),
             Phase::Commit => {
-                for _ in 0..self.effects[index] {
+                for _ in 0..self.effects_per_exchange[index] {
                     self.commit(index, key);
                 }
             }
             Phase::Respond => {
-                if let Some(answer) = self.answer(index) {
+                if let Some(answer) = self.record_decision(index) {
                     let payload = Payload::Response { to: self.requests[&index], attempt, call: attempt, answer };
-                    let id = self.send(payload, self.offset(index, Phase::End));
+                    let id = self.send(payload, self.time_of(index, Phase::End));
                     self.responses.insert(index, id);
                 }
             }
@@ -195,30 +208,35 @@ impl Builder<'_> {
         }
     }
 
+    fn intern_key(&mut self, text: &'a str) -> Key {
+        *self.keys.entry(text).or_insert_with(|| Key::Given(self.trace.learn_key(Text::new(text))))
+    }
+
     fn commit(&mut self, index: usize, key: Option<Key>) {
-        let name = task(&self.trial.exchanges[index]);
-        let charge = ChargeId::from_index(self.effects_per_task.iter().map(|(_, effects)| effects).sum());
-        let task = self.effects_per_task.iter().position(|(known, _)| *known == name).unwrap_or_else(|| {
-            self.effects_per_task.push((name, 0));
-            self.effects_per_task.len() - 1
-        });
-        self.effects_per_task[task].1 += 1;
+        let effects_so_far = self.effects_per_task.iter().map(|effects| effects.count).sum();
+        let charge = ChargeId::from_index(effects_so_far);
         self.charges.insert(index, charge);
 
-        let nth = Some(self.effects_per_task[task].1);
+        let task_index = self.find_or_add_task(task_of(&self.trial.exchanges[index]));
+        self.effects_per_task[task_index].count += 1;
+
+        let task = TaskId::from_index(to_u32(task_index));
+        let nth = Some(self.effects_per_task[task_index].count);
         let request = self.requests[&index];
-        self.record(EventKind::Committed {
-            charge,
-            request,
-            key,
-            task: TaskId::from_index(number(task)),
-            nth,
-            earlier: false,
-        });
+        self.record(EventKind::Committed { charge, request, key, task, nth, earlier: false });
+    }
+
+    /// Returns the task's position in `effects_per_task`.
+    fn find_or_add_task(&mut self, task: TaskIdentity<'a>) -> usize {
+        if let Some(position) = self.effects_per_task.iter().position(|effects| effects.task == task) {
+            return position;
+        }
+        self.effects_per_task.push(TaskEffects { task, count: 0 });
+        self.effects_per_task.len() - 1
     }
 
     /// Records the service's decision, and returns the response if the probe saw one.
-    fn answer(&mut self, index: usize) -> Option<Response> {
+    fn record_decision(&mut self, index: usize) -> Option<Response> {
         let request = self.requests[&index];
         let reply = match &self.trial.exchanges[index].ending {
             Ending::Reply(reply) => reply,
@@ -228,9 +246,9 @@ impl Builder<'_> {
         };
 
         if reply.is_success() {
-            let own = self.charges.get(&index).copied();
-            let charge = own.or_else(|| self.likeliest_original(&self.trial.exchanges[index], reply));
-            let replayed = own.is_none() && charge.is_some();
+            let new_charge = self.charges.get(&index).copied();
+            let charge = new_charge.or_else(|| self.likeliest_original(&self.trial.exchanges[index], reply));
+            let replayed = new_charge.is_none() && charge.is_some();
             if replayed {
                 self.record(EventKind::Replayed { charge, request });
             }
@@ -245,18 +263,20 @@ impl Builder<'_> {
         }
     }
 
-    /// The effect that a replay most likely reports. The same key counts most, then the same response, then the order.
+    /// The effect that a replay most likely reports. An effect under the same key is preferred, then one whose request
+    /// got the same response, and then that of the earliest request.
     fn likeliest_original(&self, repeat: &Exchange, reply: &Reply) -> Option<ChargeId> {
         let (_, charge) = self.charges.iter().min_by_key(|(index, _)| {
             let writer = &self.trial.exchanges[**index];
             let has_same_response = writer.success().is_some_and(|original| original.has_same_content(reply));
+            // `false` sorts first.
             (writer.key != repeat.key, !has_same_response)
         })?;
         Some(*charge)
     }
 
     fn send(&mut self, payload: Payload, arrives: Duration) -> MessageId {
-        let id = MessageId::from_index(number(self.trace.messages().len()));
+        let id = MessageId::from_index(to_u32(self.trace.messages().len()));
         let delivery = Delivery::Arrives(Time::from_ms(millis(arrives)));
         self.record(EventKind::Sent(Message { id, agent: AgentId::default(), sent_at: self.now, delivery, payload }));
         id
@@ -267,6 +287,6 @@ impl Builder<'_> {
     }
 }
 
-fn number(index: usize) -> u32 {
+fn to_u32(index: usize) -> u32 {
     u32::try_from(index).expect("a trial has few requests")
 }

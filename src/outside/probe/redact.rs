@@ -17,6 +17,7 @@ pub(super) struct Redactor {
 }
 
 impl Redactor {
+    /// Declares the possible secrets in the options to the masker, so that they are masked wherever they reappear.
     pub(super) fn new(options: &Options) -> Self {
         let mut declared = Declared::default();
         let headers = options.headers.iter().chain(&options.other_user).chain(&options.count_headers);
@@ -27,6 +28,7 @@ impl Redactor {
             declared.add_query(url);
         }
         for body in options.data.iter().chain(&options.other_data).chain(&options.failing_data) {
+            // A bare placeholder, as in `{"n": {{unique}}}`, is not valid JSON until it is filled.
             let body = body.replace("{{unique}}", "1");
             match read_json(&body) {
                 Some(json) => declared.add_json(&json, false),
@@ -55,7 +57,7 @@ impl Redactor {
         };
         self.mask(|pass| pass.value(&mut json));
 
-        // A declared secret may be echoed as a number.
+        // A declared secret may be echoed as a number, as in `{"echo": 918273}`, so mask the JSON text as well.
         let mut text = json_text::write_like(&json, body.trim());
         self.mask(|pass| pass.declared(&mut text));
         excerpt(&text)
@@ -74,6 +76,7 @@ pub(super) fn unmasked_excerpt(body: &str) -> String {
     }
 }
 
+/// `None` for invalid JSON. `serde_json` only checks the syntax, because its `Value` rejects numbers such as `1e999`.
 fn read_json(body: &str) -> Option<Value> {
     serde_json::from_str::<IgnoredAny>(body).ok()?;
     Some(json_text::read(body.trim(), json_text::DEPTH_MAX))

@@ -7,15 +7,16 @@ use crate::evidence::json_text::{self, DEPTH_MAX, Member};
 /// Reverses the members of each object and changes the spacing. Numbers and strings keep their spelling.
 pub(super) fn reorder(json: &str) -> String {
     let reordered = rewrite(json.trim(), DEPTH_MAX);
+    // The bytes must differ even if there is nothing to reorder, as in `{"a": 1}`.
     if reordered == json { format!(" {json}") } else { reordered }
 }
 
-fn rewrite(json: &str, depth: usize) -> String {
-    if depth == 0 {
+fn rewrite(json: &str, depth_left: usize) -> String {
+    if depth_left == 0 {
         return json.to_owned();
     }
     if let Some(members) = json_text::members(json) {
-        let text = |member: &Member<'_>| format!("{}: {}", member.quoted_name, rewrite(member.value, depth - 1));
+        let text = |member: &Member<'_>| format!("{}: {}", member.quoted_name, rewrite(member.value, depth_left - 1));
         // Of several members with one name, the last counts. They keep their order, so that the value stays the same.
         let mut seen = HashSet::new();
         let has_repeated_name = !members.iter().all(|member| seen.insert(member.name()));
@@ -27,7 +28,7 @@ fn rewrite(json: &str, depth: usize) -> String {
     }
     match json_text::items(json) {
         Some(items) => {
-            format!("[{}]", items.iter().map(|item| rewrite(item, depth - 1)).collect::<Vec<_>>().join(", "))
+            format!("[{}]", items.iter().map(|item| rewrite(item, depth_left - 1)).collect::<Vec<_>>().join(", "))
         }
         None => json.to_owned(),
     }

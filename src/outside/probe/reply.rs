@@ -1,4 +1,7 @@
 //! A response, classified and redacted.
+//!
+//! The probe keeps masked excerpts of a response to show in reports, and fingerprints to compare with other responses.
+//! A response *names an object* if it has an id or a `Location`, such as `{"id": 7}` or `/orders/7`.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -23,30 +26,35 @@ use crate::mcp::outcome;
 pub(super) struct Reply {
     /// The HTTP status. `None` for an MCP server that responds on its standard output.
     pub(super) status: Option<u16>,
+    /// Fingerprints of the id, the `Location` and the body as a whole.
     pub(super) evidence: evidence::Response,
     /// The kind of failure, such as a timeout or a refusal. `None` for a success.
     pub(super) failure: Option<Rule>,
+    /// Fingerprints of the single fields.
     pub(super) fields: Fields,
-    /// Whether it is a JSON-RPC response under a 2xx status or none, so that the status says nothing.
+    /// Whether it answers an MCP tool call, with a 2xx status or over stdio. Only the body then shows a failure.
     pub(super) is_tool_result: bool,
     /// Whether it has a header such as `Idempotent-Replayed: true`.
     pub(super) is_marked_replay: bool,
+    /// Whether the body has words such as "in progress".
     pub(super) mentions_progress: bool,
-    /// Whether it is a 409 or a tool error that does not say that the first request has finished. The draft's only
-    /// meaning for 409 is "still in progress".
+    /// Whether it is a 409 or a tool error that does not say that the first request has finished. In the IETF
+    /// `Idempotency-Key` draft, 409 only means "still in progress".
     pub(super) may_be_lock: bool,
     pub(super) retry_after: Option<Duration>,
-    /// The `Location` header without its query, and the start of the body. Both are masked, and only for display.
+    /// The `Location` header without its query, masked for display.
     pub(super) location: Option<String>,
+    /// The start of the body, masked for display.
     pub(super) excerpt: String,
-    /// The same two before masking, which must not make different responses look equal.
-    pub(super) location_id: Option<Fingerprint>,
+    /// Taken from the unmasked `location`, because masking could make different responses look equal.
+    pub(super) location_fingerprint: Option<Fingerprint>,
+    /// Only for comparisons. It must never be shown.
     unmasked_excerpt: String,
 }
 
 impl Reply {
-    /// Reads a response. The request's generated values are erased from the evidence and the fields, because an echo of
-    /// them does not identify an effect.
+    /// Reads a response. To make it *comparable*, the key and the values of `{{unique}}` and `{{uuid}}` are erased.
+    /// An echo of them differs between operations, as an id does, but does not identify an effect.
     pub(super) fn new(response: &Response<Bytes>, request: &Request, redactor: &Redactor) -> Self {
         let operation = &request.operation;
         let status = response.status().as_u16();
@@ -55,22 +63,22 @@ impl Reply {
 
         let body = body_text(response, message.as_ref());
         let shown_body = body.as_deref().unwrap_or("(undecodable body)");
-        let erased_body = body.as_deref().map(|body| operation.erase(body));
-        let content = erased_body.as_deref().unwrap_or_default();
+        let comparable_body = body.as_deref().map(|body| operation.erase(body));
+        let content = comparable_body.as_deref().unwrap_or_default();
         let json = payload::parse(content.as_bytes()).unwrap_or_else(|| content.into());
 
-        let erased_headers: Vec<_> =
+        let comparable_headers: Vec<_> =
             client::header_pairs(response.headers()).map(|(name, value)| (name, operation.erase(value))).collect();
         let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
-        let erased_location = location.map(|location| operation.erase(location));
-        let bare_location = location.and_then(|location| location.split('?').next());
+        let comparable_location = location.map(|location| operation.erase(location));
+        let location_without_query = location.and_then(|location| location.split('?').next());
 
         let evidence = if is_tool_result {
-            let erased_message = message.as_ref().map(|message| Message::parse(operation.erase(&message.text)));
-            outcome::classify(response.status(), response.headers(), erased_message.as_ref())
+            let comparable_message = message.as_ref().map(|message| Message::parse(operation.erase(&message.text)));
+            outcome::classify(response.status(), response.headers(), comparable_message.as_ref())
         } else {
-            let headers = erased_headers.iter().map(|(name, value)| (*name, value.as_str()));
-            evidence::Response::http(status, headers, erased_body.as_deref().map(str::as_bytes))
+            let headers = comparable_headers.iter().map(|(name, value)| (*name, value.as_str()));
+            evidence::Response::http(status, headers, comparable_body.as_deref().map(str::as_bytes))
         };
         let input = match &message {
             Some(message) => Input::Rpc(&message.json),
@@ -78,7 +86,7 @@ impl Reply {
         };
         let failure = if evidence.outcome.looks_successful() { None } else { Some(failure_rule(input, request)) };
 
-        let has_replay_header = erased_headers.iter().any(|(name, value)| fields::marks_replay(name, value));
+        let has_replay_header = comparable_headers.iter().any(|(name, value)| fields::marks_replay(name, value));
         let has_replay_meta =
             message.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true);
 
@@ -86,15 +94,15 @@ impl Reply {
             status: matches!(request.endpoint, Endpoint::Http(_)).then_some(status),
             evidence,
             failure,
-            fields: Fields::new(&json, erased_location.as_deref()),
+            fields: Fields::new(&json, comparable_location.as_deref()),
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
             mentions_progress: reader::mentions_progress(content),
             may_be_lock: (status == 409 || is_tool_result) && !reader::reports_completion(content),
             retry_after: retry_after(response.headers()),
-            location: bare_location.map(|location| redactor.text(location)),
+            location: location_without_query.map(|location| redactor.text(location)),
             excerpt: redactor.body(shown_body),
-            location_id: bare_location.map(Fingerprint::of),
+            location_fingerprint: location_without_query.map(Fingerprint::of),
             unmasked_excerpt: unmasked_excerpt(shown_body),
         }
     }
@@ -105,10 +113,10 @@ impl Reply {
 
     /// Whether the service declined the request, for a reason other than a rate limit, a timeout or its own failure.
     pub(super) fn is_refusal(&self) -> bool {
-        self.status != Some(429)
-            && self
-                .failure
-                .is_some_and(|rule| !matches!(rule, Rule::ServerError(_) | Rule::InternalError | Rule::Timeout))
+        match self.failure {
+            None | Some(Rule::ServerError(_) | Rule::InternalError | Rule::Timeout) => false,
+            Some(_) => self.status != Some(429),
+        }
     }
 
     /// Whether it was refused before any effect.
@@ -118,10 +126,10 @@ impl Reply {
 
     /// Whether it is an error that may have followed an effect of its own request.
     pub(super) fn may_hide_effect(&self) -> bool {
-        self.failure.is_some_and(|rule| rule.kind() >= Kind::OrdinaryError)
+        self.failure.is_some_and(|rule| matches!(rule.kind(), Kind::OrdinaryError | Kind::AmbiguousError))
     }
 
-    /// Whether it asks the client to come back later.
+    /// Whether it asks the client to come back later. Status 423 is "Locked", and 425 is "Too Early".
     pub(super) fn is_temporary(&self) -> bool {
         !self.is_success()
             && (self.retry_after.is_some() || matches!(self.status, Some(423 | 425)) || self.mentions_progress)
@@ -141,8 +149,9 @@ impl Reply {
         !other.unmasked_excerpt.is_empty() && self.unmasked_excerpt.contains(&other.unmasked_excerpt)
     }
 
-    /// Whether it has an id or a `Location`. Only such a response can be compared with any, itself included.
+    /// Whether it has an id or a `Location`.
     pub(super) fn names_object(&self) -> bool {
+        // A response with neither matches no response, not even itself.
         self.names_same_object(self)
     }
 
@@ -154,7 +163,8 @@ impl Reply {
         self.evidence.same_object(&other.evidence) == Some(false)
     }
 
-    /// Whether this is the same kind of response, possibly about another object.
+    /// Whether this is the same kind of response, possibly about another object, like "409, order 1 exists" and
+    /// "409, order 2 exists".
     pub(super) fn resembles(&self, other: &Self) -> bool {
         self.status == other.status
             && self.failure == other.failure
@@ -163,14 +173,13 @@ impl Reply {
 
     /// The kind of response, for use in a sentence.
     pub(super) fn brief(&self) -> String {
-        match self.status {
-            Some(status @ ..300) if !self.is_tool_result && !self.is_success() => {
-                format!("{status} with an error body")
-            }
-            Some(status) if !self.is_tool_result => status.to_string(),
-            _ if self.is_success() => "a result".to_owned(),
-            _ => "an error".to_owned(),
+        if !self.is_tool_result
+            && let Some(status) = self.status
+        {
+            let has_error_body = status < 300 && !self.is_success();
+            return if has_error_body { format!("{status} with an error body") } else { status.to_string() };
         }
+        if self.is_success() { "a result".to_owned() } else { "an error".to_owned() }
     }
 }
 
@@ -199,12 +208,15 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     if let Ok(seconds) = text.parse() {
         return Duration::try_from_secs_f64(seconds).ok();
     }
-    let date = |text: &str| {
-        let seconds = chrono::DateTime::parse_from_rfc2822(text).ok()?.timestamp();
-        UNIX_EPOCH.checked_add(Duration::from_secs(seconds.try_into().ok()?))
-    };
-    let now = headers.get(DATE).and_then(|now| date(now.to_str().ok()?)).unwrap_or_else(SystemTime::now);
-    Some(date(text)?.duration_since(now).unwrap_or_default())
+
+    let service_time = headers.get(DATE).and_then(|date| parse_http_date(date.to_str().ok()?));
+    let now = service_time.unwrap_or_else(SystemTime::now);
+    Some(parse_http_date(text)?.duration_since(now).unwrap_or_default())
+}
+
+fn parse_http_date(text: &str) -> Option<SystemTime> {
+    let seconds = chrono::DateTime::parse_from_rfc2822(text).ok()?.timestamp();
+    UNIX_EPOCH.checked_add(Duration::from_secs(seconds.try_into().ok()?))
 }
 
 #[cfg(test)]

@@ -45,7 +45,7 @@ impl Report {
     pub(super) fn new(target: &Target, observations: Observations) -> Self {
         let finding = |check: Check| match check.skip_reason(&target.options) {
             Some(reason) => Finding::new(Status::Skipped, reason),
-            None => judge::check(check, &observations),
+            None => judge::finding_of(check, &observations),
         };
         let findings = Check::all().map(|check| (check, finding(check))).collect();
         Self {
@@ -78,9 +78,13 @@ impl Report {
     }
 
     /// The trial that decided a check; `None` if the check was skipped.
-    pub(super) fn trial(&self, check: Check) -> Option<&Trial> {
+    pub(super) fn deciding_trial(&self, check: Check) -> Option<&Trial> {
         let finding = &self.findings[&check];
-        if finding.status == Status::Skipped { None } else { self.observations.of(check).get(finding.trial) }
+        if finding.status == Status::Skipped {
+            None
+        } else {
+            self.observations.trials_of(check).get(finding.trial_index)
+        }
     }
 
     /// Each cause once, with the checks that it explains.
@@ -95,27 +99,27 @@ impl Report {
         groups
     }
 
-    fn count(&self, status: Status) -> usize {
+    fn count_checks_with(&self, status: Status) -> usize {
         self.findings.values().filter(|finding| finding.status == status).count()
     }
 
     fn requests_sent(&self) -> usize {
-        self.observations.all().map(|trial| trial.exchanges.len() + trial.resent).sum()
+        self.observations.all_trials().map(|trial| trial.exchanges.len() + trial.resent).sum()
     }
 
-    /// The total increase of the count, if it was reliable.
+    /// The effects of all trials, if they were counted reliably.
     fn effects(&self) -> Option<u64> {
-        self.observations.all().map(|trial| self.observations.effects(trial)).sum()
+        self.observations.all_trials().map(|trial| self.observations.effects(trial)).sum()
     }
 
     fn totals(&self) -> String {
-        let present = Status::VARIANTS.iter().rev().filter(|status| self.count(**status) > 0);
-        let counts: Vec<_> = present.map(|status| format!("{} {status}", self.count(*status))).collect();
+        let present = Status::VARIANTS.iter().rev().filter(|status| self.count_checks_with(**status) > 0);
+        let counts: Vec<_> = present.map(|status| format!("{} {status}", self.count_checks_with(*status))).collect();
         format!("{}. Sent {} of at most {} write requests.", counts.join(", "), self.requests_sent(), self.requests_max)
     }
 
     /// States the evidence that the results rest on.
-    fn evidence(&self) -> String {
+    fn evidence_note(&self) -> String {
         let total = self.effects().map(|effects| format!(": {effects} in total")).unwrap_or_default();
         match self.observations.counting {
             Counting::Off => {

@@ -9,8 +9,11 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use super::STORE_WAIT;
-use crate::probe::catalog::{COPIES, HANG_UPS, INTERRUPTION_WAITS_MAX, INTERRUPTIONS, REPLAYS, ROUNDS, SPLIT_ROUNDS};
-use crate::probe::observations::{is_final_refusal, is_interim};
+use crate::probe::catalog::{
+    COPIES, DISCONNECT_WAITS_MAX, HANG_UPS_RETRIED_AT_ONCE, HANG_UPS_RETRIED_LATER, REPLAYS, ROUNDS,
+    SECOND_INSTANCE_ROUNDS,
+};
+use crate::probe::observations::{is_final_refusal, is_interim, raised_count};
 use crate::probe::reorder::reorder;
 use crate::probe::reply::Reply;
 use crate::probe::runner::{POLL_INTERVAL, Runner};
@@ -19,6 +22,9 @@ use crate::probe::template::Template;
 use crate::probe::transport::{Delivery, Release};
 use crate::probe::trial::{Exchange, Role, Trial};
 use crate::probe::{Check, Error};
+
+/// After a 429, a race ends after this many rounds, because each round uses up a whole period of the rate limit.
+const RATE_LIMITED_ROUNDS: usize = SECOND_INSTANCE_ROUNDS;
 
 /// When the retry follows a hang-up.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,6 +38,14 @@ struct HangUp {
     role: Role,
     delivery: Delivery,
     retry: RetryTime,
+}
+
+/// Whether a trial of `disconnect` tested anything.
+#[derive(PartialEq, Eq)]
+enum Coverage {
+    Tested,
+    /// The retry got 429, so the abandoned request may have got 429 too, and never reached the handler.
+    MaybeRateLimited,
 }
 
 impl Runner<'_> {
@@ -52,19 +66,22 @@ impl Runner<'_> {
         }
 
         for replay in 0..REPLAYS {
-            // The first refusal may be a lock that expires, so it is retried for the whole lock wait.
-            let is_final = if replay == 0 { got_result } else { got_result_or_final_refusal };
-            self.retry_until(&request, |retry| is_final(retry, original)).await;
+            if replay == 0 {
+                // Even a refusal that looks final may be a lock that expires, so keep retrying for `--lock-wait`.
+                self.retry_until(&request, |retry| got_result(retry, original)).await;
+            } else {
+                self.retry_until(&request, |retry| got_result_or_final_refusal(retry, original)).await;
+            }
             self.await_effects(1).await;
 
-            let has_duplicate = self.effects() > Some(1);
+            let has_duplicate = self.effects().is_some_and(|effects| effects > 1);
             if has_duplicate || !got_result_or_final_refusal(self.trial.last(), original) {
                 break;
             }
         }
 
         self.await_late_effects().await;
-        self.finish(Check::Replay).await;
+        self.finish_single_operation(Check::Replay).await;
         Ok(())
     }
 
@@ -72,29 +89,32 @@ impl Runner<'_> {
         self.race(Check::Concurrent, ROUNDS, &self.target.template).await;
     }
 
-    /// Sends rounds of simultaneous copies, half of them to `other`, and alternates the release point.
+    /// Sends rounds of simultaneous copies, each followed by a retry. Half of the copies and the retry are made from
+    /// `other`. The copies wait for each other before their first byte in one round, and before their last in the next.
     async fn race(&mut self, check: Check, rounds: usize, other: &Template) {
         for round in 0..rounds {
-            // Each round costs a rate-limited service a whole period.
-            if self.rate_limited > 0 && round == SPLIT_ROUNDS {
+            if self.rate_limited > 0 && round == RATE_LIMITED_ROUNDS {
                 return;
             }
 
             let release = if round.is_multiple_of(2) { Release::FirstByte } else { Release::LastByte };
             let operation = self.target.template.new_operation();
-            let requests = [self.target.template.request(&operation), other.request(&operation)];
-            self.send_copies(requests.iter().cycle().take(COPIES).cloned().collect(), release).await;
+            let request = self.target.template.request(&operation);
+            let other_request = other.request(&operation);
+            let copies = [&request, &other_request].into_iter().cycle().take(COPIES).cloned().collect();
+            self.send_copies(copies, release).await;
 
-            // One of the successes ran the handler, so the slowest bounds its time. By now the service is warm.
+            // The latency so far may include the service's warm-up. One of these successes ran the handler, so the
+            // handler takes no longer than the slowest of them.
             let successes = self.trial.exchanges.iter().filter(|copy| copy.success().is_some());
             if let Some(slowest) = successes.map(Exchange::duration).max() {
                 self.observations.latency = self.observations.latency.min(slowest);
             }
-            self.await_effects(0).await;
+            self.count_without_waiting().await;
 
             // A refused copy may have released the lock or overwritten the stored response.
-            self.retry(&requests[1]).await;
-            self.finish(check).await;
+            self.retry(&other_request).await;
+            self.finish_single_operation(check).await;
             if self.has_failed(check) {
                 return;
             }
@@ -105,15 +125,15 @@ impl Runner<'_> {
     pub(super) async fn disconnect(&mut self) {
         for HangUp { role, delivery, retry } in self.planned_hang_ups() {
             // A retry that meets the running handler may be told to wait, which makes the check slow.
-            let waits = self.observations.of(Check::Disconnect).iter().filter(|trial| was_told_to_wait(trial)).count();
-            if retry == RetryTime::DuringHandler && waits >= INTERRUPTION_WAITS_MAX {
+            let waits =
+                self.observations.trials_of(Check::Disconnect).iter().filter(|trial| was_told_to_wait(trial)).count();
+            if retry == RetryTime::DuringHandler && waits >= DISCONNECT_WAITS_MAX {
                 continue;
             }
 
-            // A rate limit can keep a trial from testing anything. It then gets a second try.
-            let is_tested = self.hang_up(role, delivery.clone(), retry).await;
-            if !is_tested && !self.has_failed(Check::Disconnect) {
-                self.hang_up(role, delivery, retry).await;
+            let coverage = self.hang_up_and_retry(role, delivery.clone(), retry).await;
+            if coverage == Coverage::MaybeRateLimited && !self.has_failed(Check::Disconnect) {
+                self.hang_up_and_retry(role, delivery, retry).await;
             }
             if self.has_failed(Check::Disconnect) {
                 return;
@@ -128,8 +148,8 @@ impl Runner<'_> {
         };
 
         let mut hang_ups = Vec::new();
-        hang_ups.extend(INTERRUPTIONS.map(|percent| abandon(percent, RetryTime::DuringHandler)));
-        hang_ups.extend(HANG_UPS.map(|percent| abandon(percent, RetryTime::AfterHandler)));
+        hang_ups.extend(HANG_UPS_RETRIED_AT_ONCE.map(|percent| abandon(percent, RetryTime::DuringHandler)));
+        hang_ups.extend(HANG_UPS_RETRIED_LATER.map(|percent| abandon(percent, RetryTime::AfterHandler)));
         if self.target.template.can_truncate() {
             let delivery = Delivery::Truncate(POLL_INTERVAL);
             hang_ups.push(HangUp { role: Role::Truncated, delivery, retry: RetryTime::AfterHandler });
@@ -137,11 +157,11 @@ impl Runner<'_> {
         hang_ups
     }
 
-    /// Returns `false` if a rate limit may have turned the abandoned request away unseen.
-    async fn hang_up(&mut self, role: Role, delivery: Delivery, retry: RetryTime) -> bool {
+    async fn hang_up_and_retry(&mut self, role: Role, delivery: Delivery, retry: RetryTime) -> Coverage {
         let latency = self.observations.latency;
         let request = self.target.template.new_request();
         self.send_once(role, &request, delivery).await;
+
         match retry {
             // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
             RetryTime::DuringHandler => sleep((latency / 8).min(Duration::from_millis(5))).await,
@@ -150,56 +170,64 @@ impl Runner<'_> {
                 self.settle().await;
             }
             RetryTime::AfterHandler => {
+                // Wait until one and a half response times have passed since the request left.
                 sleep((latency * 3 / 2).saturating_sub(self.trial.first().duration()) + POLL_INTERVAL).await;
-                self.await_effects(0).await;
+                self.count_without_waiting().await;
             }
         }
+
         self.retry(&request).await;
         if retry == RetryTime::DuringHandler {
             // The abandoned handler may still be running.
             sleep(latency).await;
         }
 
-        // If the retry got 429, the abandoned request may have got it too, unless its effect was counted.
-        let is_tested = self.trial.resent == 0 || self.trial.first().counted > Some(0);
-        self.finish_trial(Check::Disconnect, self.observations.is_answered(self.trial.last()).into()).await;
-        is_tested
+        let retry_was_rate_limited = self.trial.resent > 0;
+        let first_took_effect = raised_count(self.trial.first());
+        let expected_effects = u64::from(self.observations.is_answered(self.trial.last()));
+        self.finish_trial(Check::Disconnect, expected_effects).await;
+        if retry_was_rate_limited && !first_took_effect { Coverage::MaybeRateLimited } else { Coverage::Tested }
     }
 
+    /// Retries with new tracing headers, such as `X-Request-Id`, which `traced_request` generates on each call.
     pub(super) async fn volatile_headers(&mut self) {
         let template = &self.target.template;
         let operation = template.new_operation();
-        if self.begin(&template.traced_request(&operation)).await {
+        if self.send_first_request(&template.traced_request(&operation)).await {
             self.retry(&template.traced_request(&operation).in_new_session()).await;
         }
-        self.finish(Check::VolatileHeaders).await;
+        self.finish_single_operation(Check::VolatileHeaders).await;
     }
 
     pub(super) async fn reordered_json(&mut self) {
         let mut request = self.target.template.new_request();
-        if self.begin(&request).await {
+        if self.send_first_request(&request).await {
             sleep(STORE_WAIT).await;
             *request.http.body_mut() = reorder(request.http.body());
             self.retry_until(&request, |retry| retry.is_refused() && !retry.is_temporary()).await;
         }
-        self.finish(Check::ReorderedJson).await;
+        self.finish_single_operation(Check::ReorderedJson).await;
     }
 
     pub(super) async fn second_instance(&mut self) {
         let check = Check::SecondInstance;
         let second = &self.target.variants[&check];
         let request = self.target.template.new_request();
-        if self.begin(&request).await {
+        if self.send_first_request(&request).await {
             self.retry(&second.request(&request.operation)).await;
         }
-        self.finish(check).await;
+        self.finish_single_operation(check).await;
+
+        // A new key shows whether the second instance works at all, and whether its effects are counted.
         self.send(Role::Control, &second.new_request()).await;
-        self.finish(check).await;
+        self.finish_single_operation(check).await;
+
         if !self.has_failed(check) {
-            self.race(check, SPLIT_ROUNDS, second).await;
+            self.race(check, SECOND_INSTANCE_ROUNDS, second).await;
         }
     }
 
+    /// Sends `--failing-data`, and retries until it gets a final answer or the same error again, rather than a lock.
     pub(super) async fn after_error(&mut self) {
         let request = self.target.variants[&Check::AfterError].new_request();
         self.send(Role::First, &request).await;
@@ -213,16 +241,16 @@ impl Runner<'_> {
             };
             self.retry_until(&request, fails_alike).await;
         }
-        self.finish(Check::AfterError).await;
+        self.finish_single_operation(Check::AfterError).await;
     }
 
     pub(super) async fn retention(&mut self) {
         let request = self.target.template.new_request();
-        if self.begin(&request).await {
+        if self.send_first_request(&request).await {
             self.stay_idle(duration(self.target.options.retention.unwrap_or_default())).await;
             self.retry(&request).await;
         }
-        self.finish(Check::Retention).await;
+        self.finish_single_operation(Check::Retention).await;
     }
 }
 

@@ -36,8 +36,8 @@ impl fmt::Display for RestartError {
 impl Runner<'_> {
     pub(super) async fn restart(&mut self) {
         let request = self.target.template.new_request();
-        if self.begin(&request).await {
-            // The restart resets the baseline, which would hide late effects of earlier checks.
+        if self.send_first_request(&request).await {
+            // Effects are counted afresh after the restart, so late effects of earlier checks must be noticed now.
             self.verify_idle().await;
             let is_final = |retry: &Exchange| retry.is_refused() && !retry.is_temporary();
             match self.restart_service(&request).await {
@@ -45,12 +45,13 @@ impl Runner<'_> {
                 Err(error) => self.trial.problem = Some(format!("--restart-command {error}")),
             }
         }
-        self.finish(Check::Restart).await;
+        self.finish_single_operation(Check::Restart).await;
     }
 
     async fn restart_service(&mut self, request: &Request) -> Result<(), RestartError> {
         self.transport.reset();
         run_command(self.target.options.restart_command.as_deref().unwrap_or_default()).await?;
+
         let deadline = Instant::now() + self.target.timeout();
         // Take a new baseline for the count, because a service that keeps its effects in memory starts again from zero.
         while self.transport.connect(request).await.is_err() || self.reset_count().await.is_err() {

@@ -2,7 +2,7 @@
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. A *variant* is the user's request with
 //! another body, user or URL. A *control* sends the changed request under a fresh key, to show that the service accepts
-//! it at all.
+//! it at all. The *count* is the service's number of effects, read through an option such as `--count`.
 
 use tokio::time::sleep;
 
@@ -12,16 +12,18 @@ use crate::probe::runner::Runner;
 use crate::probe::trial::{Exchange, Role};
 
 impl Runner<'_> {
+    /// Sends one payload under two keys, which should have two effects.
     pub(super) async fn new_key(&mut self) {
         let template = &self.target.template;
         let request = template.new_request();
-        if self.begin(&request).await {
+        if self.send_first_request(&request).await {
             // The very first request may have included the service's warm-up.
             self.observations.latency = self.observations.latency.min(self.trial.first().duration());
-            self.send(Role::NewKey, &template.request(&template.with_same_payload(&request.operation))).await;
+            let under_new_key = template.with_same_payload(&request.operation);
+            self.send(Role::NewKey, &template.request(&under_new_key)).await;
         }
-        let expected = self.trial.successes().count() as u64;
-        self.finish_trial(Check::NewKey, expected).await;
+        let expected_effects = self.trial.successes().count() as u64;
+        self.finish_trial(Check::NewKey, expected_effects).await;
     }
 
     /// If a request without a key is accepted, sends `--other-data` without one too, and then under a fresh key as a
@@ -29,57 +31,72 @@ impl Runner<'_> {
     pub(super) async fn missing_key(&mut self) {
         let template = &self.target.template;
         self.send(Role::First, &template.request(&template.new_operation().without_key())).await;
-        let other_data = self.target.variants.get(&Check::ChangedBody);
-        let (Some(_), Some(other_data)) = (self.trial.first().success(), other_data) else {
-            return self.finish(Check::MissingKey).await;
+        if self.trial.first().success().is_none() {
+            return self.finish_single_operation(Check::MissingKey).await;
+        }
+        let Some(other_data) = self.target.variants.get(&Check::ChangedBody) else {
+            return self.finish_single_operation(Check::MissingKey).await;
         };
 
         self.await_effects(1).await;
         sleep(STORE_WAIT).await;
         self.send(Role::OtherBody, &other_data.request(&other_data.new_operation().without_key())).await;
-        let expected = self.trial.successes().count() as u64;
-        self.finish_trial(Check::MissingKey, expected).await;
+        let expected_effects = self.trial.successes().count() as u64;
+        self.finish_trial(Check::MissingKey, expected_effects).await;
 
         self.send(Role::Control, &other_data.new_request()).await;
-        self.finish(Check::MissingKey).await;
+        self.finish_single_operation(Check::MissingKey).await;
     }
 
     /// Reuses a key for a changed request, then sends that request under a fresh key as a control.
     pub(super) async fn reuse_key(&mut self, check: Check, role: Role) {
         let variant = &self.target.variants[&check];
         let request = self.target.template.new_request();
-        if !self.begin(&request).await {
-            return self.finish(check).await;
+        if !self.send_first_request(&request).await {
+            return self.finish_single_operation(check).await;
         }
         sleep(STORE_WAIT).await;
-        let baseline = self.count_as_variant(role).await;
+
+        let other_user_before = self.other_user_count(role).await;
         // A changed body should be refused, so it is sent once. Another user or URL may have to wait for a lock.
         let is_final = |exchange: &Exchange| role == Role::OtherBody || !exchange.is_temporary();
         self.repeat(role, &variant.request(&request.operation), self.lock_wait(), is_final).await;
-        let expected = self.trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
-        let baseline = self.finish_variant(check, role, expected, baseline).await;
+        let expected_effects = self.trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
+        let other_user_before_control = self.finish_variant(check, role, expected_effects, other_user_before).await;
 
         self.send(Role::Control, &variant.new_request()).await;
-        let expected = self.trial.successes().count() as u64;
-        self.finish_variant(check, role, expected, baseline).await;
+        let expected_effects = self.trial.successes().count() as u64;
+        self.finish_variant(check, role, expected_effects, other_user_before_control).await;
     }
 
-    /// A count may show each user only their own effects.
-    async fn count_as_variant(&self, role: Role) -> Option<u64> {
+    /// The count as `--other-user` sees it, since a service may show each user only their own effects. `None` if the
+    /// variant does not change the user, or that count is unavailable.
+    async fn other_user_count(&self, role: Role) -> Option<u64> {
         if role == Role::OtherUser { self.count_as_other_user().await } else { None }
     }
 
-    /// Finishes a trial, and notes how the other user's count rose from `baseline`. Returns the next baseline.
-    async fn finish_variant(&mut self, check: Check, role: Role, expected: u64, baseline: Option<u64>) -> Option<u64> {
-        self.await_effects(expected).await;
-        let increase =
-            self.count_as_variant(role).await.zip(baseline).and_then(|(after, before)| after.checked_sub(before));
-        self.trial.counted_as_other_user = increase;
-        let is_short = self.effects().is_some_and(|effects| effects < expected);
-        self.finish_trial(check, 0).await;
-        if is_short {
+    /// Finishes a trial, and notes by how much the other user's count rose. Returns that user's count after the trial.
+    async fn finish_variant(
+        &mut self,
+        check: Check,
+        role: Role,
+        expected_effects: u64,
+        other_user_before: Option<u64>,
+    ) -> Option<u64> {
+        self.await_effects(expected_effects).await;
+        self.trial.counted_as_other_user = match (other_user_before, self.other_user_count(role).await) {
+            (Some(before), Some(after)) => after.checked_sub(before),
+            _ => None,
+        };
+        let is_effect_missing = self.effects().is_some_and(|effects| effects < expected_effects);
+
+        // The effects were awaited above, so a missing one is not waited for again.
+        let effects_to_await = 0;
+        self.finish_trial(check, effects_to_await).await;
+        if is_effect_missing {
+            // Either the service dropped the write, or the count has stopped rising.
             self.verify_count().await;
         }
-        self.count_as_variant(role).await
+        self.other_user_count(role).await
     }
 }

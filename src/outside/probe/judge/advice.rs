@@ -22,7 +22,7 @@ pub(in crate::probe) enum Defect {
     RefusedWrite,
 }
 
-/// The mistake that the evidence points to.
+/// The mistake that the evidence points to. [`Cause::description`] explains each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::probe) enum Cause {
     KeyIgnored,
@@ -68,12 +68,17 @@ impl Cause {
             (Defect::StuckKey, Check::Concurrent) => Self::RefusalChangesKey,
             (Defect::LostWrite, _) => Self::RecordedBeforeCommit,
             (Defect::RefusedWrite, _) => Self::HandlerRunsOnRefusal,
+
+            // These checks change one part of the request, so the handling of that part is to blame.
             (_, Check::VolatileHeaders) => Self::VolatileFingerprint,
             (_, Check::ReorderedJson) => Self::RawFingerprint,
             (_, Check::UserScope) => Self::SharedByUsers,
             (_, Check::RouteScope) => Self::SharedByRoutes,
+
             (Defect::OtherResult | Defect::RetryFails, _) => Self::ResponseIncomplete,
             (Defect::StuckKey, _) | (_, Check::History) => Self::Unidentified,
+
+            // Only a duplicate or a wrong replay is left. Its cause is the mistake that the check was made to find.
             (_, Check::Concurrent) => Self::ClaimNotAtomic,
             (_, Check::Disconnect) => Self::HangUpReleasesKey,
             (_, Check::ChangedBody) => Self::PayloadNotCompared,

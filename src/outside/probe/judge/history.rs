@@ -21,43 +21,44 @@ impl Judge<'_> {
         }
     }
 
-    /// Judges one key's responses. The count cannot be split by key, so it is taken to be right.
-    pub(super) fn of_operation<'a>(&'a self, operation: &'a Trial) -> Judge<'a> {
+    /// A judge for the responses of one key. Effects are counted only for the whole history, so if there is a count,
+    /// the operation is assumed to have had exactly one.
+    pub(super) fn narrowed_to<'a>(&'a self, operation: &'a Trial) -> Judge<'a> {
         Judge { trial: operation, effects: self.effects.map(|_| 1), ..*self }
     }
 
     /// Applies the rules in the order of the harm that they find.
     fn audit(&self, operations: &[Trial]) -> Rule<Finding> {
-        self.no_operation_ran_twice(operations)?;
-        self.accepts_new_operations()?;
-        self.no_key_is_stuck(operations)?;
-        self.no_operation_was_lost(operations)?;
-        self.every_effect_is_proven(operations)?;
+        self.ensure_no_operation_ran_twice(operations)?;
+        self.ensure_new_keys_are_accepted()?;
+        self.ensure_no_key_is_stuck(operations)?;
+        self.ensure_no_operation_was_lost(operations)?;
+        self.ensure_every_effect_is_proven(operations)?;
         Ok(self.harmless_history(operations))
     }
 
-    fn no_operation_ran_twice(&self, operations: &[Trial]) -> Rule {
+    fn ensure_no_operation_ran_twice(&self, operations: &[Trial]) -> Rule {
         if let Some(effects) = self.effects
             && effects > operations.len() as u64
         {
             return Err(fail(Defect::Duplicate, self.describe_count(effects, operations)));
         }
-        operations.iter().try_for_each(|operation| self.of_operation(operation).no_duplicate())
+        operations.iter().try_for_each(|operation| self.narrowed_to(operation).ensure_no_duplicate())
     }
 
     /// A history ends at the first key that gets no answer, so only the last key can be stuck.
-    fn no_key_is_stuck(&self, operations: &[Trial]) -> Rule {
+    fn ensure_no_key_is_stuck(&self, operations: &[Trial]) -> Rule {
         if self.retry_is_answered() {
             return Ok(());
         }
         let last_key = &self.trial.last().key;
         match operations.iter().find(|operation| operation.first().key == *last_key) {
-            Some(operation) => Err(self.of_operation(operation).stuck()),
+            Some(operation) => Err(self.narrowed_to(operation).stuck_key_finding()),
             None => Ok(()),
         }
     }
 
-    fn no_operation_was_lost(&self, operations: &[Trial]) -> Rule {
+    fn ensure_no_operation_was_lost(&self, operations: &[Trial]) -> Rule {
         if self.shares_a_result(operations) {
             return Err(fail(Defect::WrongReplay, "requests with different keys got the same result"));
         }
@@ -70,16 +71,16 @@ impl Judge<'_> {
         Ok(())
     }
 
-    fn every_effect_is_proven(&self, operations: &[Trial]) -> Rule {
+    fn ensure_every_effect_is_proven(&self, operations: &[Trial]) -> Rule {
         if self.trial.exchanges.iter().any(|exchange| matches!(exchange.ending, Ending::TimedOut)) {
             return Err(unknown("a request timed out and may still take effect; raise --timeout"));
         }
         for operation in operations {
-            let judge = self.of_operation(operation);
-            judge.keeps_its_id()?;
+            let judge = self.narrowed_to(operation);
+            judge.ensure_retry_has_id()?;
             // An abandoned request has no response to compare. Without a count, the history gets a warning for that.
             if !operation.has_role(Role::Abandoned) {
-                judge.one_effect_is_proven()?;
+                judge.ensure_one_effect_is_proven()?;
             }
         }
         Ok(())
@@ -89,13 +90,13 @@ impl Judge<'_> {
     fn harmless_history(&self, operations: &[Trial]) -> Finding {
         let result = format!("1 effect for each of {}", describe_keys(operations));
         let requests = self.trial.exchanges.len();
-        let limited = self.trial.exchanges.iter().filter(|exchange| exchange.is_rate_limited()).count();
+        let rate_limited = self.trial.exchanges.iter().filter(|exchange| exchange.is_rate_limited()).count();
 
-        if limited > 0 {
-            warn(format!("{result}, but {limited} of {requests} requests got 429 and tested nothing"))
+        if rate_limited > 0 {
+            warn(format!("{result}, but {rate_limited} of {requests} requests got 429 and tested nothing"))
         } else if self.effects.is_none() && self.trial.has_role(Role::Abandoned) {
             warn(DUPLICATES_UNTESTED)
-        } else if operations.iter().any(|operation| self.of_operation(operation).has_different_results()) {
+        } else if operations.iter().any(|operation| self.narrowed_to(operation).has_different_results()) {
             warn(format!("{result}, but a retry got a different body"))
         } else {
             pass(format!("{result} after {requests} interleaved requests"))
@@ -125,12 +126,12 @@ impl Judge<'_> {
 
     /// The probe has shortened the history as far as it still fails. A cause is named only if one kind of disturbance
     /// is left: other keys, a changed body, a hang-up or simultaneous copies.
-    fn history_cause(&self, defect: Defect, operations: usize) -> Cause {
+    fn history_cause(&self, defect: Defect, operation_count: usize) -> Cause {
         let has_changed_body = self.trial.has_role(Role::OtherBody);
         let has_hang_up = self.trial.has_role(Role::Abandoned);
         let has_copies = self.trial.has_role(Role::Copy);
 
-        if operations > 1 {
+        if operation_count > 1 {
             if has_changed_body || has_hang_up || has_copies {
                 return Cause::Unidentified;
             }

@@ -1,8 +1,12 @@
 //! The rules that every trial of a repeated operation must satisfy.
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. An *exchange* is one request and how it
-//! ended. A retry is *answered* if it gets the result, or the refusal that this service gives to every completed
-//! repeat. A `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
+//! ended. `effects` is the number of effects that were counted in the trial, or `None` without a reliable count.
+//!
+//! A *result* is a success that reports a finished operation, such as "201, order 7". A retry is *answered* if it gets
+//! a result, or the refusal that this service gives to every completed repeat, such as "409, already done".
+//!
+//! A `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, unknown, warn};
 use crate::evidence;
@@ -13,7 +17,7 @@ use crate::probe::trial::{Ending, Exchange};
 
 impl Judge<'_> {
     /// One key must have at most one effect and one result. Without a count, a second result shows a second effect.
-    pub(super) fn no_duplicate(&self) -> Rule {
+    pub(super) fn ensure_no_duplicate(&self) -> Rule {
         let requests = self.trial.exchanges.len();
         match self.effects {
             Some(effects @ 2..) => {
@@ -31,7 +35,7 @@ impl Judge<'_> {
 
     fn has_different_ids(&self) -> bool {
         self.any_two_results(|one, other| {
-            // Without a field that is named like an id, only responses of one form can be compared.
+            // Without a field that is named like an id, responses are comparable only if they have the same wording.
             let are_comparable = one.names_other_object(other) || one.evidence.same_wording(&other.evidence);
             are_comparable && self.comparison.relation(one, other) == Relation::Different
         })
@@ -40,7 +44,8 @@ impl Judge<'_> {
     /// Whether two results differ as "order 1" and "order 2" do, and no identifier shows that they are the same.
     fn has_renumbered_results(&self) -> bool {
         let responses = self.observations.results(self.trial).map(|reply| &reply.evidence);
-        if evidence::estimate(responses).min <= 1 {
+        let proven_effects = evidence::estimate(responses).min;
+        if proven_effects <= 1 {
             return false;
         }
         self.any_two_results(|one, other| {
@@ -52,20 +57,21 @@ impl Judge<'_> {
         self.any_two_results(|one, other| self.comparison.relation(one, other) == Relation::Different)
     }
 
-    fn any_two_results(&self, are_related: impl Fn(&Reply, &Reply) -> bool) -> bool {
+    fn any_two_results(&self, predicate: impl Fn(&Reply, &Reply) -> bool) -> bool {
         let results = || self.observations.results(self.trial);
-        results().enumerate().any(|(index, one)| results().take(index).any(|other| are_related(one, other)))
+        results().enumerate().any(|(index, one)| results().take(index).any(|other| predicate(one, other)))
     }
 
     /// Requires positive evidence: a count, replay markers, or equal responses that identify the operation.
-    pub(super) fn one_effect_is_proven(&self) -> Rule {
+    pub(super) fn ensure_one_effect_is_proven(&self) -> Rule {
         if let Some(effects) = self.effects {
             return if effects == 0 { Err(unknown(NO_EFFECT)) } else { Ok(()) };
         }
 
-        let mut executed = self.trial.successes().filter(|reply| !reply.is_marked_replay);
-        let Some(original) = executed.next() else { return Err(unknown(NEEDS_COUNT)) };
-        let has_one_result = original.is_readable() && executed.all(|reply| self.is_same_result(reply, original));
+        // Any success that is not marked as a replay may have run the handler, so those must all have one result.
+        let mut unmarked = self.trial.successes().filter(|reply| !reply.is_marked_replay);
+        let Some(original) = unmarked.next() else { return Err(unknown(NEEDS_COUNT)) };
+        let has_one_result = original.is_readable() && unmarked.all(|reply| self.is_same_result(reply, original));
         if !has_one_result || self.trial.exchanges.iter().any(|exchange| self.may_hide_effect(exchange)) {
             return Err(unknown(NEEDS_COUNT));
         }
@@ -75,55 +81,58 @@ impl Judge<'_> {
     /// Whether a request may have taken effect although it got no success.
     fn may_hide_effect(&self, exchange: &Exchange) -> bool {
         match &exchange.ending {
-            // The request that holds the lock is in this trial too, so a refusal because of it hides nothing.
+            // Three errors come from the check of the key, and so hide no effect: "still in progress", this service's
+            // usual refusal of a completed repeat, and its usual refusal of a changed body.
             Ending::Reply(reply) => {
                 reply.may_hide_effect()
                     && !reply.is_temporary()
                     && !self.observations.is_answered(exchange)
-                    && !self.is_usual_mismatch(reply)
+                    && !self.resembles_changed_body_refusal(reply)
             }
             Ending::NotSent(_) => false,
             Ending::HungUp | Ending::TimedOut | Ending::Broken(_) => true,
         }
     }
 
-    /// Whether this is the refusal that `changed-body` has already judged.
-    pub(super) fn is_usual_mismatch(&self, reply: &Reply) -> bool {
-        let usual = self.observations.of(Check::ChangedBody).first().and_then(|trial| trial.last().reply());
+    /// Whether the service refused like this when `changed-body` sent another payload under a used key.
+    pub(super) fn resembles_changed_body_refusal(&self, reply: &Reply) -> bool {
+        let usual = self.observations.trials_of(Check::ChangedBody).first().and_then(|trial| trial.last().reply());
         reply.is_refusal() && usual.is_some_and(|usual| reply.resembles(usual))
     }
 
-    /// The last retry must name the result, if the first success did.
-    pub(super) fn keeps_its_id(&self) -> Rule {
+    /// If the service gives each result an id, a successful last retry must have one too, unlike a bare `{"ok": true}`.
+    pub(super) fn ensure_retry_has_id(&self) -> Rule {
         let Some(retry) = self.trial.last().success() else { return Ok(()) };
         let Some(first) = self.observations.results(self.trial).next() else { return Ok(()) };
         let original = self.observations.results(self.trial).find(|reply| reply.names_object()).unwrap_or(first);
 
         // `None` means that the two have no id or `Location` to compare.
-        let is_lost = retry.evidence.same_object(&original.evidence).is_none();
-        if is_lost && self.comparison.has_unique_ids() {
+        let has_lost_id = retry.evidence.same_object(&original.evidence).is_none();
+        if has_lost_id && self.comparison.has_unique_ids() {
             return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
         }
         Ok(())
     }
 
-    pub(super) fn is_equivalent(&self, reply: &Reply, original: &Reply) -> Rule {
-        let deviation = if original.location_id.is_some() && reply.location_id != original.location_id {
-            "lost the original Location header".to_owned()
-        } else if reply.status != original.status {
-            format!("got {} instead of {}", reply.brief(), original.brief())
-        } else if !self.comparison.has_same_content(reply, original) {
-            "got a different body".to_owned()
-        } else if !reply.is_readable() && reply.location.is_none() {
-            "got a body that could not be decoded and compared".to_owned()
-        } else {
-            return Ok(());
-        };
+    /// Warns about harmless differences between a replay and the original response.
+    pub(super) fn ensure_same_response(&self, reply: &Reply, original: &Reply) -> Rule {
+        let deviation =
+            if original.location_fingerprint.is_some() && reply.location_fingerprint != original.location_fingerprint {
+                "lost the original Location header".to_owned()
+            } else if reply.status != original.status {
+                format!("got {} instead of {}", reply.brief(), original.brief())
+            } else if !self.comparison.has_same_content(reply, original) {
+                "got a different body".to_owned()
+            } else if !reply.is_readable() && reply.location.is_none() {
+                "got a body that could not be decoded and compared".to_owned()
+            } else {
+                return Ok(());
+            };
         Err(warn(format!("1 effect, but the retry {deviation}")))
     }
 
     /// A refused retry says nothing about the key if the service refuses the payload under any key.
-    pub(super) fn accepts_new_operations(&self) -> Rule {
+    pub(super) fn ensure_new_keys_are_accepted(&self) -> Rule {
         if !self.observations.accepts_new_operations() {
             return Err(unknown("the service refuses this payload under any new key; put {{unique}} in --data"));
         }
@@ -134,19 +143,21 @@ impl Judge<'_> {
         self.observations.is_answered(self.trial.last())
     }
 
-    /// The retry of a request that is known to have succeeded must get a final answer.
-    pub(super) fn completed_retry_is_answered(&self, circumstances: &str) -> Rule {
+    /// The retry of a request that is known to have succeeded must get a final answer. `circumstances` is for the
+    /// message, such as "after the restart".
+    pub(super) fn ensure_retry_is_answered(&self, circumstances: &str) -> Rule {
         let retry = self.trial.last();
         if self.retry_is_answered() {
             Ok(())
         } else if retry.is_temporary() || retry.success().is_some() {
-            Err(self.stuck())
+            // A success that is no answer only asks the client to wait, as a 202 does.
+            Err(self.stuck_key_finding())
         } else {
             Err(fail(Defect::RetryFails, format!("the retry {circumstances} got {}", retry.brief())))
         }
     }
 
-    pub(super) fn stuck(&self) -> Finding {
+    pub(super) fn stuck_key_finding(&self) -> Finding {
         let retry = self.trial.last();
         let waited = retry.ended.saturating_sub(self.trial.first().ended);
         let observed = format!("the retry still got {} after {:.1} s", retry.brief(), waited.as_secs_f64());

@@ -7,17 +7,23 @@
 //! For example, Ann orders under the key K and gets order 1. Bob then sends K. If he gets order 1 too, the service has
 //! replayed. If he gets 403, that is a refusal of the key only if his control succeeds.
 //!
+//! `effects` is the number of effects that were counted in the trial, or `None` without a reliable count.
 //! A `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
 use crate::probe::Check;
 use crate::probe::comparison::Relation;
-use crate::probe::observations::Counting;
+use crate::probe::observations::{Counting, raised_count};
 use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
 
-/// How the service handled a changed request under a used key.
-enum Reuse {
+const TOO_MANY_EFFECTS: &str = "2 requests had more than 2 effects; stop other writers, or raise --settle";
+const NEW_KEY_REPLAYED: &str = "a new key with the same payload was treated as a repeat";
+const BOTH_KEYLESS_RAN: &str = "a key is optional: two different requests without one were both carried out";
+
+/// How the service handled the second request of a trial.
+#[derive(PartialEq, Eq)]
+enum Handling {
     Replayed,
     Executed,
     Refused,
@@ -31,12 +37,13 @@ impl Judge<'_> {
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.brief())));
         }
-        let (original, reply) =
-            self.trial.first().success().zip(second.success()).ok_or_else(|| self.not_accepted())?;
+        let (Some(original), Some(reply)) = (self.trial.first().success(), second.success()) else {
+            return Err(self.not_accepted_finding());
+        };
 
         let is_distinct = reply.evidence.is_distinct_from(&original.evidence);
-        let swallowed = || fail(Defect::WrongReplay, "a new key with the same payload was treated as a repeat");
-        // A service that deduplicates by payload stalls the count, unless the payloads differ.
+        // If every request has the same payload, a service that deduplicates by payload writes only once, so the count
+        // seems to have stalled. An equal id then shows the replay, unless the status is only 202 (Accepted).
         let is_stored_result = self.observations.counting == Counting::Stalled
             && reply.status != Some(202)
             && reply.names_same_object(original);
@@ -44,11 +51,11 @@ impl Judge<'_> {
         let keys = if self.observations.has_unique_paths { "2 keys and paths" } else { "2 keys" };
         match self.effects {
             Some(2) => Ok(pass(format!("2 effects for one payload under {keys}"))),
-            Some(3..) => Err(unknown("2 requests had more than 2 effects; stop other writers, or raise --settle")),
+            Some(3..) => Err(unknown(TOO_MANY_EFFECTS)),
             // The responses show two results, so it is the count that has missed one.
             Some(_) if is_distinct => Err(unknown(NO_EFFECT)),
-            Some(_) => Ok(swallowed()),
-            None if reply.is_marked_replay || is_stored_result => Ok(swallowed()),
+            Some(_) => Ok(fail(Defect::WrongReplay, NEW_KEY_REPLAYED)),
+            None if reply.is_marked_replay || is_stored_result => Ok(fail(Defect::WrongReplay, NEW_KEY_REPLAYED)),
             None if is_distinct => Ok(pass(format!("2 different results for one payload under {keys}"))),
             None => Err(unknown(NEEDS_COUNT)),
         }
@@ -57,168 +64,209 @@ impl Judge<'_> {
     pub(super) fn missing_key(&self) -> Finding {
         let request = self.trial.first();
         let status = request.brief();
-        match (request.success(), self.effects) {
-            (_, Some(2..)) => unknown("1 request had several effects; stop other writers, or raise --settle"),
-            (Some(_), Some(0)) => unknown(NO_EFFECT),
-            (Some(_), _) => pass("a key is optional; a lost second write is not tested without --other-data"),
-            (None, Some(1)) => {
-                fail(Defect::RefusedWrite, format!("a request without a key got {status}, but took effect"))
-            }
-            (None, _) if !self.observations.accepts_new_operations() => self.not_accepted(),
-            (None, _) if request.is_refused_with(400) => {
-                pass(format!("a key is required: a request without one gets {status}"))
-            }
-            (None, _) => warn(format!("a key is required, but a request without one got {status} instead of 400")),
+        if self.counted_more_than(1) {
+            return unknown("1 request had several effects; stop other writers, or raise --settle");
+        }
+        if request.success().is_some() {
+            return match self.effects {
+                Some(0) => unknown(NO_EFFECT),
+                _ => pass("a key is optional; a lost second write is not tested without --other-data"),
+            };
+        }
+
+        if self.effects == Some(1) {
+            fail(Defect::RefusedWrite, format!("a request without a key got {status}, but took effect"))
+        } else if !self.observations.accepts_new_operations() {
+            self.not_accepted_finding()
+        } else if request.is_refused_with(400) {
+            pass(format!("a key is required: a request without one gets {status}"))
+        } else {
+            warn(format!("a key is required, but a request without one got {status} instead of 400"))
         }
     }
 
     /// Two different requests without a key are separate operations. A service may store both under one empty key.
     pub(super) fn two_missing_keys(&self, control: Option<&Trial>) -> Rule<Finding> {
-        // The first request need not have an effect, because an earlier run may have used up the empty key.
-        let original = self.trial.first().success().ok_or_else(|| self.not_accepted())?;
+        // The first request need not have an effect, because an earlier probe may have stored the empty key already.
+        let original = self.trial.first().success().ok_or_else(|| self.not_accepted_finding())?;
         let second = self.trial.last();
-        if self.effects > Some(2) {
-            return Err(unknown("2 requests had more than 2 effects; stop other writers, or raise --settle"));
+        if self.counted_more_than(2) {
+            return Err(unknown(TOO_MANY_EFFECTS));
         }
-        let separate = || pass("a key is optional: two different requests without one were both carried out");
         if self.effects == Some(2) && second.success().is_some() {
-            return Ok(separate());
+            return Ok(pass(BOTH_KEYLESS_RAN));
         }
 
         let status = second.brief();
-        let is_invalid = second.is_refused() && control.is_some_and(|control| control.first().is_refused());
-        if is_invalid && matches!(self.effects, None | Some(1)) {
+        let is_other_data_invalid = second.is_refused() && control.is_some_and(|control| control.first().is_refused());
+        if is_other_data_invalid && matches!(self.effects, None | Some(1)) {
             return Ok(pass(format!(
                 "a key is optional; two different requests without one were not tested: --other-data got {status}, \
                  and is refused under a new key too"
             )));
         }
 
-        // Without a key, a service may deduplicate by payload. Each request then gets its own earlier result.
-        let has_own_result = second.counted > Some(0)
+        // Without a key, a service may deduplicate by payload. The second request is then a replay, but of an earlier
+        // request with its own payload, and not of the first request.
+        let has_own_result = raised_count(second)
             || second.success().is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
-        Ok(match self.reuse(original, "--other-data", control)? {
-            Reuse::Replayed if second.success().is_some() && !has_own_result => fail(
+        let handling = self.handling_of_second(original, "--other-data", control)?;
+        if handling == Handling::Replayed && second.success().is_some() && !has_own_result {
+            return Ok(fail(
                 Defect::WrongReplay,
                 "a second, different request without a key got a success response, but was not carried out",
-            ),
-            _ if self.effects == Some(0) => unknown(NO_EFFECT),
-            Reuse::Replayed if has_own_result && self.effects.is_some() => unknown(NO_EFFECT),
-            Reuse::Replayed if has_own_result => {
+            ));
+        }
+        if self.effects == Some(0) {
+            return Ok(unknown(NO_EFFECT));
+        }
+
+        Ok(match handling {
+            Handling::Replayed if has_own_result && self.effects.is_some() => unknown(NO_EFFECT),
+            Handling::Replayed if has_own_result => {
                 pass("a key is optional: two requests without one got their own results")
             }
-            Reuse::Executed => separate(),
+            Handling::Executed => pass(BOTH_KEYLESS_RAN),
             _ => warn(format!("one request without a key was accepted, but a different one then got {status}")),
         })
     }
 
     pub(super) fn changed_body(&self, control: Option<&Trial>) -> Rule<Finding> {
         let second = self.trial.last();
-        let original = self.original()?;
-        let is_updated = |reply: &Reply| !reply.is_marked_replay && !self.comparison.has_same_content(reply, original);
-        Ok(match self.reuse(original, "--other-data", control)? {
+        let original = self.require_first_success()?;
+        let handling = self.handling_of_second(original, "--other-data", control)?;
+        if handling == Handling::Executed {
+            return Ok(fail(Defect::Duplicate, "a different payload under the same key was carried out too"));
+        }
+
+        if handling == Handling::Replayed
+            && let Some(reply) = second.success()
+        {
             // A second `PUT /orders/ID` may update the order, which changes the response but adds no row.
-            Reuse::Replayed if self.observations.has_unique_paths && second.success().is_some_and(is_updated) => {
+            let may_be_update = self.observations.has_unique_paths
+                && !reply.is_marked_replay
+                && !self.comparison.has_same_content(reply, original);
+            return Ok(if may_be_update {
                 warn("a different payload to the same path was accepted, and may have updated the resource")
-            }
-            Reuse::Replayed if second.success().is_some() => {
+            } else {
                 fail(Defect::WrongReplay, "a different payload got a success response, but was not carried out")
-            }
-            Reuse::Executed => fail(Defect::Duplicate, "a different payload under the same key was carried out too"),
-            _ if second.is_refused_with(422) => {
-                pass(format!("a different payload under the same key is refused with {}", second.brief()))
-            }
-            _ => warn(format!("a different payload under the same key got {} instead of 422", second.brief())),
+            });
+        }
+
+        Ok(if second.is_refused_with(422) {
+            pass(format!("a different payload under the same key is refused with {}", second.brief()))
+        } else {
+            warn(format!("a different payload under the same key got {} instead of 422", second.brief()))
         })
     }
 
-    /// `other` is the part of the request that changed.
-    pub(super) fn scope(&self, other: &str, option: &str, control: Option<&Trial>) -> Rule<Finding> {
+    /// Judges `user-scope` or `route-scope`. `part` is "user" or "endpoint", and `option` is the flag that changes it.
+    pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> Rule<Finding> {
         let status = self.trial.last().brief();
-        let original = self.original()?;
+        let original = self.require_first_success()?;
         let reveals_id = self.trial.last().reply().is_some_and(|reply| self.is_same_result(reply, original));
-        Ok(match self.reuse(original, option, control)? {
-            Reuse::Replayed => fail(Defect::WrongReplay, format!("another {other} got the first {other}'s response")),
-            Reuse::Executed => pass(format!("the same key is a new operation for another {other}")),
-            Reuse::Refused | Reuse::Failed if self.trial.last().is_temporary() => self.stuck(),
-            Reuse::Refused if reveals_id => warn(format!("another {other} is refused, but sees the first result's id")),
-            Reuse::Refused => pass(format!("the same key is refused with {status} for another {other}")),
-            Reuse::Failed => warn(format!("no replay, but the same key got {status} for another {other}")),
+        Ok(match self.handling_of_second(original, option, control)? {
+            Handling::Replayed => fail(Defect::WrongReplay, format!("another {part} got the first {part}'s response")),
+            Handling::Executed => pass(format!("the same key is a new operation for another {part}")),
+            Handling::Refused | Handling::Failed if self.trial.last().is_temporary() => self.stuck_key_finding(),
+            Handling::Refused if reveals_id => {
+                warn(format!("another {part} is refused, but sees the first result's id"))
+            }
+            Handling::Refused => pass(format!("the same key is refused with {status} for another {part}")),
+            Handling::Failed => warn(format!("no replay, but the same key got {status} for another {part}")),
         })
     }
 
     /// What became of the second request. `option` names the part that changed, for the messages.
-    fn reuse(&self, original: &Reply, option: &str, control: Option<&Trial>) -> Rule<Reuse> {
+    fn handling_of_second(&self, original: &Reply, option: &str, control: Option<&Trial>) -> Rule<Handling> {
         let second = self.trial.last();
         if second.reply().is_some_and(|reply| self.is_replay_of(original, reply)) {
-            return Ok(Reuse::Replayed);
+            return Ok(Handling::Replayed);
         }
 
         // Without a successful control, a refusal may only mean that the changed request is invalid.
-        let control = control.ok_or_else(|| self.not_accepted())?;
-        let Some(fresh) = control.first().success() else {
+        let control = control.ok_or_else(|| self.not_accepted_finding())?;
+        let Some(control_reply) = control.first().success() else {
             return Err(unknown(format!("{option} must succeed under a new key, but got {}", control.first().brief())));
         };
-        let Some(reply) = second.success() else { return self.reuse_without_success(option) };
+        let Some(reply) = second.success() else { return self.handling_of_unsuccessful_second(option) };
 
-        // The count may not cover the other user or endpoint. The control shows whether it does.
-        let is_counted =
-            self.effects.is_some() && (control.counted() > Some(0) || control.counted_as_other_user > Some(0));
-        let is_unchanged = reply.has_same_content(original);
-        let is_readable = reply.is_readable() && fresh.is_readable();
         if self.second_has_effect() {
-            Ok(Reuse::Executed)
-        } else if is_counted || (is_unchanged && is_readable && !fresh.has_same_content(original)) {
-            Ok(Reuse::Replayed)
-        } else if is_readable && self.is_own_result(reply, original, fresh) {
-            Ok(Reuse::Executed)
+            return Ok(Handling::Executed);
+        }
+
+        // A success without an effect is a replay, provided that the count covers the other user or endpoint.
+        let control_was_counted = control.counted().unwrap_or(0) > 0 || raised_other_users_count(control);
+        if self.effects.is_some() && control_was_counted {
+            return Ok(Handling::Replayed);
+        }
+
+        // Only the responses are left. Equal ones show a replay, unless the control got the same, as with a service
+        // that always says `{"ok": true}`.
+        let are_readable = reply.is_readable() && control_reply.is_readable();
+        if are_readable && reply.has_same_content(original) && !control_reply.has_same_content(original) {
+            Ok(Handling::Replayed)
+        } else if are_readable && self.is_new_result(reply, original, control_reply) {
+            Ok(Handling::Executed)
         } else {
             Err(unknown(format!("the response could be a replay or a new result; pass a --count that covers {option}")))
         }
     }
 
     fn second_has_effect(&self) -> bool {
-        self.effects > Some(1) || (self.effects.is_some() && self.trial.counted_as_other_user > Some(0))
+        self.counted_more_than(1) || (self.effects.is_some() && raised_other_users_count(self.trial))
     }
 
-    /// Separate tables can issue the same id, so an id alone does not prove a replay. A new effect disproves one,
-    /// unless this service also writes when it replays.
     fn is_replay_of(&self, original: &Reply, reply: &Reply) -> bool {
         if reply.is_marked_replay && reply.is_success() {
             return true;
         }
+
+        // Separate tables can issue the same id, so the content must match too.
         let has_content = self.comparison.has_same_content(reply, original) || reply.quotes(original);
         let has_same_id = self.comparison.relation(reply, original) == Relation::Same;
-        let plain_retries = self.observations.of(Check::Replay);
-        let writes_on_replay = plain_retries.iter().any(|trial| self.observations.effects(trial) > Some(1));
-        has_content && has_same_id && (!self.second_has_effect() || writes_on_replay)
+        if !has_content || !has_same_id {
+            return false;
+        }
+
+        // A new effect disproves a replay, unless the `replay` check has shown that this service writes on a retry too.
+        let replay_trials = self.observations.trials_of(Check::Replay);
+        let writes_on_replay =
+            replay_trials.iter().filter_map(|trial| self.observations.effects(trial)).any(|effects| effects > 1);
+        !self.second_has_effect() || writes_on_replay
     }
 
     /// What became of a second request that got an error or no response.
-    fn reuse_without_success(&self, option: &str) -> Rule<Reuse> {
+    fn handling_of_unsuccessful_second(&self, option: &str) -> Rule<Handling> {
         let second = self.trial.last();
         if self.second_has_effect() {
             Err(fail(Defect::RefusedWrite, format!("{option} got {}, but took effect", second.brief())))
         } else if second.is_refused() {
-            Ok(Reuse::Refused)
+            Ok(Handling::Refused)
         } else if second.reply().is_none() {
             Err(unknown(format!("{option} got no response; raise --timeout")))
         } else if self.effects.is_some() {
-            Ok(Reuse::Failed)
+            Ok(Handling::Failed)
         } else {
             Err(unknown(NEEDS_COUNT))
         }
     }
 
-    /// Whether `reply` is like the `fresh` result of the changed request, and differs from `original` in more than a
+    /// Whether `reply` is the same kind of response as the control got, and differs from `original` in more than a
     /// number that could be a timestamp.
-    fn is_own_result(&self, reply: &Reply, original: &Reply, fresh: &Reply) -> bool {
+    fn is_new_result(&self, reply: &Reply, original: &Reply, control_reply: &Reply) -> bool {
+        // Without ids, `is_distinct_from` means that only numbers differ.
         let is_reworded = !reply.has_same_content(original) && !reply.evidence.is_distinct_from(&original.evidence);
         let differs = match self.comparison.relation(reply, original) {
             Relation::Same => false,
             Relation::Different => true,
             Relation::Unclear => is_reworded || !reply.fields.has_same_paths(&original.fields),
         };
-        differs && reply.resembles(fresh)
+        differs && reply.resembles(control_reply)
     }
+}
+
+/// A service may show each user only their own effects, so `user-scope` also counts as the other user.
+fn raised_other_users_count(trial: &Trial) -> bool {
+    trial.counted_as_other_user.is_some_and(|increase| increase > 0)
 }

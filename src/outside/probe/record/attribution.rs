@@ -3,9 +3,10 @@
 //! For example, the count rises by one after three simultaneous copies. Two were refused, so the third gets the effect.
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. An *exchange* is one request and how it
-//! ended.
+//! ended. A *task* is an intended operation, so a request and its retries share one. The *count* is the service's
+//! number of effects, which the probe reads after some of the exchanges.
 
-use super::task;
+use super::task_of;
 use crate::probe::observations::Counting;
 use crate::probe::trial::{Exchange, Role, Trial};
 
@@ -25,24 +26,26 @@ enum WriterRank {
 /// The number of effects of each exchange. Without a count, each new result is one.
 pub(super) fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
     let exchanges = &trial.exchanges;
-    let Counting::Reliable { unit } = counting else {
+    let Counting::Reliable { unit: increase_per_effect } = counting else {
         return (0..exchanges.len())
-            .map(|index| is_new_result(&exchanges[index], &exchanges[..index]).into())
+            .map(|index| u64::from(is_new_result(&exchanges[index], &exchanges[..index])))
             .collect();
     };
 
     let mut effects = vec![0; exchanges.len()];
     let mut start = 0;
     for (end, exchange) in exchanges.iter().enumerate() {
-        let Some(counted) = exchange.counted else { continue };
+        let Some(increase) = exchange.counted else { continue };
 
         // The requests since the previous count, likeliest writer first.
         let mut writers: Vec<usize> = (start..=end).collect();
         writers.sort_by_key(|&index| writer_rank(&exchanges[index], &exchanges[..index]));
         start = end + 1;
 
-        for _ in 0..counted.div_ceil(unit).min(EFFECTS_MAX) {
-            // Every task gets its first effect before any gets a second, and so does every request.
+        let new_effects = increase.div_ceil(increase_per_effect).min(EFFECTS_MAX);
+        for _ in 0..new_effects {
+            // Prefer a request whose task has no effect yet, then the request with the fewest effects. In a tie, the
+            // likeliest writer wins.
             let next =
                 writers.iter().min_by_key(|&&index| (task_has_effect(index, exchanges, &effects), effects[index]));
             if let Some(&writer) = next {
@@ -75,13 +78,13 @@ fn is_new_result(exchange: &Exchange, earlier: &[Exchange]) -> bool {
     }
     earlier
         .iter()
-        .filter(|other| task(other) == task(exchange) && !other.is_marked_replay())
+        .filter(|other| task_of(other) == task_of(exchange) && !other.is_marked_replay())
         .filter_map(Exchange::success)
         .all(|other| reply.evidence.is_distinct_from(&other.evidence))
 }
 
 /// Whether the exchange at `index`, or another of the same task, has been given an effect.
 fn task_has_effect(index: usize, exchanges: &[Exchange], effects: &[u64]) -> bool {
-    let own_task = task(&exchanges[index]);
-    exchanges.iter().zip(effects).any(|(other, count)| *count > 0 && task(other) == own_task)
+    let own_task = task_of(&exchanges[index]);
+    exchanges.iter().zip(effects).any(|(other, count)| *count > 0 && task_of(other) == own_task)
 }

@@ -20,7 +20,7 @@ pub(super) fn render(report: &Report) -> String {
         "target": report.target,
         "passed": report.passed(),
         "evidence": if is_counted { "count" } else { "responses" },
-        "note": report.evidence(),
+        "note": report.evidence_note(),
         "requests": report.requests_sent(),
         "requestsMax": report.requests_max,
         "effects": report.effects(),
@@ -44,7 +44,7 @@ fn check(report: &Report, id: Check) -> Value {
         "defect": finding.defect.map(|defect| defect.to_string()),
         "cause": cause.map(|cause| cause.description()),
         "fix": cause.map(|cause| cause.fix()),
-        "trials": report.observations.of(id).iter().map(trial).collect::<Value>(),
+        "trials": report.observations.trials_of(id).iter().map(trial).collect::<Value>(),
     })
 }
 

@@ -12,7 +12,7 @@ pub(super) fn render(report: &Report) -> String {
         let finding = &report.findings[&check];
         let name = check.to_string();
         let summary = finding.summary.clone();
-        let out = format!("{summary}\n{}\n{}", text::details(report, check).join("\n"), report.evidence());
+        let out = format!("{summary}\n{}\n{}", text::details(report, check).join("\n"), report.evidence_note());
         let case = Case { name, found: Found::Passed, out, err: String::new() };
         match finding.status {
             Status::Skipped => skipped.push(Skipped { name: case.name, reason: summary }),

@@ -73,6 +73,6 @@ fn requests_max(check: Check, target: &Target) -> usize {
 fn summary(check: Check, target: &Target) -> String {
     match check.skip_reason(&target.options) {
         Some(reason) if !check.calibrates() => format!("skipped: {reason}"),
-        _ => check.requests(),
+        _ => check.describe_requests(),
     }
 }

@@ -13,29 +13,30 @@ use crate::probe::trial::{Exchange, Trial};
 use crate::report::markdown::cell;
 
 const COLUMNS: usize = 100;
-/// A longer trial is shown as its first requests and its last one.
+/// A trial with more requests is shortened to its leading requests, a line such as "(5 more)", and its last request.
 const REQUESTS_SHOWN: usize = 5;
-/// The same for a history, in which every request matters.
-const STEPS_SHOWN: usize = 16;
+const LEADING_REQUESTS: usize = REQUESTS_SHOWN - 2;
+/// The `history` check interleaves several keys, so every request matters, and more are shown.
+const HISTORY_REQUESTS_SHOWN: usize = 16;
 
 pub(super) fn plain(report: &Report) -> String {
     let mut lines = vec![report.target.clone(), String::new()];
     for (check, finding) in &report.findings {
-        lines.extend(hanging(&format!("{:<9}{check:<18}", finding.status), &finding.summary));
+        lines.extend(wrap_after_label(&format!("{:<9}{check:<18}", finding.status), &finding.summary));
     }
     for (check, explanation) in explanations(report) {
         lines.push(format!("\n{check}: {}", report.findings[&check].status));
         lines.extend(explanation.iter().map(|line| format!("  {line}")));
     }
     lines.extend(advice_for_clients(report));
-    lines.extend([String::new(), report.totals(), report.evidence()]);
+    lines.extend([String::new(), report.totals(), report.evidence_note()]);
     lines.join("\n") + "\n"
 }
 
 pub(super) fn markdown(report: &Report) -> String {
     let mut lines = vec![
         format!("# Idempotency probe of {}\n", cell(&report.target)),
-        format!("{} {}\n", report.totals(), report.evidence()),
+        format!("{} {}\n", report.totals(), report.evidence_note()),
         "| Check | Status | Result |\n|---|---|---|".to_owned(),
     ];
     for (check, finding) in &report.findings {
@@ -43,14 +44,14 @@ pub(super) fn markdown(report: &Report) -> String {
     }
     for (check, explanation) in explanations(report) {
         lines.push(format!("\n## {check}: {}\n", report.findings[&check].status));
-        // No response text can end an indented code block.
+        // The code block is indented, because backticks in a response could end a fenced one.
         lines.extend(explanation.iter().map(|line| format!("    {line}")));
     }
     lines.extend(advice_for_clients(report));
     lines.join("\n") + "\n"
 }
 
-/// The service's fixes are only half of the recipe. `None` if no check has failed.
+/// Reminds the user that clients must also pin their keys. `None` if no check has failed.
 fn advice_for_clients(report: &Report) -> Option<String> {
     let advice = format!("\nYour clients need the other half of the fix.\n{}\n{}", recipe::SUMMARY, recipe::NEXT_STEP);
     (!report.causes.is_empty()).then_some(advice)
@@ -60,15 +61,18 @@ fn advice_for_clients(report: &Report) -> Option<String> {
 fn explanations(report: &Report) -> Vec<(Check, Vec<String>)> {
     let mut explanations = Vec::new();
     for (_, checks) in report.grouped_causes() {
-        let mut lines = details(report, checks[0]);
-        let others: Vec<String> = checks[1..].iter().map(Check::to_string).collect();
+        let (&first_check, other_checks) = checks.split_first().expect("a cause comes from a check");
+        let mut lines = details(report, first_check);
+        let others: Vec<String> = other_checks.iter().map(Check::to_string).collect();
         if !others.is_empty() {
-            lines.extend(hanging("Also fails:  ", &others.join(", ")));
+            lines.extend(wrap_after_label("Also fails:  ", &others.join(", ")));
         }
-        explanations.push((checks[0], lines));
+        explanations.push((first_check, lines));
     }
+
     for (check, finding) in report.findings.iter().filter(|(_, finding)| finding.status == Status::Unknown) {
-        if report.findings.range(..check).all(|(_, earlier)| earlier.summary != finding.summary) {
+        let is_new_reason = report.findings.range(..check).all(|(_, earlier)| earlier.summary != finding.summary);
+        if is_new_reason {
             explanations.push((*check, details(report, *check)));
         }
     }
@@ -77,28 +81,36 @@ fn explanations(report: &Report) -> Vec<(Check, Vec<String>)> {
 
 /// The requests and effects of the deciding trial, and the usual cause and fix.
 pub(super) fn details(report: &Report, check: Check) -> Vec<String> {
-    let Some(trial) = report.trial(check) else { return Vec::new() };
-    let mut lines = if check == Check::History { steps(trial) } else { requests(trial) };
+    let Some(trial) = report.deciding_trial(check) else { return Vec::new() };
+    let mut lines = if check == Check::History { history_lines(trial) } else { exchange_lines(trial) };
     let effects = report.observations.effects(trial);
     lines.push(format!("Effects:     {}", effects.map_or("not counted".to_owned(), |effects| effects.to_string())));
     if let Some(cause) = report.causes.get(&check) {
-        lines.extend(hanging("Usual cause: ", cause.description()));
-        lines.extend(hanging("Fix:         ", cause.fix()));
+        lines.extend(wrap_after_label("Usual cause: ", cause.description()));
+        lines.extend(wrap_after_label("Fix:         ", cause.fix()));
     }
     lines
 }
 
-fn requests(trial: &Trial) -> Vec<String> {
+/// The responses of a trial, under a heading whenever the request changes:
+///
+/// ```text
+/// POST /orders  key 3f2a9c1e  {"item":1}
+///   first      -> 201 {"id":1}
+///   retry      -> 201 {"id":2}
+/// ```
+fn exchange_lines(trial: &Trial) -> Vec<String> {
     let mut lines = Vec::new();
-    let mut previous = String::new();
-    let hidden = REQUESTS_SHOWN - 2..trial.exchanges.len() - 1;
+    let mut previous_request = String::new();
+    let is_shown_in_full = trial.exchanges.len() <= REQUESTS_SHOWN;
+    let hidden = LEADING_REQUESTS..trial.exchanges.len() - 1;
     for (index, exchange) in trial.exchanges.iter().enumerate() {
         let request = request_line(exchange);
-        if request != previous {
+        if request != previous_request {
             lines.push(fit(&request, COLUMNS, "..."));
-            previous = request;
+            previous_request = request;
         }
-        if trial.exchanges.len() <= REQUESTS_SHOWN || !hidden.contains(&index) {
+        if is_shown_in_full || !hidden.contains(&index) {
             lines.push(fit(&format!("  {:<10} -> {}", exchange.role, exchange.ending), COLUMNS, "..."));
         } else if index == hidden.start {
             lines.push(format!("  ({} more)", hidden.len()));
@@ -108,16 +120,16 @@ fn requests(trial: &Trial) -> Vec<String> {
 }
 
 /// One line for each request of a history, with the times at which it left and ended.
-fn steps(trial: &Trial) -> Vec<String> {
+fn history_lines(trial: &Trial) -> Vec<String> {
     let step = |exchange: &Exchange| {
         let [sent, ended] = [exchange.sent, exchange.ended].map(|time| millis(time.saturating_sub(trial.first().sent)));
         let key = short_key(exchange.key.as_deref().unwrap_or_default());
         let line = format!("{sent:>5} to {ended:>5} ms  key {key}  {:<10} -> {}", exchange.role, exchange.ending);
         fit(&line, COLUMNS, "...")
     };
-    let mut lines: Vec<_> = trial.exchanges.iter().take(STEPS_SHOWN).map(step).collect();
-    if trial.exchanges.len() > STEPS_SHOWN {
-        lines.push(format!("({} more; --format json lists them all)", trial.exchanges.len() - STEPS_SHOWN));
+    let mut lines: Vec<_> = trial.exchanges.iter().take(HISTORY_REQUESTS_SHOWN).map(step).collect();
+    if trial.exchanges.len() > HISTORY_REQUESTS_SHOWN {
+        lines.push(format!("({} more; --format json lists them all)", trial.exchanges.len() - HISTORY_REQUESTS_SHOWN));
     }
     lines
 }
@@ -127,14 +139,14 @@ fn request_line(exchange: &Exchange) -> String {
     format!("{}  {key}  {}", exchange.route, exchange.body).trim_end().to_owned()
 }
 
-/// The start of a UUID. A key of another form may start with a constant.
+/// Shortens a UUID to its first group. Other keys stay whole, because they may all start alike, as with `order-`.
 fn short_key(key: &str) -> &str {
     const UUID_BYTES: usize = 36;
     if key.len() == UUID_BYTES { &key[..8] } else { key }
 }
 
 /// Wraps `text` with a hanging indent after `label`.
-fn hanging(label: &str, text: &str) -> Vec<String> {
+fn wrap_after_label(label: &str, text: &str) -> Vec<String> {
     let width = label.len();
     let labels = std::iter::once(label).chain(std::iter::repeat(""));
     labels.zip(wrap(text, COLUMNS - width)).map(|(label, line)| format!("{label:width$}{line}")).collect()

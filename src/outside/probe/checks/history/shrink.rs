@@ -1,0 +1,129 @@
+//! Replaces a failing history by a shorter one with the same defect, so that the report can name a cause.
+//!
+//! A *history* interleaves the requests of several operations, each under its own key. Its plan is a list of *steps*,
+//! and a *trial* holds the requests and responses of one run of it. For example, "send A, hang up on B, retry A, retry
+//! B" may shrink to "hang up on B, retry B", which shows that the hang-up causes the duplicate.
+
+use std::time::{Duration, Instant};
+
+use crate::probe::Check;
+use crate::probe::catalog::RETRIES;
+use crate::probe::history::{self, OPERATIONS, Step};
+use crate::probe::judge::{self, Defect};
+use crate::probe::runner::Runner;
+use crate::probe::trial::{Role, Trial};
+
+/// The time for shrinking, to which [`SHRINK_LATENCIES`] response times are added.
+const SHRINK_TIME: Duration = Duration::from_secs(4);
+const SHRINK_LATENCIES: u32 = 20;
+/// How often a duplicated operation is run alone. A busy machine can reorder its requests, and so hide the duplicate.
+const ISOLATION_TRIES: usize = 3;
+
+impl Runner<'_> {
+    /// If `history` has failed, tries shorter histories while time and requests last.
+    pub(in crate::probe::checks) async fn shrink_history(&mut self) {
+        let Some(defect) = judge::finding_of(Check::History, &self.observations).defect else { return };
+        if judge::has_general_cause(defect, &self.observations) {
+            return;
+        }
+
+        // A defect that no other check has found may come from having several keys in use.
+        let is_only_in_history = !self.other_check_found(defect);
+        let may_be_key_clash = matches!(defect, Defect::Duplicate | Defect::OtherResult | Defect::WrongReplay);
+        if is_only_in_history && may_be_key_clash && self.reproduce_without_overlap(defect).await {
+            return;
+        }
+
+        // If another check has shown this defect already, a short history adds less, so it gets half the time.
+        let budget = SHRINK_TIME + SHRINK_LATENCIES * self.observations.latency;
+        let deadline = Instant::now() + if is_only_in_history { budget } else { budget / 2 };
+        let failed_trial = &self.observations.trials_of(Check::History)[0];
+        let mut latest_run_time = failed_trial.last().ended.saturating_sub(failed_trial.first().sent);
+
+        // Run the suspect operation alone. This ignores the deadline, because the report can name the cause of the
+        // duplicate only if a single operation is left.
+        let mut steps = self.planned_history();
+        let suspect = self.suspect_operation(failed_trial, &steps);
+        if is_only_in_history
+            && defect == Defect::Duplicate
+            && let Some(suspect) = suspect
+        {
+            let suspect_steps: Vec<Step> = steps.iter().copied().filter(|step| step.operation == suspect).collect();
+            for _ in 0..ISOLATION_TRIES {
+                if self.can_afford_history(&suspect_steps) && self.reproduce_with(&suspect_steps, defect).await {
+                    steps = suspect_steps;
+                    break;
+                }
+            }
+        }
+
+        // Try the shorter plans in turn. Whenever a plan fails too, go on with the shorter versions of that plan.
+        let mut candidates = history::reductions(&steps, suspect).into_iter();
+        while let Some(candidate) = candidates.next() {
+            let start = Instant::now();
+            if start + latest_run_time > deadline || !self.can_afford_history(&candidate) {
+                return;
+            }
+            if self.reproduce_with(&candidate, defect).await {
+                candidates = history::reductions(&candidate, suspect).into_iter();
+            }
+            latest_run_time = start.elapsed();
+        }
+    }
+
+    fn other_check_found(&self, defect: Defect) -> bool {
+        let mut other_checks = self.observations.trials.keys().filter(|check| **check != Check::History);
+        other_checks.any(|check| judge::finding_of(*check, &self.observations).defect == Some(defect))
+    }
+
+    /// The number of an operation in `steps` whose responses in `trial` were wrong.
+    fn suspect_operation(&self, trial: &Trial, steps: &[Step]) -> Option<usize> {
+        // Keys appear in a trial in the order in which the plan first uses its operations.
+        let position = judge::suspect_key_position(trial, &self.observations)?;
+        history::operations(steps).get(position).copied()
+    }
+
+    fn can_afford_history(&self, steps: &[Step]) -> bool {
+        let final_retries = history::operations(steps).len() * RETRIES;
+        // If an effect is missing, one more request tests whether effects are still being counted.
+        self.can_afford(steps.len() + final_retries + 1)
+    }
+
+    /// Runs `steps`, and returns whether they show `defect` too. If so, they replace the failing history.
+    async fn reproduce_with(&mut self, steps: &[Step], defect: Defect) -> bool {
+        let previous = self.observations.trials.remove(&Check::History).unwrap_or_default();
+        self.run_history(steps).await;
+        self.keep_if_reproduced(previous, defect)
+    }
+
+    /// Tests whether keys evict or overwrite one another: completes the operations one after another, and retries the
+    /// first. Returns whether that shows `defect` too. If so, it replaces the failing history.
+    async fn reproduce_without_overlap(&mut self, defect: Defect) -> bool {
+        if !self.can_afford(OPERATIONS + RETRIES) {
+            return false;
+        }
+
+        let previous = self.observations.trials.remove(&Check::History).unwrap_or_default();
+        let requests: [_; OPERATIONS] = std::array::from_fn(|_| self.target.template.new_request());
+        for request in &requests {
+            self.send(Role::First, request).await;
+        }
+        self.await_effects(OPERATIONS as u64).await;
+        self.retry(&requests[0]).await;
+        self.finish_trial(Check::History, OPERATIONS as u64).await;
+        self.keep_if_reproduced(previous, defect)
+    }
+
+    /// Returns whether the history that has just run shows `defect`. If not, `previous` takes its place again. The
+    /// discarded trial goes to `auxiliary`, so that the report's totals still include its requests.
+    fn keep_if_reproduced(&mut self, previous: Vec<Trial>, defect: Defect) -> bool {
+        let is_reproduced = judge::finding_of(Check::History, &self.observations).defect == Some(defect);
+        if is_reproduced {
+            self.observations.auxiliary.extend(previous);
+        } else {
+            let latest = self.observations.trials.insert(Check::History, previous).unwrap_or_default();
+            self.observations.auxiliary.extend(latest);
+        }
+        is_reproduced
+    }
+}

@@ -1,0 +1,91 @@
+//! Judges `after-error`, which sends a request that makes the handler fail, and then retries it.
+//!
+//! The retry may fail again, or succeed with one effect. It must not write a second time, find its key still locked,
+//! or be told that the operation is done although nothing was written.
+//!
+//! `effects` is the number of effects of both requests, or `None` without a reliable count. A retry is *answered* if it
+//! gets the result, or the refusal that this service gives to every completed repeat. A `Rule` returns `Err` with a
+//! finding as soon as it decides the check, so `?` skips the later rules.
+
+use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
+use crate::probe::observations::raised_count;
+use crate::probe::trial::{Ending, Exchange};
+
+impl Judge<'_> {
+    pub(super) fn after_error(&self) -> Rule<Finding> {
+        let first = self.trial.first();
+        let retry = self.trial.last();
+        if first.success().is_some() || matches!(first.ending, Ending::TimedOut) {
+            return Ok(unknown(format!("--failing-data must make the handler fail, but it got {}", first.brief())));
+        }
+
+        self.ensure_no_duplicate()?;
+        // A failing handler may write only a part of an operation each time. If an order has two rows and each request
+        // writes the first row, they add up to one effect, which the rule above accepts.
+        let both_wrote = self.effects.is_some() && raised_count(first) && raised_count(retry);
+        if both_wrote && retry.success().is_none() {
+            return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
+        }
+
+        let failed_again = has_failed_again(first, retry);
+        if !failed_again && !self.retry_is_answered() {
+            return Ok(self.stuck_key_finding());
+        }
+
+        // The service must not treat the operation as done if it had no effect.
+        let is_refused_as_done = !failed_again && retry.success().is_none();
+        if self.effects == Some(0) && is_refused_as_done {
+            return Ok(self.stuck_key_finding());
+        }
+        if self.effects == Some(0) && retry.success().is_some() {
+            return Ok(fail(Defect::LostWrite, "the retry succeeded, with no effect"));
+        }
+
+        // There was no harm, but the trial may have proved too little.
+        if self.effects.is_none() && !retry.is_marked_replay() {
+            return Ok(warn(DUPLICATES_UNTESTED));
+        }
+        if !is_refused_as_done && got_other_error(first, retry) {
+            return Ok(warn("no duplicate, but the retry got a different error; check that it is not a lock"));
+        }
+        if is_rejected_as_invalid(first) {
+            return Ok(warn(format!("--failing-data got {}, so it may not have reached the handler", first.brief())));
+        }
+
+        // A stored error blocks every later attempt under the same key.
+        let is_error_replayed = retry.success().is_none() && retry.is_marked_replay();
+        let is_error_temporary = first.is_temporary() || first.status() == Some(503);
+        if is_error_replayed && self.effects == Some(0) {
+            return Ok(warn("the error had no effect but is replayed, so no retry can succeed"));
+        }
+        if is_error_replayed && self.effects.is_none() && is_error_temporary {
+            return Ok(warn("a temporary error is replayed, so no retry can succeed"));
+        }
+        Ok(pass(format!("no duplicate and no stuck key after {}", first.brief())))
+    }
+}
+
+/// Whether the retry got the stored error or failed in the handler again, rather than meeting a lock.
+fn has_failed_again(first: &Exchange, retry: &Exchange) -> bool {
+    if let (Some(error), Some(reply)) = (first.reply(), retry.reply())
+        && reply.is_marked_replay
+        && reply.has_same_content(error)
+    {
+        return true;
+    }
+
+    let has_same_status = retry.status() == first.status() && !matches!(retry.ending, Ending::TimedOut);
+    // Another 5xx counts as a failure of the handler too, except for 503 (Service Unavailable).
+    let is_server_error = retry.status().is_some_and(|status| status >= 500 && status != 503);
+    (has_same_status || is_server_error) && !retry.is_locked_after(first)
+}
+
+fn got_other_error(first: &Exchange, retry: &Exchange) -> bool {
+    let (Some(error), Some(reply)) = (first.reply(), retry.reply()) else { return false };
+    !reply.is_success() && !reply.is_marked_replay && !reply.resembles(error)
+}
+
+fn is_rejected_as_invalid(request: &Exchange) -> bool {
+    matches!(request.status(), Some(400 | 401 | 403 | 404 | 413 | 415 | 422))
+        || request.reply().is_some_and(|error| error.is_tool_result && error.is_rejection())
+}

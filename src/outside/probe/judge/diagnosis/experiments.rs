@@ -1,0 +1,174 @@
+//! Interprets the two extra experiments, or *trials*, that the probe makes after it has found a duplicate.
+//!
+//! A request *runs* if the service executes its handler. The *count* of effects shows that, or else a new result does.
+//!
+//! - The *diagnosis* trial completes a request. It repeats that request as simultaneous *copies*, and then as *retries*
+//!   one after another. If the results are orders 1, 2, 1, 2, 1, then two workers each have their own key store.
+//! - A *staggered* trial sends two copies in turn while a request is running. If the first copy is refused and the
+//!   second runs, the refusal has freed the key.
+
+use crate::probe::comparison::{Comparison, Relation};
+use crate::probe::judge::Cause;
+use crate::probe::observations::Observations;
+use crate::probe::reply::Reply;
+use crate::probe::trial::{Exchange, Role, Trial};
+
+/// Which repeats of a completed request run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Repeats {
+    NoneRuns,
+    /// A few run, and their results then exist side by side, because each worker has its own key store.
+    OnePerWorker,
+    /// A few run, but at most one of the retries.
+    FewRunThenStop,
+    /// Several retries run, but not all.
+    SomeKeepRunning,
+    /// All retries run, but a copy gets 409 while another is running.
+    AllRunUnlessLocked,
+    AllRun,
+}
+
+/// `None` if the diagnosis trial is missing, or cannot show which repeats ran.
+pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
+    let trial = observations.diagnosis.as_ref()?;
+    let retries_sent = trial.with_role(Role::Retry).count() as u64;
+    if trial.problem.is_some() || retries_sent == 0 {
+        return None;
+    }
+
+    // Without a count, responses that are all alike show nothing.
+    let comparison = observations.comparison();
+    let shows_which_ran =
+        observations.effects(trial).is_some() || comparison.has_identifiers() || has_two_results(trial, &comparison);
+    if !shows_which_ran {
+        return None;
+    }
+
+    let copies_run = handler_runs(trial, observations, |exchange| exchange.role == Role::Copy);
+    let retries_run = handler_runs(trial, observations, |exchange| exchange.role == Role::Retry);
+    let repeats = if copies_run == 0 && retries_run == 0 {
+        Repeats::NoneRuns
+    } else if retries_run == 0 {
+        // Only copies ran. They either replaced the stored result, or reached workers that did not know the key yet.
+        if has_lost_first_result(trial, &comparison) { Repeats::FewRunThenStop } else { Repeats::OnePerWorker }
+    } else if retries_run < retries_sent && replays_older_result(trial, &comparison) {
+        Repeats::OnePerWorker
+    } else if retries_run == 1 {
+        Repeats::FewRunThenStop
+    } else if retries_run < retries_sent {
+        Repeats::SomeKeepRunning
+    } else if trial.with_role(Role::Copy).any(|copy| copy.is_refused_with(409)) {
+        Repeats::AllRunUnlessLocked
+    } else {
+        Repeats::AllRun
+    };
+    Some(repeats)
+}
+
+/// How often the handler ran for the selected requests of a trial: by the count, or else by their new results.
+pub(super) fn handler_runs(trial: &Trial, observations: &Observations, select: impl Fn(&Exchange) -> bool) -> u64 {
+    let selected = trial.exchanges.iter().enumerate().filter(|(_, exchange)| select(exchange));
+    if observations.effects(trial).is_some() {
+        // One run of the handler may write several rows. `unit` is how many.
+        return selected.filter_map(|(_, exchange)| exchange.counted).sum::<u64>().div_ceil(observations.unit());
+    }
+
+    let comparison = observations.comparison();
+    let mut new_results = 0;
+    for (index, exchange) in selected {
+        let Some(reply) = exchange.success() else { continue };
+        let mut earlier = trial.exchanges[..index].iter().filter_map(Exchange::success);
+        if earlier.all(|other| are_different_results(&comparison, reply, other)) {
+            new_results += 1;
+        }
+    }
+    new_results
+}
+
+fn has_two_results(trial: &Trial, comparison: &Comparison) -> bool {
+    trial
+        .first()
+        .success()
+        .is_some_and(|first| trial.successes().any(|reply| are_different_results(comparison, reply, first)))
+}
+
+/// Whether every repeat got another result than the first request did. With a key store for each worker, some
+/// repeats would reach the worker that has the first result.
+fn has_lost_first_result(trial: &Trial, comparison: &Comparison) -> bool {
+    let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
+    // A replay may differ in a field that changes anyway, so an unclear difference is not enough.
+    let is_other_result = |repeat: &Exchange| {
+        let results = repeat.success().zip(first.success());
+        results.is_some_and(|(reply, original)| comparison.relation(reply, original) == Relation::Different)
+    };
+    // A copy may also be refused while another one runs.
+    repeats.iter().all(|repeat| is_other_result(repeat) || (repeat.role == Role::Copy && repeat.is_temporary()))
+}
+
+/// Whether a result was replayed after a later one had been made. A single key store would have replaced it.
+fn replays_older_result(trial: &Trial, comparison: &Comparison) -> bool {
+    let results: Vec<(&Exchange, &Reply)> =
+        trial.exchanges.iter().filter_map(|exchange| Some((exchange, exchange.success()?))).collect();
+
+    // Look for three requests, one after another, with the results A, B and A.
+    for (first, result) in &results {
+        for (second, other_result) in &results {
+            if second.sent < first.ended || !are_different_results(comparison, other_result, result) {
+                continue;
+            }
+            if results
+                .iter()
+                .any(|(third, again)| third.sent >= second.ended && !are_different_results(comparison, again, result))
+            {
+                return true;
+            }
+        }
+    }
+    false
+}
+
+fn are_different_results(comparison: &Comparison, one: &Reply, other: &Reply) -> bool {
+    match comparison.relation(one, other) {
+        Relation::Same => false,
+        Relation::Different => true,
+        Relation::Unclear => one.evidence.is_distinct_from(&other.evidence),
+    }
+}
+
+/// The cause of a duplicate among simultaneous copies.
+pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
+    // If no copy was refused, no refusal can have freed the key.
+    if !race.with_role(Role::Copy).any(was_turned_away) {
+        return Cause::ClaimNotAtomic;
+    }
+    let proven_cause = observations.staggered.iter().find_map(|trial| staggered_cause(trial, observations));
+    proven_cause.unwrap_or(Cause::ClaimOrRefusal)
+}
+
+/// `None` if the requests did not overlap as planned, for example because the handler is too fast.
+fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> {
+    let [original, first_copy, second_copy] = trial.exchanges.as_slice() else { return None };
+    original.success()?;
+    let has_duplicate = handler_runs(trial, observations, |_| true) > 1;
+    if !was_turned_away(first_copy) {
+        let ran_without_refusal = has_duplicate && first_copy.success().is_some();
+        return ran_without_refusal.then_some(Cause::ClaimNotAtomic);
+    }
+
+    // The second copy shows what the refusal did only if it was sent afterwards.
+    if second_copy.sent < first_copy.ended {
+        return None;
+    }
+    if was_turned_away(second_copy) {
+        // The key is still held, which rules out the refusal as the cause. That holds only while the original is
+        // running, because the original stores the key again when it ends.
+        let original_was_running = second_copy.ended < original.ended;
+        return original_was_running.then_some(Cause::ClaimNotAtomic);
+    }
+    has_duplicate.then_some(Cause::RefusalChangesKey)
+}
+
+/// Whether the service's own code turned a request away. A rate limit usually comes before that code.
+fn was_turned_away(exchange: &Exchange) -> bool {
+    exchange.reply().is_some_and(|reply| !reply.is_success()) && !exchange.is_rate_limited()
+}
