@@ -1,7 +1,16 @@
-//! The steps that checks are made of: send, retry and count.
+//! The steps that the probe's checks are made of: send a request, retry it, and count its effects.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. The *lock wait* is how long a key may stay
-//! locked before it counts as stuck.
+//! A *trial* is one experiment of a check, such as a request and its retry. Each step adds its requests and their
+//! responses to the trial in progress. The ways of sending build on each other:
+//!
+//! | Step | Sends |
+//! |---|---|
+//! | [`Runner::send_batch`] | Several requests concurrently, each of them once |
+//! | [`Runner::send`] | One request, and again while the service responds with 429 Too Many Requests |
+//! | [`Runner::retry`] | Like `send`, and again until the service gives a final response |
+//!
+//! A service *locks* a key while it handles a request. For example, a retry may get 409 "in progress" twice, and then
+//! the stored 201. The *lock wait* is how long the probe retries before it regards the key as stuck.
 
 mod counting;
 
@@ -21,11 +30,16 @@ use super::transport::{Delivery, Release, Transfer, Transport};
 use super::trial::{Ending, Exchange, Role, Trial};
 use super::{Check, Error};
 
+/// The pause between two looks at something that the probe waits for, such as the count of effects.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// The least wait for all simultaneous copies to connect.
 const BARRIER_WAIT: Duration = Duration::from_millis(200);
+/// The time between the connections of simultaneous copies. Connecting all at once would overflow a small listen
+/// backlog, and the copies that overflowed would not be released with the others.
+const CONNECT_INTERVAL_MS: u64 = 2;
+const DEFAULT_LOCK_WAIT: Duration = Duration::from_secs(2);
 /// How often a request that got 429 is sent again.
-const RESENDS: u32 = 3;
+const RATE_LIMIT_RESENDS: usize = 3;
 const LIMIT_REACHED: &str =
     "the announced number of requests was used up; lift the service's rate limit, or use --skip";
 
@@ -40,6 +54,7 @@ pub(super) struct Scheduled {
 pub(super) struct Runner<'a> {
     pub(super) target: &'a Target,
     pub(super) transport: Transport,
+    /// The finished trials, and measurements such as the usual response time, `latency`.
     pub(super) observations: Observations,
     /// The trial in progress.
     pub(super) trial: Trial,
@@ -49,12 +64,13 @@ pub(super) struct Runner<'a> {
     started: Instant,
     /// The end of the latest `Retry-After` of a 429.
     paused_until: Instant,
-    /// How many more requests may be sent. What one check leaves unused is available to the next.
-    allowance: usize,
+    /// Keeps the probe within the number of writes that it has announced to the user. It starts with a reserve, and
+    /// each check adds its share. Requests that one check leaves unused are available to the next.
+    requests_left: usize,
 }
 
 impl<'a> Runner<'a> {
-    /// Checks that the count works, before any write.
+    /// Counts the effects once, so that a broken `--count` is reported before any write.
     pub(super) async fn start(target: &'a Target, transport: Transport) -> Result<Self, Error> {
         let observations = Observations {
             has_unique_paths: target.template.has_unique_paths(),
@@ -70,36 +86,38 @@ impl<'a> Runner<'a> {
             meter: counting::Meter::default(),
             started: Instant::now(),
             paused_until: Instant::now(),
-            allowance: RESERVE,
+            requests_left: RESERVE,
         };
         runner.reset_count().await.map_err(|error| Error::Count(target.redactor.text(&error.to_string())))?;
         Ok(runner)
     }
 
+    /// Adds the share of `check` to the requests that may be sent.
     pub(super) const fn allow(&mut self, check: Check) {
-        self.allowance += check.requests_max();
+        self.requests_left += check.requests_max();
     }
 
-    /// Whether optional work of this many requests leaves some for the final test of the count.
+    /// Whether optional work of this many requests is possible. The probe must keep one request, with its resends, for
+    /// its final test that effects are still counted.
     pub(super) const fn can_afford(&self, requests: usize) -> bool {
-        requests + (RESENDS as usize) < self.allowance
+        requests + RATE_LIMIT_RESENDS < self.requests_left
     }
 
     /// Sends a whole request, and again after a pause while the service answers 429.
     pub(super) async fn send(&mut self, role: Role, request: &Request) {
-        // The doubling pauses add up to the lock wait: three pauses take 1/7, 2/7 and 4/7 of it.
-        let mut pause = self.lock_wait() / ((1 << RESENDS) - 1);
-        for remaining in (0..=RESENDS).rev() {
+        let mut pause = first_doubling_pause(self.lock_wait(), RATE_LIMIT_RESENDS);
+        for resends_left in (0..=RATE_LIMIT_RESENDS).rev() {
             self.send_once(role, request, Delivery::Whole).await;
             let last = self.trial.last();
-            let requested = last.retry_after().unwrap_or_default();
-            if !last.is_rate_limited() || remaining == 0 || requested > self.pause_max() {
+            let retry_after = last.retry_after().unwrap_or_default();
+            if !last.is_rate_limited() || resends_left == 0 || retry_after > self.retry_after_max() {
                 return;
             }
 
+            // The resend takes the place of the rate-limited request in the trial.
             self.trial.exchanges.pop();
             self.trial.resent += 1;
-            sleep(if requested.is_zero() { pause } else { requested }).await;
+            sleep(if retry_after.is_zero() { pause } else { retry_after }).await;
             pause *= 2;
         }
     }
@@ -112,41 +130,42 @@ impl<'a> Runner<'a> {
     pub(super) async fn send_copies(&mut self, copies: Vec<Request>, release: Release) {
         let barrier = Arc::new(Barrier::new(copies.len()));
         let delivery = Delivery::Together { release, barrier, patience: BARRIER_WAIT + self.observations.latency };
-        // Connecting all at once would overflow a small listen backlog, and the overflow would miss the barrier.
-        let schedule = |(request, millis)| Scheduled {
+        let batch = copies.into_iter().zip(0..).map(|(request, index)| Scheduled {
             role: Role::Copy,
             request,
             delivery: delivery.clone(),
-            delay: Duration::from_millis(millis),
-        };
-        self.send_batch(copies.into_iter().zip((0..).step_by(2)).map(schedule).collect()).await;
+            delay: Duration::from_millis(index * CONNECT_INTERVAL_MS),
+        });
+        self.send_batch(batch.collect()).await;
     }
 
     /// Sends requests concurrently, waits for all of them, and records them in the order in which they left.
     pub(super) async fn send_batch(&mut self, batch: Vec<Scheduled>) {
         sleep_until(self.paused_until.into()).await;
+
+        // Preparing may open an MCP session, so it is done before the delays start to run.
         let mut prepared = Vec::new();
         for scheduled in &batch {
-            if self.allowance == 0 {
+            if self.requests_left == 0 {
                 prepared.push(Err(Transfer::not_sent(&LIMIT_REACHED)));
                 continue;
             }
-            self.allowance -= 1;
+            self.requests_left -= 1;
             let outgoing = self.transport.prepare(&scheduled.request).await;
             prepared.push(outgoing.map_err(|error| Transfer::not_sent(&error)));
         }
 
         let start = Instant::now();
-        // A service may handle the requests one after another.
-        let queue = u32::try_from(batch.len().saturating_sub(1)).unwrap_or(u32::MAX);
-        let limit = self.target.timeout() + self.observations.latency * queue;
+        // A service may handle the requests one after another, so the last one needs a longer timeout.
+        let requests_ahead = u32::try_from(batch.len().saturating_sub(1)).unwrap_or(u32::MAX);
+        let timeout = self.target.timeout() + self.observations.latency * requests_ahead;
         let mut tasks = JoinSet::new();
         for (Scheduled { role, request, delivery, delay }, outgoing) in batch.into_iter().zip(prepared) {
             tasks.spawn(async move {
                 sleep_until((start + delay).into()).await;
                 let transfer = match outgoing {
-                    Ok(outgoing) => outgoing.send(delivery, limit).await,
-                    Err(transfer) => transfer,
+                    Ok(outgoing) => outgoing.send(delivery, timeout).await,
+                    Err(not_sent) => not_sent,
                 };
                 (role, request, transfer)
             });
@@ -155,21 +174,23 @@ impl<'a> Runner<'a> {
         let mut results = tasks.join_all().await;
         results.sort_by_key(|(_, _, transfer)| transfer.sent);
         for (role, request, transfer) in results {
-            self.record(role, &request, transfer);
+            self.add_exchange(role, &request, transfer);
         }
     }
 
-    /// Retries for at most the lock wait, until it gets the result or the usual refusal of a completed repeat.
+    /// Retries for at most the lock wait, until the service gives a final response. That is the operation's result, or
+    /// the refusal with which this service responds to every repeat of a completed operation.
     pub(super) async fn retry(&mut self, request: &Request) {
         self.retry_until(request, |_| false).await;
     }
 
-    /// The same, but also stops when `is_final` accepts a response.
+    /// Like [`Self::retry`], but also stops when `is_final` accepts a response.
     pub(super) async fn retry_until(&mut self, request: &Request, is_final: impl Fn(&Exchange) -> bool) {
         self.repeat(Role::Retry, request, self.lock_wait(), is_final).await;
     }
 
-    /// The same for any role and time. Pauses double, and are never shorter than `Retry-After`.
+    /// Like [`Self::retry_until`], but records the requests under `role`, and keeps trying for the time `budget`.
+    /// The pauses double, and are never shorter than `Retry-After`.
     pub(super) async fn repeat(
         &mut self,
         role: Role,
@@ -179,48 +200,55 @@ impl<'a> Runner<'a> {
     ) {
         self.honour_retry_after(request).await;
         let start = Instant::now();
-        // The pauses add up to the budget.
-        let mut pause = budget / ((1 << (RETRIES - 1)) - 1);
+        let mut pause = first_doubling_pause(budget, RETRIES - 1);
         for attempt in 1..=RETRIES {
-            let is_last = attempt == RETRIES || (attempt > 1 && start.elapsed() >= budget);
+            // Time is checked before sending, so that one more attempt is made after the budget has run out.
+            let is_out_of_time = attempt > 1 && start.elapsed() >= budget;
+            let is_last_attempt = attempt == RETRIES || is_out_of_time;
             self.send(role, request).await;
 
             let last = self.trial.last();
-            let requested = last.retry_after().unwrap_or_default();
-            let is_hopeless =
-                last.is_rate_limited() || matches!(last.ending, Ending::TimedOut) || requested > self.pause_max();
-            if is_last || is_hopeless || self.observations.is_answered(last) || is_final(last) {
+            let retry_after = last.retry_after().unwrap_or_default();
+            // If the response is still 429, `send` has already given up on the rate limit.
+            let is_hopeless = last.is_rate_limited()
+                || matches!(last.ending, Ending::TimedOut)
+                || retry_after > self.retry_after_max();
+            if is_last_attempt || is_hopeless || self.observations.is_answered(last) || is_final(last) {
                 return;
             }
 
-            sleep(pause.min(budget.saturating_sub(start.elapsed())).max(requested)).await;
+            let time_left = budget.saturating_sub(start.elapsed());
+            sleep(pause.min(time_left).max(retry_after)).await;
             pause *= 2;
         }
     }
 
-    /// Waits as the latest response for this key has asked, unless another request for it has the result already.
+    /// Waits for the `Retry-After` of the latest response for this key, unless a request with the key has succeeded.
     async fn honour_retry_after(&self, request: &Request) {
-        let earlier = || self.trial.exchanges.iter().filter(|exchange| exchange.key == request.operation.key);
-        if earlier().all(|exchange| exchange.success().is_none())
-            && let Some(latest) = earlier().next_back()
-            && let Some(requested) = latest.retry_after()
-            && requested <= self.pause_max()
+        let mut with_same_key = self.trial.exchanges.iter().filter(|exchange| exchange.key == request.operation.key);
+        if with_same_key.clone().any(|exchange| exchange.success().is_some()) {
+            return;
+        }
+        if let Some(latest) = with_same_key.next_back()
+            && let Some(retry_after) = latest.retry_after()
+            && retry_after <= self.retry_after_max()
         {
-            sleep_until((self.started + latest.ended + requested).into()).await;
+            sleep_until((self.started + latest.ended + retry_after).into()).await;
         }
     }
 
-    /// How long a key may stay locked before it counts as stuck.
+    /// How long a key may stay locked before it counts as stuck: `--lock-wait` plus three response times.
     pub(super) fn lock_wait(&self) -> Duration {
-        self.target.options.lock_wait.map_or(Duration::from_secs(2), duration) + 3 * self.observations.latency
+        self.target.options.lock_wait.map_or(DEFAULT_LOCK_WAIT, duration) + 3 * self.observations.latency
     }
 
     /// The longest `Retry-After` that the probe waits for.
-    fn pause_max(&self) -> Duration {
+    fn retry_after_max(&self) -> Duration {
         self.lock_wait().max(self.target.timeout())
     }
 
-    fn record(&mut self, role: Role, request: &Request, transfer: Transfer) {
+    /// Adds a request and its result to the trial, without secrets. After a 429, later requests wait for `Retry-After`.
+    fn add_exchange(&mut self, role: Role, request: &Request, transfer: Transfer) {
         let redactor = &self.target.redactor;
         let exchange = Exchange {
             role,
@@ -237,9 +265,14 @@ impl<'a> Runner<'a> {
         };
         if exchange.is_rate_limited() {
             self.rate_limited += 1;
-            let requested = exchange.retry_after().filter(|requested| *requested <= self.pause_max());
-            self.paused_until = self.paused_until.max(transfer.ended + requested.unwrap_or_default());
+            let retry_after = exchange.retry_after().filter(|retry_after| *retry_after <= self.retry_after_max());
+            self.paused_until = self.paused_until.max(transfer.ended + retry_after.unwrap_or_default());
         }
         self.trial.exchanges.push(exchange);
     }
+}
+
+/// The first of `pauses` doubling pauses that add up to `total`. For 7 s and three pauses, they are 1 s, 2 s and 4 s.
+fn first_doubling_pause(total: Duration, pauses: usize) -> Duration {
+    total / ((1 << pauses) - 1)
 }

@@ -1,4 +1,7 @@
-//! Validates the options and builds the request templates. Nothing here connects or resolves a name.
+//! Turns the probe's options into a validated [`Target`]. Nothing here connects or resolves a name.
+//!
+//! A *template* is a request that still needs a key and values for its placeholders. The *count* is the service's
+//! number of effects, read through an option such as `--count "GET /orders"`.
 
 mod bodies;
 mod templates;
@@ -11,7 +14,7 @@ use hyper::Uri;
 use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, TRANSFER_ENCODING};
 use retryscope_core::model::SimDuration;
 
-use self::templates::{template, variants};
+use self::templates::{base_template, variants};
 use super::catalog::RESERVE;
 use super::redact::Redactor;
 use super::template::Template;
@@ -22,19 +25,23 @@ use crate::http::{self, Header};
 
 const URL_BYTES_MAX: usize = 8_000;
 const DEFAULT_SEED: u64 = 1;
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) enum CountSource {
-    /// A request or a command.
+    /// The request of `--count`, or the command of `--count-command`.
     Counter(Counter),
+    /// The MCP tool of `--count-tool`.
     Tool(CountTool),
 }
 
 /// The service under test.
 pub(super) struct Target {
     pub(super) options: Options,
+    /// The request under test.
     pub(super) template: Template,
-    /// The changed request of each check that has one.
+    /// The changed request of each check that has one. For example, `changed-body` has the body of `--other-data`.
     pub(super) variants: BTreeMap<Check, Template>,
+    /// The headers of `--other-user`.
     pub(super) other_user: Vec<Header>,
     pub(super) count_source: Option<CountSource>,
     pub(super) redactor: Redactor,
@@ -48,8 +55,8 @@ impl Target {
         if Check::all().all(|check| check.skip_reason(&options).is_some()) {
             return Err(Error::invalid("--skip", "no check is left to run"));
         }
-        let template = template(&options)?;
-        let other_user = headers("--other-user", &options.other_user)?;
+        let template = base_template(&options)?;
+        let other_user = parse_headers("--other-user", &options.other_user)?;
         Ok(Self {
             variants: variants(&template, &options)?,
             other_user: other_user.iter().map(|(name, value)| (name.clone(), value.clone())).collect(),
@@ -66,8 +73,8 @@ impl Target {
     }
 
     pub(super) fn describe(&self, template: &Template) -> String {
-        let place = template.endpoint.url().map(|url| origin(url) + &self.redactor.text(url.path()));
-        match (template.framing.tool(), place) {
+        let url = template.endpoint.url().map(|url| origin(url) + &self.redactor.text(url.path()));
+        match (template.framing.tool(), url) {
             (Some(tool), Some(url)) => format!("tool {tool} at {url}"),
             (Some(tool), None) => format!("tool {tool} over stdio"),
             (None, url) => format!("{} {}", template.method, url.unwrap_or_default()),
@@ -75,14 +82,20 @@ impl Target {
     }
 
     /// The checks that send requests, in execution order.
+    ///
+    /// The calibrating checks learn how the service normally responds, so they run first, even if the user skips them.
     pub(super) fn checks(&self) -> impl Iterator<Item = Check> {
         let mut checks: Vec<_> =
             Check::all().filter(|check| check.calibrates() || check.skip_reason(&self.options).is_none()).collect();
-        // A restarted service is cold, which would upset the timing of later checks.
-        checks.sort_by_key(|check| (!check.calibrates(), *check == Check::Restart));
+        checks.sort_by_key(|check| match check {
+            check if check.calibrates() => Phase::Calibration,
+            Check::Restart => Phase::Restart,
+            _ => Phase::Main,
+        });
         checks.into_iter()
     }
 
+    /// The most write requests that the probe will send. `RESERVE` covers those that no check plans, such as resends.
     pub(super) fn requests_max(&self) -> usize {
         self.checks().map(Check::requests_max).sum::<usize>() + RESERVE
     }
@@ -92,8 +105,17 @@ impl Target {
     }
 
     pub(super) fn timeout(&self) -> Duration {
-        self.options.timeout.map_or(Duration::from_secs(10), duration)
+        self.options.timeout.map_or(DEFAULT_TIMEOUT, duration)
     }
+}
+
+/// The order in which the checks run.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    Calibration,
+    Main,
+    /// A restarted service is cold, which would upset the timing of any later check.
+    Restart,
 }
 
 pub(super) const fn duration(span: SimDuration) -> Duration {
@@ -118,7 +140,7 @@ fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource
         let expected = "expected GET and a path, such as \"GET /orders\", or POST, a path and a JSON body";
         let mut count = Count::new(request, pointer).map_err(|_| Error::invalid("--count", expected))?;
         count.headers = count_headers(base, options)?;
-        let client = client("URL", &origin(url), options)?;
+        let client = checked_client("URL", &origin(url), options)?;
         return Ok(Some(CountSource::Counter(Counter::http(client, count))));
     }
     if let Some(command) = &options.count_command {
@@ -129,27 +151,27 @@ fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource
 
 /// The headers of the request under test without its key, and those of `--count-header`.
 fn count_headers(base: &Template, options: &Options) -> Result<Vec<Header>, Error> {
-    let mut all = base.headers.clone();
+    let mut headers = base.headers.clone();
     if let Some(name) = &base.key.header {
-        all.remove(name);
+        headers.remove(name);
     }
 
-    // The count's body is JSON, so it keeps a vendor's JSON type, but not that of a form.
-    let content_type = all.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    // The count's body is JSON, so it can keep a type such as `application/vnd.api+json`, but not that of a form.
+    let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     if !content_type.to_lowercase().contains("json") {
-        all.remove(CONTENT_TYPE);
+        headers.remove(CONTENT_TYPE);
     }
 
-    all.extend(headers("--count-header", &options.count_headers)?);
-    Ok(all.iter().map(|(name, value)| (name.clone(), value.clone())).collect())
+    headers.extend(parse_headers("--count-header", &options.count_headers)?);
+    Ok(headers.iter().map(|(name, value)| (name.clone(), value.clone())).collect())
 }
 
-fn headers(option: &'static str, lines: &[String]) -> Result<HeaderMap, Error> {
+fn parse_headers(option: &'static str, lines: &[String]) -> Result<HeaderMap, Error> {
     let mut headers = HeaderMap::new();
     for (line, number) in lines.iter().zip(1..) {
         let invalid = |_| Error::invalid(option, format!("header {number} is not of the form \"Name: value\""));
         let (name, value) = http::header(line).map_err(invalid)?;
-        // The probe frames each body itself.
+        // The probe sets the length of each body itself.
         if name != CONTENT_LENGTH && name != TRANSFER_ENCODING {
             headers.try_append(name, value).map_err(|_| Error::invalid(option, "too many headers"))?;
         }
@@ -157,8 +179,9 @@ fn headers(option: &'static str, lines: &[String]) -> Result<HeaderMap, Error> {
     Ok(headers)
 }
 
-/// The only place that creates clients, so every URL passes the loopback guard.
-fn client(option: &'static str, url: &str, options: &Options) -> Result<Client, Error> {
+/// Creates a client for the URL given in `option`. The probe makes real writes, so a host other than this computer
+/// needs `--allow-remote`. All of the probe's clients are created here, so that no URL escapes this rule.
+fn checked_client(option: &'static str, url: &str, options: &Options) -> Result<Client, Error> {
     if url.len() > URL_BYTES_MAX {
         return Err(Error::invalid(option, format!("longer than {URL_BYTES_MAX} bytes")));
     }

@@ -1,4 +1,8 @@
-//! Request templates, and the values that fill them.
+//! Makes the probe's requests: a [`Template`] filled with the values of an [`Operation`] gives a [`Request`].
+//!
+//! The user can write the placeholders `{{unique}}` and `{{uuid}}` in the URL, the headers and the body. For example,
+//! the body `{"order": {{unique}}}` becomes `{"order": 482913570}`. Each operation gets new values and a new
+//! idempotency key, and its retries reuse them.
 
 use hyper::header::{CONNECTION, HOST, HeaderMap, HeaderName, HeaderValue};
 use hyper::{Method, Uri};
@@ -10,14 +14,10 @@ use crate::http::client::Client;
 const UNIQUE: &str = "{{unique}}";
 const UUID: &str = "{{uuid}}";
 
-/// Fills each placeholder with a value of the same length, so that an error's position is the one in the user's text.
-pub(super) fn fill_in_place(text: &str) -> String {
-    text.replace(UNIQUE, &"1".repeat(UNIQUE.len())).replace(UUID, &"a".repeat(UUID.len()))
-}
-
 /// The generated values of one operation. Its retries reuse them.
 #[derive(Clone)]
 pub(super) struct Operation {
+    /// `None` sends the operation without an idempotency key.
     pub(super) key: Option<String>,
     /// Nine digits, so that it is valid as a string and as a 32-bit JSON number.
     unique: String,
@@ -43,7 +43,8 @@ impl Operation {
         text.replace(&self.uuid, UUID).replace(&self.unique, UNIQUE)
     }
 
-    /// Replaces the generated values by a constant. A response that only echoes them does not identify an effect.
+    /// Replaces the generated values in a response by a constant. Otherwise, a response that only echoes the request
+    /// would seem to contain the id of a new effect.
     pub(super) fn erase(&self, text: &str) -> String {
         self.key.iter().chain([&self.uuid, &self.unique]).fold(text.to_owned(), |text, value| text.replace(value, "1"))
     }
@@ -57,6 +58,10 @@ pub(super) enum Endpoint {
 }
 
 impl Endpoint {
+    pub(super) const fn is_stdio(&self) -> bool {
+        matches!(self, Self::Stdio)
+    }
+
     pub(super) const fn url(&self) -> Option<&Uri> {
         match self {
             Self::Http(client) => Some(client.url()),
@@ -65,7 +70,7 @@ impl Endpoint {
     }
 }
 
-/// Who talks to whom. Each has an MCP session of its own.
+/// Selects the MCP session of a request. Each combination of user and URL needs a session of its own.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Peer {
     Main,
@@ -76,14 +81,14 @@ pub(super) enum Peer {
     SecondInstance,
 }
 
-/// What a body is.
+/// Whether and how the body of a request is an MCP call.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Framing {
     /// An HTTP body that is not an MCP call.
     Plain,
-    /// A whole `tools/call` message, which may get a new JSON-RPC id for each attempt.
-    JsonRpc { renumber: bool },
-    /// The arguments of this MCP tool.
+    /// A whole `tools/call` message, written by the user.
+    JsonRpc { new_id_per_attempt: bool },
+    /// The arguments of the MCP tool with this name. The probe builds the message around them.
     Tool(String),
 }
 
@@ -103,8 +108,111 @@ pub(super) struct Template {
     pub(super) headers: HeaderMap,
     pub(super) body: String,
     pub(super) key: KeyLocation,
-    /// The form of a key, with placeholders.
+    /// The form of a key, such as `order-{{uuid}}`.
     pub(super) key_pattern: String,
+}
+
+impl Template {
+    pub(super) fn new_operation(&self) -> Operation {
+        // The key's placeholders get other values than those in the rest of the request.
+        let key = Operation::new().fill(&self.key_pattern);
+        Operation { key: Some(key), ..Operation::new() }
+    }
+
+    pub(super) fn new_request(&self) -> Request {
+        self.request(&self.new_operation())
+    }
+
+    /// An operation with a new key and the placeholder values of `operation`. A placeholder in the path does get a new
+    /// value, because in `PUT /orders/{{uuid}}` the path identifies the operation, just as the key does.
+    pub(super) fn with_same_payload(&self, operation: &Operation) -> Operation {
+        let mut next = self.new_operation();
+        if !self.path().contains(UNIQUE) {
+            next.unique.clone_from(&operation.unique);
+        }
+        if !self.path().contains(UUID) {
+            next.uuid.clone_from(&operation.uuid);
+        }
+        next
+    }
+
+    pub(super) fn has_unique_paths(&self) -> bool {
+        self.path().contains(UNIQUE) || self.path().contains(UUID)
+    }
+
+    /// Whether a request can end in the middle of its body.
+    pub(super) fn can_truncate(&self) -> bool {
+        !self.endpoint.is_stdio() && !self.body.is_empty()
+    }
+
+    fn path(&self) -> &str {
+        self.endpoint.url().map_or("/", Uri::path)
+    }
+
+    pub(super) fn request(&self, operation: &Operation) -> Request {
+        let key = operation.key.as_deref();
+        let path = self.endpoint.url().map_or_else(|| "/".to_owned(), path_and_query);
+        let path = self.key.apply_to_path(operation.fill(&path), key);
+        let body = self.key.apply_to_body(operation.fill(&self.body), key);
+
+        let mut http = hyper::Request::new(body);
+        *http.method_mut() = self.method.clone();
+        *http.uri_mut() = path.parse().expect("the URL was validated, and generated values are URL-safe");
+        *http.headers_mut() = self.filled_headers(operation);
+
+        let mut meta = Map::new();
+        if let (Some(field), Some(key)) = (&self.key.meta, key) {
+            meta.insert(field.clone(), key.into());
+        }
+        Request {
+            endpoint: self.endpoint.clone(),
+            peer: self.peer,
+            framing: self.framing.clone(),
+            operation: operation.clone(),
+            key_header: self.key.header.clone(),
+            meta,
+            http,
+        }
+    }
+
+    fn filled_headers(&self, operation: &Operation) -> HeaderMap {
+        let mut headers = self.headers.clone();
+        for value in headers.values_mut() {
+            if let Ok(text) = value.to_str() {
+                *value = header_value(&operation.fill(text));
+            }
+        }
+
+        if let Some(name) = &self.key.header {
+            // The IETF draft puts the key in quotes, and most services do not. Follow the header that the user wrote.
+            let is_quoted = headers.remove(name).is_some_and(|sample| sample.as_bytes().starts_with(b"\""));
+            let quote = if is_quoted { "\"" } else { "" };
+            if let Some(key) = &operation.key {
+                headers.append(name.clone(), header_value(&format!("{quote}{key}{quote}")));
+            }
+        }
+
+        if let Endpoint::Http(client) = &self.endpoint {
+            headers.entry(HOST).or_insert_with(|| client.host());
+        }
+        headers.insert(CONNECTION, HeaderValue::from_static("close"));
+        headers
+    }
+
+    /// The request with new values in the headers that clients and proxies change on every attempt.
+    pub(super) fn traced_request(&self, operation: &Operation) -> Request {
+        let mut request = self.request(operation);
+        // The W3C format: version, trace id, parent id and flags.
+        let traceparent = format!("00-{:016x}{:016x}-{:016x}-01", random(), random(), random());
+        request.meta.insert("traceparent".to_owned(), traceparent.as_str().into());
+        for (name, value) in [("traceparent", traceparent), ("x-request-id", uuid()), ("x-correlation-id", uuid())] {
+            // With `--key X-Request-Id`, that header is the key and must stay the same.
+            if self.key.header.as_ref().is_none_or(|key| key != name) {
+                request.http.headers_mut().insert(name, header_value(&value));
+            }
+        }
+        request
+    }
 }
 
 /// A request with all its values.
@@ -132,97 +240,15 @@ impl Request {
         }
     }
 
-    /// Standard input has only one session, so this changes nothing there.
+    /// The same request from a client that has reconnected. A server on standard input has only one session.
     pub(super) fn in_new_session(self) -> Self {
-        if self.endpoint.url().is_some() { Self { peer: Peer::Reconnected, ..self } } else { self }
+        if self.endpoint.is_stdio() { self } else { Self { peer: Peer::Reconnected, ..self } }
     }
 }
 
-impl Template {
-    pub(super) fn new_operation(&self) -> Operation {
-        Operation { key: Some(Operation::new().fill(&self.key_pattern)), ..Operation::new() }
-    }
-
-    pub(super) fn new_request(&self) -> Request {
-        self.request(&self.new_operation())
-    }
-
-    /// A new operation that keeps the values of `operation`, except those in the path, which are part of its identity.
-    pub(super) fn with_same_payload(&self, operation: &Operation) -> Operation {
-        let mut next = self.new_operation();
-        if !self.path().contains(UNIQUE) {
-            next.unique.clone_from(&operation.unique);
-        }
-        if !self.path().contains(UUID) {
-            next.uuid.clone_from(&operation.uuid);
-        }
-        next
-    }
-
-    pub(super) fn has_unique_paths(&self) -> bool {
-        self.path().contains(UNIQUE) || self.path().contains(UUID)
-    }
-
-    /// Whether a request can end in the middle of its body.
-    pub(super) fn can_truncate(&self) -> bool {
-        self.endpoint.url().is_some() && !self.body.is_empty()
-    }
-
-    fn path(&self) -> &str {
-        self.endpoint.url().map_or("/", Uri::path)
-    }
-
-    pub(super) fn request(&self, operation: &Operation) -> Request {
-        let key = operation.key.as_deref();
-        let path = self.endpoint.url().map_or_else(|| "/".to_owned(), path_and_query);
-        let path = self.key.apply_to_path(operation.fill(&path), key);
-        let body = self.key.apply_to_body(operation.fill(&self.body), key);
-
-        let mut headers = self.headers.clone();
-        for value in headers.values_mut() {
-            if let Ok(text) = value.to_str() {
-                *value = header_value(&operation.fill(text));
-            }
-        }
-        if let Some(name) = &self.key.header {
-            // The IETF draft quotes the key, and most services do not. Follow the user's sample.
-            let is_quoted = headers.remove(name).is_some_and(|sample| sample.as_bytes().starts_with(b"\""));
-            let quote = if is_quoted { "\"" } else { "" };
-            headers.extend(key.map(|key| (name.clone(), header_value(&format!("{quote}{key}{quote}")))));
-        }
-        if let Endpoint::Http(client) = &self.endpoint {
-            headers.entry(HOST).or_insert_with(|| client.host());
-        }
-        headers.insert(CONNECTION, HeaderValue::from_static("close"));
-
-        let mut http = hyper::Request::new(body);
-        *http.method_mut() = self.method.clone();
-        *http.uri_mut() = path.parse().expect("the URL was validated, and generated values are URL-safe");
-        *http.headers_mut() = headers;
-        Request {
-            endpoint: self.endpoint.clone(),
-            peer: self.peer,
-            framing: self.framing.clone(),
-            operation: operation.clone(),
-            key_header: self.key.header.clone(),
-            meta: self.key.meta.clone().zip(key.map(Value::from)).into_iter().collect(),
-            http,
-        }
-    }
-
-    /// The request with new values in the headers that clients and proxies change on every attempt.
-    pub(super) fn traced_request(&self, operation: &Operation) -> Request {
-        let mut request = self.request(operation);
-        let traceparent = format!("00-{:016x}{:016x}-{:016x}-01", random(), random(), random());
-        request.meta.insert("traceparent".to_owned(), traceparent.as_str().into());
-        for (name, value) in [("traceparent", traceparent), ("x-request-id", uuid()), ("x-correlation-id", uuid())] {
-            // With `--key X-Request-Id`, that header is the key and must stay the same.
-            if self.key.header.as_ref().is_none_or(|key| key != name) {
-                request.http.headers_mut().insert(name, header_value(&value));
-            }
-        }
-        request
-    }
+/// Fills each placeholder with a value of the same length, so that an error's position is the one in the user's text.
+pub(super) fn fill_keeping_positions(text: &str) -> String {
+    text.replace(UNIQUE, &"1".repeat(UNIQUE.len())).replace(UUID, &"a".repeat(UUID.len()))
 }
 
 pub(super) fn path_and_query(url: &Uri) -> String {

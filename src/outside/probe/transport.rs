@@ -1,4 +1,8 @@
 //! Delivers requests: as plain HTTP, or as MCP tool calls over Streamable HTTP or standard input and output.
+//!
+//! [`Transport::prepare`] turns a request into an [`Outgoing`] message. Sending that gives a [`Transfer`], which has
+//! the response and its timing. A [`Delivery`] says how to send: normally, at the same instant as identical *copies* to
+//! provoke a race, or with a hang-up.
 
 mod http;
 mod mcp;
@@ -24,7 +28,8 @@ use crate::mcp::client::Session;
 use crate::mcp::pending::fresh_id;
 use crate::process::StartError;
 
-/// The byte that simultaneous copies hold back. A middleware may claim the key before or after it reads the body.
+/// The byte before which simultaneous copies wait for each other. The probe tries both, because a middleware may lock
+/// the key before or after it reads the body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Release {
     FirstByte,
@@ -33,17 +38,14 @@ pub(super) enum Release {
 
 #[derive(Clone)]
 pub(super) enum Delivery {
+    /// Sends the request, and reads its response.
     Whole,
     /// Waits at the release point until every copy is there, or for at most `patience`: a single-threaded server cannot
     /// accept every copy while the first is incomplete.
-    Together {
-        release: Release,
-        barrier: Arc<Barrier>,
-        patience: Duration,
-    },
+    Together { release: Release, barrier: Arc<Barrier>, patience: Duration },
     /// Sends the request, waits this long, and hangs up without reading. An MCP call is also cancelled.
     Abandon(Duration),
-    /// The same, after only half of the body.
+    /// Like `Abandon`, but sends only half of the body.
     Truncate(Duration),
 }
 
@@ -69,21 +71,30 @@ pub(super) enum Outgoing {
 
 impl Outgoing {
     pub(super) async fn send(self, delivery: Delivery, limit: Duration) -> Transfer {
+        // The senders update this in place, so that it survives a timeout, which drops their future.
         let mut sent = Instant::now();
-        let transfer = async {
+        let sending = async {
             match self {
                 Self::Http(request) => request.send(delivery, &mut sent).await,
                 Self::Stdio(message) => message.send(delivery, &mut sent).await,
             }
         };
-        let result = match timeout(limit, transfer).await {
-            Ok(Ok(response)) => response.ok_or(Ending::HungUp),
+        let result = match timeout(limit, sending).await {
+            Ok(Ok(Completion::Response(response))) => Ok(response),
+            Ok(Ok(Completion::NotAwaited)) => Err(Ending::HungUp),
             Ok(Err(error)) if error.may_have_arrived() => Err(Ending::Broken(error.to_string())),
             Ok(Err(error)) => Err(Ending::NotSent(error.to_string())),
-            Err(_) => Err(Ending::TimedOut),
+            Err(_elapsed) => Err(Ending::TimedOut),
         };
         Transfer { sent, ended: Instant::now(), result }
     }
+}
+
+/// How sending ends if nothing goes wrong.
+enum Completion {
+    Response(Response<Bytes>),
+    /// The probe hung up, cancelled the call, or sent a notification on standard input.
+    NotAwaited,
 }
 
 #[derive(Debug)]
@@ -95,7 +106,7 @@ pub(super) enum TransportError {
         method: &'static str,
         ending: String,
     },
-    /// The same, with this HTTP status.
+    /// An MCP request other than the call under test got an HTTP response without a JSON-RPC response in it.
     Status {
         method: &'static str,
         status: u16,
@@ -143,25 +154,20 @@ impl Transport {
         self.server = None;
     }
 
-    /// Frames a request, after opening an MCP session if it needs one.
+    /// Builds the message for a request, after opening an MCP session if it needs one.
     pub(super) async fn prepare(&mut self, request: &Request) -> Result<Outgoing, TransportError> {
-        match (&request.framing, &request.endpoint) {
-            (Framing::Tool(name), _) => self.tool_call(request, name).await,
-            (_, Endpoint::Stdio) => unreachable!("a server command requires --tool"),
-            (framing, Endpoint::Http(client)) => {
-                let mut http = request.http.clone();
-                if matches!(framing, Framing::JsonRpc { renumber: true }) {
-                    let renumbered = json_text::set(http.body(), &["id".to_owned()], Some(&fresh_id().to_string()));
-                    *http.body_mut() = renumbered.unwrap_or_else(|| request.http.body().clone());
-                }
-                let is_mcp = *framing != Framing::Plain;
-                Ok(Outgoing::Http(Box::new(http::Outgoing {
-                    client: client.clone(),
-                    http,
-                    is_mcp,
-                    cancellation: None,
-                })))
-            }
+        if let Framing::Tool(name) = &request.framing {
+            return self.prepare_tool_call(request, name).await;
         }
+        let Endpoint::Http(client) = &request.endpoint else { unreachable!("a server command requires --tool") };
+
+        let mut http = request.http.clone();
+        if matches!(request.framing, Framing::JsonRpc { new_id_per_attempt: true })
+            && let Some(with_new_id) = json_text::set(http.body(), &["id".to_owned()], Some(&fresh_id().to_string()))
+        {
+            *http.body_mut() = with_new_id;
+        }
+        let is_mcp = request.framing != Framing::Plain;
+        Ok(Outgoing::Http(Box::new(http::Outgoing { client: client.clone(), http, is_mcp, cancellation: None })))
     }
 }

@@ -1,4 +1,8 @@
-//! One experiment's requests and results, as plain data. All text is redacted and safe to print.
+//! The requests and results of one experiment of the probe, as plain data. All text is redacted and safe to print.
+//!
+//! A [`Trial`] is a list of [`Exchange`]s. For example, a trial of the `disconnect` check has an `Abandoned` request
+//! that ends in `HungUp`, and then a `Retry` that gets a 201. The *count* is the service's number of effects, read
+//! through an option such as `--count`.
 
 use std::fmt;
 use std::time::Duration;
@@ -22,14 +26,16 @@ impl fmt::Display for Ending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Reply(reply) => {
+                // The HTTP status of an MCP response does not say whether the tool succeeded.
                 let kind = match reply.status {
                     Some(status) if !reply.is_tool_result => status.to_string(),
-                    _ if reply.is_success() => "result".to_owned(),
-                    _ => "error".to_owned(),
+                    _ => if reply.is_success() { "result" } else { "error" }.to_owned(),
                 };
                 let marker = if reply.is_marked_replay { " (replay)" } else { "" };
-                let location = reply.location.as_ref().map(|location| format!("Location: {location}"));
-                let content = if reply.excerpt.is_empty() { &location.unwrap_or_default() } else { &reply.excerpt };
+                let content = match &reply.location {
+                    Some(location) if reply.excerpt.is_empty() => &format!("Location: {location}"),
+                    _ => &reply.excerpt,
+                };
                 f.write_str(format!("{kind}{marker} {content}").trim_end())
             }
             Self::HungUp => f.write_str("the probe hung up"),
@@ -51,9 +57,13 @@ pub(super) enum Role {
     Abandoned,
     /// Cut off in the middle of its body.
     Truncated,
+    /// The first request's payload under another key.
     NewKey,
+    /// Sent with the body of `--other-data`.
     OtherBody,
+    /// Sent with the headers of `--other-user`.
     OtherUser,
+    /// Sent to `--other-url`.
     OtherUrl,
     /// A request under a fresh key, to show that it is valid and that its effect is counted.
     Control,
@@ -104,22 +114,30 @@ impl Exchange {
         self.reply().is_some_and(Reply::is_refusal)
     }
 
-    /// Whether it was refused with the status that the IETF draft asks for. MCP has no statuses, so any refusal will
-    /// do.
+    /// Whether it was refused with the status that the IETF draft on idempotency keys asks for. MCP has no statuses, so
+    /// any refusal by a tool will do.
     pub(super) fn is_refused_with(&self, status: u16) -> bool {
         self.reply().is_some_and(|reply| reply.status == Some(status) || (reply.is_tool_result && reply.is_refusal()))
     }
 
+    /// Whether the response is an error that asks the client to come back later.
     pub(super) fn is_temporary(&self) -> bool {
         self.reply().is_some_and(Reply::is_temporary)
     }
 
-    /// Whether this retry met a lock, and not the temporary error of `first` again.
+    /// Whether this retry found its key still locked, after the request `first` had failed.
     pub(super) fn is_locked_after(&self, first: &Self) -> bool {
         let Some(reply) = self.reply() else { return false };
-        let reports_other_progress =
-            reply.mentions_progress && first.reply().is_some_and(|error| !reply.resembles(error));
-        reply.is_temporary() && (!first.is_temporary() || reports_other_progress)
+        if !reply.is_temporary() {
+            return false;
+        }
+        if !first.is_temporary() {
+            return true;
+        }
+
+        // Both were told to come back later, so the retry may only have got the same error again, such as a 503 with
+        // `Retry-After`. A lock shows as a different response with words such as "in progress".
+        reply.mentions_progress && first.reply().is_some_and(|first_error| !reply.resembles(first_error))
     }
 
     pub(super) fn is_rate_limited(&self) -> bool {
@@ -153,7 +171,7 @@ impl Trial {
         &self.exchanges[self.exchanges.len() - 1]
     }
 
-    /// The total increase of the count.
+    /// The total increase of the count. `None` if no count was taken.
     pub(super) fn counted(&self) -> Option<u64> {
         self.exchanges.iter().filter_map(|exchange| exchange.counted).reduce(u64::saturating_add)
     }
@@ -170,7 +188,7 @@ impl Trial {
         self.exchanges.iter().any(|exchange| exchange.role == role)
     }
 
-    /// The exchanges of each key, in order of first use.
+    /// Splits the exchanges into one trial per key, in order of first use.
     pub(super) fn by_key(&self) -> Vec<Self> {
         let mut parts: Vec<Self> = Vec::new();
         for exchange in &self.exchanges {

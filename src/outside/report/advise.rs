@@ -1,6 +1,7 @@
 //! Formats advice as text, as JSON, and as a Markdown checklist for an issue.
 //!
 //! The *answers* are the user's replies to the questions of `retryscope advise` about their client and service.
+//! Each function converts its [`Advice`] to the more general `SpecAdvice`, which the module `spec` formats.
 
 pub(crate) mod spec;
 
@@ -8,8 +9,8 @@ use retryscope_core::advise::Advice;
 
 use super::outline::Length;
 
-/// The CI commands that guard the recommended policy, joined by `&&`. They leave out what only the service can
-/// prevent.
+/// The CI commands that test the recommended policy, joined by `&&`. They leave out the faults against which only the
+/// service can protect.
 pub fn ci_line(advice: &Advice, file: &str) -> String {
     spec::ci_line(&advice.into(), file)
 }

@@ -1,16 +1,19 @@
-//! The assumptions of a verdict, as text and as JSON.
+//! The assumptions behind a verdict of `explore` or `advise`, as text and as JSON.
 //!
-//! A *failed* assumption is one that a run of the check has broken. The others are *named*, and a pass depends on them.
-//! A *witness* is a run that breaks one. `.or(cut, lines)` gives the form that a shortened report uses.
+//! A retry policy is safe only under assumptions, such as "every retry arrives within the 24 h for which keys are
+//! kept". An assumption has *failed* if a run of the safety check has broken it. The others are only *named*, for the
+//! user to verify. A *witness* is a run in which an assumption does not hold.
 
 use retryscope_core::internal::assumption::{Assumption, Assumptions, FailedAssumption, harm_of, proviso};
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::SimDuration;
+use retryscope_core::search::safety::Failure;
 use serde_json::{Value, json};
 
 use super::outline::{Cut, Outline};
 
-/// Adds a `claim`, which has no full stop, with the assumptions on which it depends.
+/// Adds a `claim` such as "Safe", with the assumptions on which it depends: "Safe, if A." Several assumptions become a
+/// list, unless the report is too long for that.
 pub(super) fn add_claim(report: &mut Outline, claim: &str, named: &[Assumption]) {
     let sentence = format!("{claim}{}.", proviso(named));
     if named.len() < 2 {
@@ -19,27 +22,36 @@ pub(super) fn add_claim(report: &mut Outline, claim: &str, named: &[Assumption])
     }
     let heading = format!("{claim}, if all of these hold:");
     let items = named.iter().map(|assumption| format!("  {}", assumption.sentence()));
-    report.lines(std::iter::once(heading).chain(items)).or(Cut::Lists, [sentence]);
+    report.lines(std::iter::once(heading).chain(items)).shortened(Cut::Lists, [sentence]);
 }
 
 /// Adds the assumptions that have failed. The full report has the run that breaks each.
 pub(super) fn add_failed(report: &mut Outline, assumptions: &Assumptions) {
-    let with_run = |FailedAssumption { assumption, failure }: &FailedAssumption| {
-        let result = failure.spec().settings().task.effect().reword(harm_of(failure));
-        format!("It wrongly assumes that {}.\n  If {}, it can {result}.", assumption.clause, failure.describe())
-    };
-    report.lines(assumptions.failed.iter().map(with_run)).or(Cut::Details, assumptions.describe_failed());
+    let with_witnesses = assumptions.failed.iter().map(|FailedAssumption { assumption, failure }| {
+        let harm = failure.spec().settings().task.effect().reword(harm_of(failure));
+        format!("It wrongly assumes that {}.\n  If {}, it can {harm}.", assumption.clause, failure.describe())
+    });
+    report.lines(with_witnesses).shortened(Cut::Details, assumptions.describe_failed());
 }
 
 /// The field `assumptions`, which begins with the failed ones.
 pub(super) fn json(assumptions: &Assumptions) -> Value {
-    let entry = |assumption: &Assumption, failed: bool, witness: Value| {
-        json!({
-            "name": assumption.kind.name(), "sentence": assumption.sentence(), "limitMs": assumption.limit.map(SimDuration::as_ms),
-            "failed": failed, "witness": witness,
-        })
-    };
-    let failed = assumptions.failed.iter().map(|one| entry(&one.assumption, true, json!(one.failure.spec())));
-    let named = assumptions.named.iter().map(|one| entry(one, false, json!(one.breaking_run())));
+    let failed = assumptions.failed.iter().map(|failed| assumption_json(&failed.assumption, Some(&failed.failure)));
+    let named = assumptions.named.iter().map(|assumption| assumption_json(assumption, None));
     failed.chain(named).collect()
+}
+
+/// `failure` is the run of the safety check that has broken the assumption, if there is one.
+fn assumption_json(assumption: &Assumption, failure: Option<&Failure>) -> Value {
+    let witness = match failure {
+        Some(failure) => json!(failure.spec()),
+        None => json!(assumption.breaking_run()),
+    };
+    json!({
+        "name": assumption.kind.name(),
+        "sentence": assumption.sentence(),
+        "limitMs": assumption.limit.map(SimDuration::as_ms),
+        "failed": failure.is_some(),
+        "witness": witness,
+    })
 }

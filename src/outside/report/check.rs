@@ -1,19 +1,26 @@
-//! The output of `retryscope check`: whether each run meets its expectations.
+//! The output of `retryscope check`: whether the run of each file meets its expectations.
+//!
+//! A file can state an outcome in `expect`. Without that, each task must take effect exactly once:
+//!
+//! ```text
+//! FAIL mine.json: duplicate, charges=2, agent reported: completed (WRONG: …). Why: expected exactly-once
+//! ```
 //!
 //! The *horizon* is the time at which a simulation stops. A run's *spec* is its inputs, and is *plain* if it has no
-//! circumstances and no hashed or pinned key. An *observed* run was recorded from a real client.
+//! circumstances and no hashed or pinned key. An *observed* run was recorded from a real client. An outcome is *wrong*
+//! if it is a duplicate or a false report.
 
 use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR, fails_over_stored_error};
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::{assumption, caveat, outcome};
 use retryscope_core::model::{Scenario, Text};
 use retryscope_core::search::fix::is_wrong;
-use retryscope_core::trace::judgement::AgentResult;
 use retryscope_core::trace::{OutcomeKind, Trace, record};
 use serde::Serialize;
 
 #[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::Checked;
+use super::fix::ClientFix;
 use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
 use super::outline::{Length, Outline};
@@ -45,6 +52,7 @@ impl CheckResult {
         let mut why = Vec::new();
         if !record::is_complete(&run) {
             why.push("the record stops before the end of the run".to_owned());
+            // The missing part of the recording may have further effects.
             run.amend(|observed| observed.ledger_known = false);
         }
         why.extend(run.unmet_expectations());
@@ -59,7 +67,7 @@ impl CheckResult {
             }
         }
 
-        // The notes name the option that would settle an unknown verdict.
+        // If a recording does not prove a verdict, its notes name the option that would supply the evidence.
         if let Some(observed) = run.observed()
             && run.unknown_verdict_reason().is_some()
         {
@@ -80,48 +88,62 @@ impl CheckResult {
 
     /// Each task's verdict and charges, and each agent's reported status.
     fn facts(&self) -> String {
-        let agents = self.run.agent_results();
-        let tasks = self.run.task_results();
-        let tasks: Vec<String> = match tasks.as_slice() {
-            _ if self.run.unknown_verdict_reason().is_some() => vec!["verdict unknown".to_owned()],
-            [one] => vec![one.counted()],
-            several => several.iter().map(|task| format!("{}: {}", shown(task.id), task.counted())).collect(),
-        };
-        let report_of = |agent: &AgentResult<'_>| match agents.len() {
-            1 if self.run.misses_report() => "no report observed".to_owned(),
-            1 => format!("agent reported: {}", agent.flagged()),
-            _ => format!("{} reported: {}", agent.whose(), agent.flagged()),
-        };
-        let between = if tasks.len() + agents.len() > 2 { "; " } else { ", " };
-        tasks.into_iter().chain(agents.iter().map(report_of)).collect::<Vec<_>>().join(between)
+        let mut clauses = self.task_clauses();
+        clauses.extend(self.agent_clauses());
+        let has_several_tasks_or_agents = clauses.len() > 2;
+        clauses.join(if has_several_tasks_or_agents { "; " } else { ", " })
+    }
+
+    fn task_clauses(&self) -> Vec<String> {
+        if self.run.unknown_verdict_reason().is_some() {
+            return vec!["verdict unknown".to_owned()];
+        }
+        match self.run.task_results().as_slice() {
+            [task] => vec![task.counted()],
+            tasks => tasks.iter().map(|task| format!("{}: {}", shown(task.id), task.counted())).collect(),
+        }
+    }
+
+    fn agent_clauses(&self) -> Vec<String> {
+        match self.run.agent_results().as_slice() {
+            [_] if self.run.misses_report() => vec!["no report observed".to_owned()],
+            [agent] => vec![format!("agent reported: {}", agent.flagged())],
+            agents => agents.iter().map(|agent| format!("{} reported: {}", agent.whose(), agent.flagged())).collect(),
+        }
     }
 
     /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure. If a file that fails has a
-    /// record, a hash or a circumstance, a second line names them.
+    /// pinned key, a hashed key or a circumstance, a second line names them.
     pub fn text(&self) -> String {
         let file = &self.file;
         let facts = self.facts();
         let spec = self.run.spec();
-        let setup = (!spec.is_plain()).then(|| spec.setup());
-        if !self.passed() {
-            let setup = setup.map_or_else(String::new, |setup| format!("  Setup: {setup}.\n"));
-            return format!("FAIL {file}: {facts}. Why: {}\n{setup}", self.reasons().join("; "));
+        if self.passed() {
+            let setup = if spec.is_plain() { String::new() } else { format!(" ({})", spec.setup()) };
+            let expected = if self.run.scenario().expect.is_some() { ", as expected" } else { "" };
+            format!("pass {file}: {facts}{setup}{expected}\n")
+        } else {
+            let setup = if spec.is_plain() { String::new() } else { format!("  Setup: {}.\n", spec.setup()) };
+            format!("FAIL {file}: {facts}. Why: {}\n{setup}", self.brief_reasons().join("; "))
         }
-        let setup = setup.map_or_else(String::new, |setup| format!(" ({setup})"));
-        let expected = if self.run.scenario().expect.is_some() { ", as expected" } else { "" };
-        format!("pass {file}: {facts}{setup}{expected}\n")
     }
 
-    /// [`Self::why`], without the counts that [`Self::facts`] has stated.
-    fn reasons(&self) -> Vec<&str> {
+    /// [`Self::why`], with "expected exactly-once" in place of the counts that [`Self::facts`] has already stated.
+    fn brief_reasons(&self) -> Vec<&str> {
         let run = &self.run;
+        // An unmet expectation can also be the file's `expect`, missing evidence, or a circumstance that could not be
+        // simulated. Those reasons are printed in full.
         let is_about_counts = run.scenario().expect.is_none()
             && run.unknown_verdict_reason().is_none()
             && run.spec().left_out().is_empty();
-        let restated = if is_about_counts { run.unmet_expectations() } else { Vec::new() };
+        let wrong_counts = if is_about_counts { run.unmet_expectations() } else { Vec::new() };
 
-        let others = self.why.iter().filter(|reason| !restated.contains(reason)).map(String::as_str);
-        (!restated.is_empty()).then_some("expected exactly-once").into_iter().chain(others).collect()
+        let mut reasons = Vec::new();
+        if !wrong_counts.is_empty() {
+            reasons.push("expected exactly-once");
+        }
+        reasons.extend(self.why.iter().filter(|reason| !wrong_counts.contains(reason)).map(String::as_str));
+        reasons
     }
 
     /// One line of JSON, including the run. `file` is the unsanitised path.
@@ -148,26 +170,30 @@ impl CheckResult {
     }
 }
 
-/// The fix for the first file that fails with a duplicate, a false report or a stored error, unless it expects a wrong
-/// outcome.
+/// Advice for the first file that fails with a wrong outcome. If there is none, it is for the first file whose task is
+/// left undone because the service replays a stored error.
 pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> {
     let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
-    let Some(CheckResult { file, run, .. }) = failed.iter().find(|checked| is_wrong(checked.run.worst())) else {
-        let stuck = failed.iter().find(|checked| fails_over_stored_error(&checked.run))?;
-        return Some(format!("{} leaves its task undone. {STORED_ERROR}", stuck.file));
-    };
+    if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {
+        return Some(advice_for_wrong_outcome(&wrong.file, &wrong.run, length));
+    }
+    let undone = failed.iter().find(|checked| fails_over_stored_error(&checked.run))?;
+    Some(format!("{} leaves its task undone. {STORED_ERROR}", undone.file))
+}
 
+fn advice_for_wrong_outcome(file: &Text, run: &Trace, length: Length) -> String {
     let kind = run.worst();
     let mut report = Outline::default();
     report.line(format!("{file} has a {kind}. {}", run.scenario().task.effect().reword(kind.meaning())));
     if run.observed().is_some() {
-        report.line(fix::in_general());
+        report.line(fix::general_recipe());
     } else {
         add_run_and_fix(&mut report, run);
     }
-    Some(report.text(length).trim_end().to_owned())
+    report.text(length).trim_end().to_owned()
 }
 
+/// Whether a file fails with a known verdict. A file that expects a wrong outcome is not meant to be fixed.
 fn may_need_fix(checked: &CheckResult) -> bool {
     let expects_harm = checked.run.scenario().expect.as_ref().is_some_and(|expect| is_wrong(expect.outcome));
     !checked.passed() && !expects_harm && checked.run.unknown_verdict_reason().is_none()
@@ -179,7 +205,7 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
         report.line(format!("Cause: {}.", culprit.describe(spec)));
     }
     report.lines(assumption::wrongly_assumed(&assumption::shown_by(run)));
-    // For any other file, the line with the verdict has the setup.
+    // If the spec is not plain, `CheckResult::text` has already printed the setup.
     if spec.is_plain() {
         report.line(format!("Setup: {}.", spec.setup()));
     }
@@ -187,22 +213,29 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     excerpt::add_run(report, run, run.worst());
 
     let changes = Changes::for_check(spec);
-    let result = std::iter::once(fix::result(&changes, spec)).chain(needed_expectation(&changes, run)).collect();
-    let needs_code = fix::add_for_file(report, &changes, result);
-    if needs_code {
-        fix::add_pointers(report, true, "the material arguments, and a remedy for MCP clients");
+    let mut remarks = vec![fix::sufficiency_remark(&changes, spec)];
+    remarks.extend(needed_expectation(&changes, run));
+    let client_fix = fix::add_changes(report, &changes, remarks);
+    if client_fix == ClientFix::Needed {
+        fix::add_footer(report, client_fix, "the material arguments, and a remedy for MCP clients");
     }
 }
 
-/// What the file has to expect, if the corrected run is honest but would still fail `check`.
+/// A sentence with the `expect` that the file needs, if the corrected run is honest but would still fail `check`.
+/// For example, a client that sends once has no effect if its request is lost, and rightly reports "unknown".
 fn needed_expectation(changes: &Changes, run: &Trace) -> Option<String> {
-    let fixed = changes.client_only().with(|parts| parts.plain.expect.clone_from(&run.scenario().expect));
-    let fixed = fixed.simulate().ok()?;
+    let fixed_spec = changes.client_only().with(|parts| parts.plain.expect.clone_from(&run.scenario().expect));
+    let fixed = fixed_spec.simulate().ok()?;
     let outcome = fixed.worst();
-    (outcome.is_honest() && !fixed.unmet_expectations().is_empty()).then(|| {
-        let result = outcome::words(outcome).result;
-        format!(r#"It then ends in {result}, so the file also needs "expect": {{ "outcome": "{}" }}."#, outcome.name())
-    })
+    if !outcome.is_honest() || fixed.unmet_expectations().is_empty() {
+        return None;
+    }
+
+    let result = outcome::words(outcome).result;
+    Some(format!(
+        r#"It then ends in {result}, so the file also needs "expect": {{ "outcome": "{}" }}."#,
+        outcome.name()
+    ))
 }
 
 /// `JUnit` XML with one test case per file.

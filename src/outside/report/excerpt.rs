@@ -1,6 +1,16 @@
-//! The few lines of a failing run that prove a verdict.
+//! A short timeline of a failing run, for the reports of `explore`, `check` and `advise`.
 //!
-//! A *moment* is a time at which something happens, and gets one line. The *proof* is the events that show the harm.
+//! A *moment* is a time at which something happens, and gets one line. The *proof* is the one or two events that show
+//! the harm. If a run has too many moments, those of the least [`Importance`] are left out.
+//!
+//! ```text
+//! 00:00  Attempt 1 starts with no idempotency key and a 30 s timeout.       the start
+//! 00:02  The service charges acme $49.00 for request 1: ch_1. …             Proof
+//! 00:30  Attempt 1 times out. …                                             Timeout, the first to go
+//! 00:31  Attempt 2 starts with no idempotency key and a 30 s timeout.       Attempt
+//! 00:33  The service charges acme $49.00 for request 2: ch_2. …             Proof
+//! 00:35  The agent reports: completed.                                      LastReport
+//! ```
 
 use std::collections::BTreeMap;
 
@@ -23,12 +33,14 @@ const MOMENTS_MIN: usize = 5;
 /// The most events that a line narrates, beside those of the proof.
 const EVENTS_MAX: usize = 3;
 
-/// Why a moment matters. If a run has too many, the last kinds are left out first. Its start always stays.
+/// Why a moment matters. The most important kind comes first, and so compares as the smallest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Importance {
     Proof,
     LastReport,
+    /// A crash, a cached success or a person's decision.
     Cause,
+    /// An effect, or a report other than the last.
     Effect,
     Response,
     Attempt,
@@ -49,26 +61,26 @@ pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
     let proof = proof(run, harm);
     let harm_alone = proof.last().map(|event| format!("  {}  {}", event.at, named_sentence(run, event)));
     report
-        .lines(lines(run, &proof, MOMENTS_MAX))
-        .or(Cut::MinorMoments, lines(run, &proof, MOMENTS_MIN))
-        .or(Cut::Moments, harm_alone);
+        .lines(timeline(run, &proof, MOMENTS_MAX))
+        .shortened(Cut::MinorMoments, timeline(run, &proof, MOMENTS_MIN))
+        .shortened(Cut::Moments, harm_alone);
 }
 
 /// At most two events that prove the outcome. The last is the one that does the harm.
 fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     let events = run.events();
     let Some((agent, _)) = run.agents().zip(run.kinds()).find(|(_, kind)| *kind == harm) else {
-        // The counts are right, so an effect has the wrong arguments.
-        let wrong = caveat::other_arguments(run);
+        // No agent has this outcome by its count of effects, so the harm is an effect with the wrong arguments.
+        let wrong_charge = caveat::other_arguments(run);
         return events
             .iter()
-            .filter(|event| matches!(event.what, EventKind::Committed { charge, .. } if Some(charge) == wrong))
+            .filter(|event| matches!(event.what, EventKind::Committed { charge, .. } if Some(charge) == wrong_charge))
             .collect();
     };
 
-    let own_task = run.task_id_of(agent);
+    let harmed_task = run.task_id_of(agent);
     let effects =
-        events.iter().filter(|event| matches!(event.what, EventKind::Committed { task, .. } if task == own_task));
+        events.iter().filter(|event| matches!(event.what, EventKind::Committed { task, .. } if task == harmed_task));
     let mut proof: Vec<&Event> = effects.take(2).collect();
     // Two effects prove a duplicate. With fewer, the proof is the agent's report, after the only effect or after the
     // event that made the agent believe in one.
@@ -86,38 +98,43 @@ const fn suggests_effect(event: &Event) -> bool {
     matches!(event.what, EventKind::Replayed { .. } | EventKind::Read { found: Some(_), .. } | EventKind::Remembered)
 }
 
-fn lines(run: &Trace, proof: &[&Event], most: usize) -> Vec<String> {
-    let mut moments = moments(run);
-    moments.extend(proof.iter().map(|event| (event.at, Importance::Proof)));
+/// A line for the start and for the most important other moments, in order of time.
+fn timeline(run: &Trace, proof: &[&Event], moments_max: usize) -> Vec<String> {
+    let mut moments = Vec::from_iter(importance_by_moment(run, proof));
+    let is_shortened = moments.len() > moments_max;
+    moments.sort_by_key(|&(at, importance)| {
+        let is_after_start = at != Time::ZERO;
+        (is_after_start, importance)
+    });
+    let mut times: Vec<Time> = moments.into_iter().take(moments_max).map(|(at, _)| at).collect();
+    times.sort_unstable();
 
-    let mut moments = Vec::from_iter(moments);
-    let is_shortened = moments.len() > most;
-    moments.sort_by_key(|(at, importance)| (*at != Time::ZERO, *importance));
-    moments.truncate(most);
-    moments.sort_unstable();
-
-    let width = moments.iter().map(|(at, _)| at.to_string().len()).max().unwrap_or(0);
-    let line = |(at, _): (Time, _)| format!("  {:>width$}  {}", at.to_string(), narration(run, proof, at));
-    let mut lines: Vec<String> = moments.into_iter().map(line).collect();
+    let width = times.iter().map(|at| at.to_string().len()).max().unwrap_or(0);
+    let mut lines: Vec<String> =
+        times.into_iter().map(|at| format!("  {:>width$}  {}", at.to_string(), narration(run, proof, at))).collect();
     if is_shortened {
         lines.push("  (Other events are left out.)".to_owned());
     }
     lines
 }
 
-fn moments(run: &Trace) -> BTreeMap<Time, Importance> {
+/// Each moment is as important as the most important thing that happens in it.
+fn importance_by_moment(run: &Trace, proof: &[&Event]) -> BTreeMap<Time, Importance> {
     let events = run.events().iter().filter_map(|event| Some((event.at, importance(event)?)));
-    let decisions = decisions(run).map(|step| (step.at, Importance::Cause));
+    let decisions = human_decisions(run).map(|step| (step.at, Importance::Cause));
     let last_report = run.events().iter().rfind(|event| matches!(event.what, EventKind::Reported(_)));
+    let last_report = last_report.map(|event| (event.at, Importance::LastReport));
+    let proof = proof.iter().map(|event| (event.at, Importance::Proof));
 
     let mut moments = BTreeMap::new();
-    for (at, importance) in events.chain(decisions).chain(last_report.map(|event| (event.at, Importance::LastReport))) {
-        let known = moments.entry(at).or_insert(importance);
-        *known = importance.min(*known);
+    for (at, importance) in events.chain(decisions).chain(last_report).chain(proof) {
+        let most_important = moments.entry(at).or_insert(importance);
+        *most_important = importance.min(*most_important);
     }
     moments
 }
 
+/// `None` for an event that does not deserve a line, such as a message's arrival.
 const fn importance(event: &Event) -> Option<Importance> {
     Some(match event.what {
         EventKind::HarnessCrashed { .. } | EventKind::ServiceCrashed { .. } | EventKind::Remembered => {
@@ -135,28 +152,31 @@ const fn importance(event: &Event) -> Option<Importance> {
     })
 }
 
-fn decisions(run: &Trace) -> impl Iterator<Item = &steps::HarnessStep> {
+fn human_decisions(run: &Trace) -> impl Iterator<Item = &steps::HarnessStep> {
     steps::all(run).iter().filter(|step| matches!(step.what, StepKind::PersonDecides { .. }))
 }
 
+/// The text of the line for the moment `at`.
 fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
-    let decision = decisions(run).find(|step| step.at == at).and_then(|step| step.clause(run));
+    let decision = human_decisions(run).find(|step| step.at == at).and_then(|step| step.clause(run));
     // A person's decision takes the place of all events but those of the proof.
     let events_max = if decision.is_some() { 0 } else { EVENTS_MAX };
 
-    let mut main = Vec::new();
+    let mut narrated = Vec::new();
     for event in run.events_at(at) {
-        let is_main = importance(event).is_some_and(|importance| importance <= Importance::Response);
-        if proof.contains(&event) || (is_main && main.len() < events_max) {
-            main.push(event);
+        let is_major = matches!(importance(event), Some(Importance::Cause | Importance::Effect | Importance::Response));
+        if proof.contains(&event) || (is_major && narrated.len() < events_max) {
+            narrated.push(event);
         }
     }
 
-    let sentences: Vec<String> = main.into_iter().map(|event| named_sentence(run, event)).collect();
+    let sentences: Vec<String> = narrated.into_iter().map(|event| named_sentence(run, event)).collect();
     if let Some(decision) = decision {
         return [vec![capital(&decision) + "."], sentences].concat().join(" ");
     }
-    // A headline also mentions a lost response. But it names only one event, which may not be a main one.
+
+    // The headline is the usual summary of a moment. It is better, because it also mentions a lost response. But it
+    // describes only one event, so it is used only if it leaves out none of the sentences.
     let headline = headline(run, at);
     if sentences.iter().all(|sentence| headline.contains(sentence)) { headline } else { sentences.join(" ") }
 }

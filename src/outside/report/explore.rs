@@ -1,10 +1,16 @@
-//! The output of `retryscope explore`.
+//! The output of `retryscope explore`, which searches for faults that break a retry policy, as text, `JUnit` and JSON.
 //!
-//! A *plan* is one combination of faults. *Extra runs* try other events, such as a crash. A *witness* is an extra run
-//! in which one of the verdict's assumptions does not hold.
+//! The verdict is `FAIL` if a run ends in an outcome that `--forbid` names, `UNKNOWN` if the search is incomplete, and
+//! otherwise `pass`. A failure is followed by an example run and a fix.
 //!
-//! *Ordinary events* are a fixed list of everyday faults, such as a 503, that are tried on every policy. The *bounds*
-//! limit the plans, for example to 4 calls and 3 faults.
+//! | Term | Meaning |
+//! |---|---|
+//! | Plan | One combination of faults, such as a lost response and then a late request |
+//! | Bounds | The limits of the plans, such as 4 calls and 3 faults |
+//! | Extra run | A run besides the plans, with an event such as a crash. The event is the run's *trigger*. |
+//! | Ordinary events | Extra runs with everyday faults, such as a 503, that are tried on every policy |
+//! | Witness | An extra run in which one of the policy's assumptions does not hold |
+//! | Wrong outcome | A duplicate or a false report. Every other outcome is *honest*. |
 
 use retryscope_core::internal::assumption::{Assumptions, PERSON_WAITS, harm_of};
 use retryscope_core::internal::coverage::{
@@ -21,7 +27,8 @@ use retryscope_core::search::{Delays, FaultKind};
 use retryscope_core::trace::OutcomeKind;
 use serde_json::{Value, json};
 
-use super::json::{by_name, line, pretty};
+use super::fix::ClientFix;
+use super::json::{line, object_by_outcome, pretty};
 use super::junit::{Case, Found};
 use super::outline::{Length, Outline};
 use super::{assumptions, excerpt, fix, shown, thousands};
@@ -30,8 +37,8 @@ const NEVER_WORKS: &str = "it never takes effect, even without a fault";
 
 const FAILS_WITHOUT_FAULT: &str = "It fails without any fault. To find its other weaknesses, pass --faults 1 or more.";
 
-const NO_COPIES: &str = "Without keys, no client survives a request that the network copies. To test only what the \
-                         client can prevent, add --no-copies.";
+const NO_COPIES_HINT: &str = "Without keys, no client survives a request that the network copies. To test only what \
+                              the client can prevent, add --no-copies.";
 
 /// The verdict with its assumptions, the run that proves it and the fix, followed by the bounds and the counts.
 pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
@@ -43,37 +50,65 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
     let mut report = Outline::default();
     add_verdict(&mut report, &subject(file, search), search, failure.as_ref());
     report.line(format!("Setup: {}.", search.spec().setup()));
-    let needs_code = match &failure {
+    let client_fix = match &failure {
         Some(failure) => add_example_and_fix(&mut report, search, failure),
-        None => false,
+        None => ClientFix::NotNeeded,
     };
 
     report.blank();
     add_bounds(&mut report, search);
-    report.details(counts(search));
+    report.details(plans_per_outcome(search));
     add_extra_runs(&mut report, search, failure.is_some());
     report.details([String::new()]);
-    match &failure {
-        Some(failure) => {
-            report.details([summary_line(search), format!("Forbidden: {}.", forbidden_runs(search, failure))]);
-        }
-        None if is_complete(search) => _ = report.line(format!("Certificate: {}", summary_line(search))),
-        None => _ = report.line(summary_line(search)),
+
+    let summary = summary_line(search);
+    if let Some(failure) = &failure {
+        report.details([summary, format!("Forbidden: {}.", describe_forbidden_runs(search, failure))]);
+    } else if is_complete(search) {
+        report.line(format!("Certificate: {summary}"));
+    } else {
+        report.line(summary);
     }
-    fix::add_pointers(&mut report, needs_code, "the ordinary events, and the number of plans per outcome");
+    fix::add_footer(&mut report, client_fix, "the ordinary events, and the number of plans per outcome");
     report.text(length)
 }
 
 /// The file, or else the names of the strategy and the contract.
 fn subject(file: Option<&str>, search: &Exploration<'_>) -> String {
     let scenario = search.scenario();
-    let policy = || format!("{} under {}", shown(&scenario.strategy.name), shown(&scenario.contract.name));
-    file.map_or_else(policy, str::to_owned)
+    match file {
+        Some(file) => file.to_owned(),
+        None => format!("{} under {}", shown(&scenario.strategy.name), shown(&scenario.contract.name)),
+    }
 }
 
-/// Whether every plan within the bounds was simulated, with all of the file's agents.
+/// Why a search that has found no failure still proves nothing.
+enum Gap {
+    Interrupted,
+    /// Some plans were skipped, because their runs have too many events.
+    RunsTooLong {
+        plans: u64,
+    },
+    /// A circumstance was not simulated, because it needs more agents than a run can have.
+    CircumstanceLeftOut,
+}
+
+fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
+    if !search.is_done() {
+        return Some(Gap::Interrupted);
+    }
+    let too_long = search.findings().too_long;
+    if too_long > 0 {
+        return Some(Gap::RunsTooLong { plans: too_long });
+    }
+    if !search.spec().left_out().is_empty() {
+        return Some(Gap::CircumstanceLeftOut);
+    }
+    None
+}
+
 fn is_complete(search: &Exploration<'_>) -> bool {
-    search.is_done() && search.findings().too_long == 0 && search.spec().left_out().is_empty()
+    first_gap(search).is_none()
 }
 
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
@@ -89,7 +124,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
         return;
     }
 
-    let forbidden = forbidden(search).join(" or ");
+    let forbidden = forbidden_outcomes(search).join(" or ");
     if !is_complete(search) {
         report.line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
     } else if assumed.never_works() {
@@ -104,36 +139,37 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     }
 }
 
-/// Whether the run shows a client that never takes effect. No other witness fails with an honest outcome.
+/// Whether the failure is that the client's operation never takes effect, even without a fault. That is the only case
+/// in which a witness fails the search although its outcome is honest.
 fn never_takes_effect(failure: &Failure) -> bool {
     failure.trigger == Trigger::Witness && !is_wrong(failure.counterexample.kind)
 }
 
-/// Returns whether the client has to change.
-fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> bool {
+fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> ClientFix {
     excerpt::add_example(report, failure);
     // A user can also forbid an honest outcome, which needs no fix.
     if !is_wrong(failure.counterexample.kind) && !never_takes_effect(failure) {
-        return false;
+        return ClientFix::NotNeeded;
     }
+
     let changes = Changes::for_check(search.spec());
-    let needs_code = fix::add_for_file(report, &changes, vec![fix::result(&changes, failure.spec())]);
+    let client_fix = fix::add_changes(report, &changes, vec![fix::sufficiency_remark(&changes, failure.spec())]);
     if !search.scenario().contract.stores_keys() && search.bounds().kinds.contains(&FaultKind::Copied) {
-        report.line(NO_COPIES);
+        report.line(NO_COPIES_HINT);
     }
     report.lines(failure.hint());
-    needs_code
+    client_fix
 }
 
 fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
-    let found = search.findings();
+    let findings = search.findings();
     let extra = search.extra_runs();
     report.line(format!("Bounds: {}.", describe_bounds(search.spec(), search.bounds(), extra)));
     report.line(format!("Not tested: {}.", untested(search.spec(), search.bounds(), extra)));
     report.details(describe_ordinary_events(search.spec(), extra));
     report.details([
         "Each plan is one combination of faults, such as a lost response and then a late request.".to_owned(),
-        format!("Skipped: {} redundant plans, in which a fault has no effect.", thousands(found.idle)),
+        format!("Skipped: {} redundant plans, in which a fault has no effect.", thousands(findings.idle)),
     ]);
 
     if !search.is_done() {
@@ -141,8 +177,8 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
         report.line(format!("PARTIAL: interrupted after {done} of {chunks} chunks of work."));
     }
     let mut left_out = search.spec().setup().left_out;
-    if found.too_long > 0 {
-        left_out.push(format!("{} plans whose runs have too many events", thousands(found.too_long)));
+    if findings.too_long > 0 {
+        left_out.push(format!("{} plans whose runs have too many events", thousands(findings.too_long)));
     }
     if extra.is_partial() {
         left_out.push("extra runs that have too many events".to_owned());
@@ -152,7 +188,7 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
     }
 }
 
-fn counts(search: &Exploration<'_>) -> Vec<String> {
+fn plans_per_outcome(search: &Exploration<'_>) -> Vec<String> {
     let mut lines = vec![String::new(), "Plans per outcome (for probabilities, use retryscope odds):".to_owned()];
     for kind in OutcomeKind::ALL {
         let count = thousands(search.findings().counts.of(kind));
@@ -166,7 +202,8 @@ fn counts(search: &Exploration<'_>) -> Vec<String> {
     lines
 }
 
-/// Adds the worst outcome of each kind of extra run. A pass must not hide a wrong one, so that is no detail.
+/// Adds the worst outcome of each kind of extra run. These lines need `--details`, except for a wrong outcome in a
+/// search that has not failed, which the user would otherwise miss.
 fn add_extra_runs(report: &mut Outline, search: &Exploration<'_>, has_failed: bool) {
     for ExtraOutcome { event, worst, .. } in extra_outcomes(search.extra_runs()) {
         let line = format!("Worst outcome of {event}: {worst}.");
@@ -178,63 +215,68 @@ fn add_extra_runs(report: &mut Outline, search: &Exploration<'_>, has_failed: bo
     }
 }
 
-/// The names of the forbidden outcomes.
-fn forbidden(search: &Exploration<'_>) -> Vec<&'static str> {
+fn forbidden_outcomes(search: &Exploration<'_>) -> Vec<&'static str> {
     search.forbid().iter().map(|forbid| forbid.name()).collect()
 }
 
 /// The counts in a line:
 /// `1,296 of 1,296 plans, at most 4 calls and 3 faults: 0 duplicates, 0 missing, 12 honest unknown.`
 fn summary_line(search: &Exploration<'_>) -> String {
-    let found = search.findings();
+    let findings = search.findings();
     let bounds = search.bounds();
-    let plans = thousands(found.plans());
-    let of = match (search.is_done(), found.too_long) {
-        (false, _) => format!("{plans} plans so far"),
-        (true, too_long) => format!("{plans} of {} plans", thousands(found.plans() + too_long)),
+    let plans = thousands(findings.plans());
+    let coverage = if search.is_done() {
+        format!("{plans} of {} plans", thousands(findings.plans() + findings.too_long))
+    } else {
+        format!("{plans} plans so far")
     };
-    format!("{of}, {}: {}.", bounds.brief(search.scenario()), found.summary())
+    format!("{coverage}, {}: {}.", bounds.brief(search.scenario()), findings.summary())
 }
 
-/// The part of the check that has failed.
-fn forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> String {
-    let found = search.findings();
+/// Says which extra run, or how many plans, ended in a forbidden outcome.
+fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> String {
+    let findings = search.findings();
     let example = &failure.counterexample;
-    if failure.trigger != Trigger::Faults {
+    let is_extra_run = failure.trigger != Trigger::Faults;
+    if is_extra_run {
         return format!("a run with {}, which ends at {}", event_of(failure.trigger), example.at);
     }
     let faults = if example.plan.is_empty() { "no fault".to_owned() } else { counted(example.plan.len(), "fault") };
-    let [forbidden, plans] = [found.forbidden, found.plans()].map(thousands);
+    let [forbidden, plans] = [findings.forbidden, findings.plans()].map(thousands);
     format!("{forbidden} of {plans} plans. The example has {faults} and ends at {}", example.at)
 }
 
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
-    let found = search.findings();
-    let judged = match search.failure() {
+    let result = match search.failure() {
         Some(failure) if never_takes_effect(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
-        None if !search.is_done() => Found::Error("interrupted before all plans were searched".to_owned()),
-        None if found.too_long > 0 => {
-            Found::Error(format!("{} plans have runs with too many events", thousands(found.too_long)))
-        }
-        None if !search.spec().left_out().is_empty() => Found::Error(search.spec().setup().left_out.join("; ")),
-        None => Found::Passed,
+        None => match first_gap(search) {
+            Some(Gap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),
+            Some(Gap::RunsTooLong { plans }) => {
+                Found::Error(format!("{} plans have runs with too many events", thousands(plans)))
+            }
+            Some(Gap::CircumstanceLeftOut) => Found::Error(search.spec().setup().left_out.join("; ")),
+            None => Found::Passed,
+        },
     };
-    Case { name: subject(file, search), found: judged, out: text(file, search), err: String::new() }
+    Case { name: subject(file, search), found: result, out: text(file, search), err: String::new() }
 }
 
 /// The result as JSON, indented unless `one_line` is set.
 pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> String {
     let scenario = search.scenario();
-    let found = search.findings();
+    let findings = search.findings();
     let bounds = search.bounds();
     let failure = search.failure();
     let delays = match &bounds.delays {
         Delays::Critical => "critical".into(),
         Delays::Listed(delays) => json!(delays),
     };
-    let used_length = found.by_faults.iter().rposition(|plans| *plans > 0).map_or(0, |last| last + 1);
+    // A failing extra run is not a plan, but a script that reads this count must not see 0 after a failure.
+    let forbidden_count = if failure.is_some() { findings.forbidden.max(1) } else { findings.forbidden };
+    // `by_faults[n]` is the number of plans with n faults. Trailing zeros are left out.
+    let used_length = findings.by_faults.iter().rposition(|plans| *plans > 0).map_or(0, |last| last + 1);
 
     let mut document = json!({
         "strategy": scenario.strategy.name,
@@ -243,18 +285,17 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         "bounds": {
             "calls": bounds.calls, "faults": bounds.faults, "outcomes": bounds.names(), "delays": delays,
         },
-        "forbid": forbidden(search),
-        // Whether all plans within the bounds were searched.
+        "forbid": forbidden_outcomes(search),
+        // This only says that the search was not interrupted. `certificate` also rules out the other gaps.
         "complete": search.is_done(),
-        "plans": found.plans(),
-        "plansByFaults": found.by_faults[..used_length],
-        "leftOut": found.idle,
-        "tooLong": found.too_long,
-        "outcomes": by_name(|kind| found.counts.of(kind)),
-        "duplicates": found.duplicates,
-        "missing": found.missing.all(),
-        // A failing extra run is no plan, but a script that reads this count must not see 0.
-        "forbidden": found.forbidden.max(failure.is_some().into()),
+        "plans": findings.plans(),
+        "plansByFaults": findings.by_faults[..used_length],
+        "leftOut": findings.idle,
+        "tooLong": findings.too_long,
+        "outcomes": object_by_outcome(|kind| findings.counts.of(kind)),
+        "duplicates": findings.duplicates,
+        "missing": findings.missing.all(),
+        "forbidden": forbidden_count,
         "extraRuns": extra_runs_json(search),
         "certificate": is_complete(search) && failure.is_none(),
         "assumptions": assumptions::json(&Assumptions::of(search)),
@@ -295,8 +336,9 @@ fn counterexample_json(failure: &Failure) -> Value {
 fn extra_runs_json(search: &Exploration<'_>) -> Value {
     let extra = search.extra_runs();
     let outcomes = extra_outcomes(extra);
-    let worst_after = |trigger| outcomes.iter().find(|one| one.trigger == trigger).map(|one| one.worst.name());
-    let late_restart = outcomes.iter().find(|one| matches!(one.trigger, Trigger::LateRestart(_)));
+    let worst_after =
+        |trigger| outcomes.iter().find(|outcome| outcome.trigger == trigger).map(|outcome| outcome.worst.name());
+    let late_restart = outcomes.iter().find(|outcome| matches!(outcome.trigger, Trigger::LateRestart(_)));
 
     json!({
         "agentCrash": extra.after_crash().map(OutcomeKind::name),
@@ -304,7 +346,7 @@ fn extra_runs_json(search: &Exploration<'_>) -> Value {
         "rewordedRetry": worst_after(Trigger::Rewording),
         "secondOperation": worst_after(Trigger::SecondOperation),
         "serviceCrash": worst_after(Trigger::ServiceCrash),
-        "lateRestart": late_restart.map(|one| one.worst.name()),
+        "lateRestart": late_restart.map(|outcome| outcome.worst.name()),
         "everyRequestLate": worst_after(Trigger::LateRequests),
         "ordinaryEvents": worst_after(Trigger::OrdinaryEvent),
         "witnesses": worst_after(Trigger::Witness),

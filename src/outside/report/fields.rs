@@ -1,6 +1,10 @@
-//! The output of `retryscope fields`, generated from the scenario schema.
+//! The output of `retryscope fields`, generated from the JSON Schema of scenario files.
 //!
-//! A *place* is a field's path in a scenario file, such as `strategy.key`.
+//! Each field gets a line that starts with its path:
+//!
+//! ```text
+//! strategy.maxAttempts: The maximum number of attempts. Values: a whole number from 1 to 1000. Default: 3.
+//! ```
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -9,45 +13,45 @@ use retryscope_core::model::json::plain;
 use retryscope_core::model::schema::{SCHEMA, choices, meaning, resolved};
 use serde_json::{Map, Value};
 
-use super::written;
+use super::build_string;
 
 /// One line per field, or only for the fields called `name` or nested in it. Empty if none matches.
 pub fn text(name: Option<&str>) -> String {
-    written(|out| {
-        for Field { place, description, .. } in fields() {
-            if name.is_none_or(|name| is_selected(&place, name)) {
-                writeln!(out, "{place}: {description}")?;
+    build_string(|out| {
+        for Field { path, description, .. } in fields() {
+            if name.is_none_or(|name| is_selected(&path, name)) {
+                writeln!(out, "{path}: {description}")?;
             }
         }
         Ok(())
     })
 }
 
-/// The place `strategy.key` is selected by its whole path, by `strategy` and by `key`.
-fn is_selected(place: &str, name: &str) -> bool {
-    let is_within = place.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']));
-    is_within || place.rsplit('.').next() == Some(name)
+/// The path `strategy.key` is selected by its whole path, by `strategy` and by `key`.
+fn is_selected(path: &str, name: &str) -> bool {
+    let is_within = path.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']));
+    is_within || path.rsplit('.').next() == Some(name)
 }
 
 /// The allowed values at a path such as `fault[0].call`, if that is a field.
-pub fn allowed(place: &str) -> Option<String> {
+pub fn allowed(path: &str) -> Option<String> {
     // `fault[0].call` is listed as `fault[].call`.
-    let place: String = place.chars().filter(|c| !c.is_ascii_digit()).collect();
-    fields().into_iter().find(|field| field.place == place).map(|field| field.values)
+    let path: String = path.chars().filter(|c| !c.is_ascii_digit()).collect();
+    fields().into_iter().find(|field| field.path == path).map(|field| field.values)
 }
 
-/// Where a misplaced field belongs, if any field has its name.
-pub fn home(place: &str) -> Option<String> {
-    let name = place.rsplit('.').next();
-    let field = fields().into_iter().find(|field| field.place.rsplit('.').next() == name)?;
-    let home = field.place.rsplit_once('.').map(|(home, _)| format!("in {home}"));
+/// Where a misplaced field belongs, if any field has its name. For `maxAttempts`, that is "in strategy".
+pub fn home(path: &str) -> Option<String> {
+    let name = path.rsplit('.').next();
+    let field = fields().into_iter().find(|field| field.path.rsplit('.').next() == name)?;
+    let home = field.path.rsplit_once('.').map(|(home, _)| format!("in {home}"));
     Some(home.unwrap_or_else(|| "at the top of the file".to_owned()))
 }
 
 fn fields() -> Vec<Field> {
-    let mut walk = FieldCollector::default();
-    walk.of(&SCHEMA, "");
-    walk.fields
+    let mut collector = FieldCollector::default();
+    collector.visit(&SCHEMA, "");
+    collector.fields
 }
 
 #[derive(Default)]
@@ -59,7 +63,7 @@ struct FieldCollector {
 
 struct Field {
     /// Such as `strategy.key` or `fault[].call`.
-    place: String,
+    path: String,
     /// The allowed values.
     values: String,
     /// Its meaning, values and default.
@@ -67,49 +71,49 @@ struct Field {
 }
 
 impl FieldCollector {
-    fn of(&mut self, schema: &'static Value, place: &str) {
+    /// Collects the fields nested in `schema`, which describes the value at `path`. The root has an empty path.
+    fn visit(&mut self, schema: &'static Value, path: &str) {
         if let Some(name) = schema["$ref"].as_str() {
             if self.seen.insert(name) {
-                self.of(resolved(schema), place);
+                self.visit(resolved(schema), path);
             }
             return;
         }
-        for one in choices(schema) {
-            self.of(one, place);
+        for alternative in choices(schema) {
+            self.visit(alternative, path);
         }
         if schema["items"].is_object() {
-            self.of(&schema["items"], &format!("{place}[]"));
+            self.visit(&schema["items"], &format!("{path}[]"));
         }
-        let required = schema["required"].as_array();
+
+        let required_names = schema["required"].as_array();
         // Arrays go last, so that a shared type is listed as `strategy` rather than `others[].strategy`.
         let properties = schema["properties"].as_object().into_iter().flatten();
-        let (lists, plain): (Vec<_>, Vec<_>) = properties.partition(|(_, property)| property["type"] == "array");
-        for (name, property) in plain.into_iter().chain(lists) {
-            let within = if place.is_empty() { name.clone() } else { format!("{place}.{name}") };
-            let required = required.is_some_and(|names| names.iter().any(|one| one == name));
-            let mut values = Vec::new();
-            list(property, Objects::Listed, &mut values);
-            let values = values.join(" | ");
+        let (arrays, non_arrays): (Vec<_>, Vec<_>) = properties.partition(|(_, property)| property["type"] == "array");
+        for (name, property) in non_arrays.into_iter().chain(arrays) {
+            let field_path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
+            let required = required_names.is_some_and(|names| names.iter().any(|listed| listed == name));
+            let values = allowed_values(property, Objects::Listed).join(" | ");
             self.fields.push(Field {
-                place: within.clone(),
+                path: field_path.clone(),
                 description: description(property, required, &values),
                 values,
             });
-            self.of(property, &within);
+            self.visit(property, &field_path);
         }
     }
 }
 
 fn description(property: &'static Value, required: bool, values: &str) -> String {
     let meaning = meaning(property);
-    let stop = if meaning.is_empty() || meaning.ends_with('.') { "" } else { "." };
+    let full_stop = if meaning.is_empty() || meaning.ends_with('.') { "" } else { "." };
     let default = match &property["default"] {
         Value::Null if required => "Required".to_owned(),
         Value::Null => "Optional".to_owned(),
         Value::String(text) if !text.is_empty() => format!("Default: {text}"),
         other => format!("Default: {other}"),
     };
-    format!("{meaning}{stop} Values: {values}. {default}.").trim_start().to_owned()
+    format!("{meaning}{full_stop} Values: {values}. {default}.").trim_start().to_owned()
 }
 
 /// Whether a list of allowed values includes objects with named fields.
@@ -119,21 +123,18 @@ enum Objects {
     Omitted,
 }
 
-/// Appends the allowed values, without repeats.
-fn list(schema: &'static Value, objects: Objects, values: &mut Vec<String>) {
+/// Describes the values that `schema` allows, without repeats.
+fn allowed_values(schema: &'static Value, objects: Objects) -> Vec<String> {
     let schema = resolved(schema);
-    let mut add = |value: String| {
-        if !values.contains(&value) {
-            values.push(value);
-        }
-    };
     if let Some(value) = schema.get("const") {
-        return add(plain(value));
+        return vec![plain(value)];
     }
-    if let Some(words) = schema["enum"].as_array() {
-        return words.iter().map(plain).for_each(add);
+    if let Some(values) = schema["enum"].as_array() {
+        return without_repeats(values.iter().map(plain));
     }
+
     let value = match schema["type"].as_str() {
+        // Durations are the only strings with a pattern.
         Some("string") if schema.get("pattern").is_some() => "a duration such as 90s".to_owned(),
         Some("string") => "text".to_owned(),
         Some("boolean") => "true | false".to_owned(),
@@ -142,17 +143,22 @@ fn list(schema: &'static Value, objects: Objects, values: &mut Vec<String>) {
             (least, most) => format!("a whole number from {least} to {most}"),
         },
         Some("array") => {
-            let mut items = Vec::new();
             // The fields of objects get their own lines.
-            list(&schema["items"], Objects::Omitted, &mut items);
+            let items = allowed_values(&schema["items"], Objects::Omitted);
             if items.is_empty() { "a list".to_owned() } else { format!("a list of {}", items.join(", ")) }
         }
         Some("object") => match schema["properties"].as_object().map(Map::keys) {
-            Some(_) if objects == Objects::Omitted => return,
+            Some(_) if objects == Objects::Omitted => return Vec::new(),
             Some(names) => format!("{{{}}}", names.cloned().collect::<Vec<_>>().join(", ")),
             None => "an object".to_owned(),
         },
-        _ => return choices(schema).for_each(|one| list(one, objects, values)),
+        // An `anyOf` or a `oneOf`.
+        _ => return without_repeats(choices(schema).flat_map(|alternative| allowed_values(alternative, objects))),
     };
-    add(value);
+    vec![value]
+}
+
+fn without_repeats(values: impl Iterator<Item = String>) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    values.filter(|value| seen.insert(value.clone())).collect()
 }

@@ -1,7 +1,14 @@
-//! The fix that `explore` and `check` recommend for a failing run.
+//! The fix that `explore`, `check` and `advise` recommend for a failing run.
 //!
-//! The *material* arguments are those, such as the amount, that a retry must not change. `.or(cut, lines)` gives the
-//! form that a shortened report uses.
+//! ```text
+//! Fix: paste this into the scenario file, in place of the old value.    the snippet
+//!   "strategy": { "key": "pinned", … }
+//!
+//! Your client needs 3 changes:                                          the instructions: a heading,
+//! - Pin the key: save it and the first arguments, and resend those.     its steps,
+//! That corrects this run.                                               and remarks
+//! `retryscope starter` writes tested code for this recipe. …            the footer
+//! ```
 
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::{Changes, FixLine};
@@ -11,87 +18,117 @@ use serde_json::Value;
 use super::json;
 use super::outline::{Cut, Outline};
 
-/// The width at which the text to paste is wrapped.
-const COLUMNS: usize = 100;
+/// The width at which the snippet is wrapped.
+const SNIPPET_COLUMNS: usize = 100;
 
-/// Adds the client's changes, then `result`, which says whether they correct the run, and then the service's changes.
-/// `advise` and the Why screen name the same changes. Returns whether the client has to change.
-pub(super) fn add_for_file(report: &mut Outline, changes: &Changes, result: Vec<String>) -> bool {
-    add_to_paste(report, changes);
+/// Whether a report asks the user to change their client.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ClientFix {
+    Needed,
+    NotNeeded,
+}
+
+/// Adds the snippet, the client's changes and the service's changes. If the client has any, `remarks` follow them.
+pub(super) fn add_changes(report: &mut Outline, changes: &Changes, remarks: Vec<String>) -> ClientFix {
+    add_snippet(report, changes);
+
     let mut lines = changes.client_lines();
-    let has_steps = lines.iter().any(|line| matches!(line, FixLine::Step(_)));
-    if has_steps {
+    let has_client_steps = lines.iter().any(|line| matches!(line, FixLine::Step(_)));
+    if has_client_steps {
         lines.extend(changes.material_remark());
-        lines.extend(result.into_iter().map(FixLine::Remark));
+        lines.extend(remarks.into_iter().map(FixLine::Remark));
     }
     lines.extend(changes.service_lines());
-    add_lines(report, lines, Some(changes));
-    has_steps
+    add_instructions(report, lines, Some(changes));
+
+    if has_client_steps { ClientFix::Needed } else { ClientFix::NotNeeded }
 }
 
 /// Whether the client's changes are enough for a failing run of their file, as a sentence.
-pub(super) fn result(changes: &Changes, failing: &RunSpec) -> String {
+pub(super) fn sufficiency_remark(changes: &Changes, failing: &RunSpec) -> String {
     let verb = if changes.client_corrects(failing) { "That corrects" } else { "That alone does not correct" };
     format!("{verb} this run.")
 }
 
-/// Adds a blank line, and the text to paste if the client has anything to change.
-pub(super) fn add_to_paste(report: &mut Outline, changes: &Changes) {
+/// Adds a blank line, and the snippet if the client has anything to change.
+pub(super) fn add_snippet(report: &mut Outline, changes: &Changes) {
     report.blank();
-    let Some(fields) = fields(changes) else { return };
+    let Some(snippet) = snippet(changes) else { return };
     report.line("Fix: paste this into the scenario file, in place of the old value.");
-    let one_line = format!("  {}", fields.lines().map(str::trim).collect::<Vec<_>>().join(" "));
-    report.line(fields).or(Cut::Lists, [one_line]);
-    // This blank line always stays, because it marks the end of the text to paste.
+    let one_line = format!("  {}", snippet.lines().map(str::trim).collect::<Vec<_>>().join(" "));
+    report.line(snippet).shortened(Cut::Lists, [one_line]);
+    // Unlike `blank()`, this line is never cut, because it marks the end of the text to paste.
     report.line("");
 }
 
-/// Adds the lines of a fix. The short report leaves out the material arguments, which the text to paste shows.
-pub(super) fn add_lines(report: &mut Outline, mut lines: Vec<FixLine>, changes: Option<&Changes>) {
-    let listed = |lines: &[FixLine]| lines.iter().map(|line| line.clone().into_text("- ")).collect::<Vec<_>>();
-    let part = report.lines(listed(&lines));
+/// Adds headings, steps and remarks as a list, or as paragraphs if the report is too long.
+pub(super) fn add_instructions(report: &mut Outline, mut lines: Vec<FixLine>, changes: Option<&Changes>) {
+    let part = report.lines(with_bullet(&lines, "- "));
 
-    let material = changes.and_then(Changes::material_remark);
-    lines.retain(|line| Some(line) != material.as_ref());
+    // A short report does not list the material arguments, because the snippet shows them too.
+    let material_remark = changes.and_then(Changes::material_remark);
+    lines.retain(|line| Some(line) != material_remark.as_ref());
+    part.shortened(Cut::Details, with_bullet(&lines, "- "));
+
+    // Each heading or remark starts a paragraph, which the steps after it join.
     let paragraphs = lines.chunk_by(|_, next| matches!(next, FixLine::Step(_)));
-    let joined =
-        paragraphs.map(|lines| lines.iter().map(|line| line.clone().into_text("")).collect::<Vec<_>>().join(" "));
-    part.or(Cut::Details, listed(&lines)).or(Cut::Lists, joined);
+    part.shortened(Cut::Lists, paragraphs.map(|paragraph| with_bullet(paragraph, "").join(" ")));
 }
 
-/// Adds the end of a report: where to find code if the client has to change, and what `--details` has.
-pub(super) fn add_pointers(report: &mut Outline, needs_code: bool, details: &str) {
-    let code = needs_code.then_some([recipe::NEXT_STEP, recipe::GUARD]);
-    report.details(code.into_iter().flatten().map(str::to_owned));
-    let next_step = if needs_code { format!("{} ", recipe::NEXT_STEP) } else { String::new() };
-    report.instead_of_details(format!("{next_step}--details adds {details}."));
+/// The text of each line, with `bullet` before each step.
+fn with_bullet(lines: &[FixLine], bullet: &str) -> Vec<String> {
+    lines.iter().map(|line| line.clone().into_text(bullet)).collect()
 }
 
-/// The changed fields of the scenario file, as indented JSON without the outer braces.
-pub(super) fn fields(changes: &Changes) -> Option<String> {
-    let fields: Vec<String> = changes.changed_fields().iter().map(|(name, value)| field(name, value)).collect();
+/// Adds the end of a report. It says where to find code for the client's fix, and in a short report that `--details`
+/// adds the content described by `omitted`.
+pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, omitted: &str) {
+    let details_hint = format!("--details adds {omitted}.");
+    match client_fix {
+        ClientFix::Needed => {
+            report.details([recipe::NEXT_STEP, recipe::GUARD].map(str::to_owned));
+            report.instead_of_details(format!("{} {details_hint}", recipe::NEXT_STEP));
+        }
+        ClientFix::NotNeeded => report.instead_of_details(details_hint),
+    }
+}
+
+/// The changed fields of the scenario file, as indented JSON without the outer braces. `None` if none has changed.
+pub(super) fn snippet(changes: &Changes) -> Option<String> {
+    let fields: Vec<String> = changes.changed_fields().iter().map(|(name, value)| wrapped_field(name, value)).collect();
     (!fields.is_empty()).then(|| fields.join(",\n"))
 }
 
-fn field(name: &str, value: &Value) -> String {
-    let member = |name: &str, value: &Value| format!("\"{name}\": {}", json::line(value).trim_end());
+/// One field of the snippet. The members of an object are wrapped, and aligned under the first:
+///
+/// ```text
+///   "strategy": { "key": "pinned", "material": ["amountCents","customer"], "onExhausted": "escalate",
+///                 "onRefused": "fail" }
+/// ```
+fn wrapped_field(name: &str, value: &Value) -> String {
     let Value::Object(object) = value else { return format!("  {}", member(name, value)) };
     let mut members = Vec::from_iter(object);
+    // `key` comes first, and the others keep their order.
     members.sort_by_key(|(name, _)| *name != "key");
 
     let opening = format!("  \"{name}\": {{ ");
     let mut rows: Vec<String> = Vec::new();
     for text in members.into_iter().map(|(name, value)| member(name, value)) {
         match rows.last_mut() {
-            Some(row) if opening.len() + row.len() + text.len() < COLUMNS => *row = format!("{row}, {text}"),
+            Some(row) if opening.len() + row.len() + text.len() < SNIPPET_COLUMNS => *row = format!("{row}, {text}"),
             _ => rows.push(text),
         }
     }
-    format!("{opening}{} }}", rows.join(&format!(",\n{}", " ".repeat(opening.len()))))
+    let row_separator = format!(",\n{}", " ".repeat(opening.len()));
+    format!("{opening}{} }}", rows.join(&row_separator))
+}
+
+fn member(name: &str, value: &Value) -> String {
+    format!("\"{name}\": {}", json::line(value).trim_end())
 }
 
 /// The recipe for a recorded run, which cannot be simulated again.
-pub(super) fn in_general() -> String {
+pub(super) fn general_recipe() -> String {
     let [summary, unknown] = [recipe::SUMMARY, recipe::REPORT_UNKNOWN];
     format!("The usual fix:\n- {summary}\n- {unknown}\n{}\n{}", recipe::NEXT_STEP, recipe::GUARD)
 }

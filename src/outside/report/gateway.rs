@@ -1,7 +1,10 @@
-//! Narrates the lab's gateway faults and its broken response.
+//! Narrates events, with special sentences for the faults in which `retryscope lab` replaces a service's response.
 //!
-//! A trace has no gateway. It shows such a fault as a lost response, followed by a server error or a reset for
-//! the same request. The usual sentences for those two messages would contradict each other.
+//! With the fault `gateway-502`, the service succeeds, but the client gets a 502. A trace has no gateway, so it records
+//! two responses to one request: the *original*, which is lost, and a *substitute*, which is a server error. The usual
+//! sentences would say that the service both succeeded and failed, so this module names the gateway instead.
+//!
+//! The fault `broken-response` is recorded in the same way, with a connection reset as the substitute.
 
 use retryscope_core::internal::names;
 use retryscope_core::trace::story::{self, Actor};
@@ -12,62 +15,71 @@ const DISTANCE_MAX: usize = 256;
 
 /// The party that an event is attributed to, and its sentence.
 pub(super) fn narration(trace: &Trace, event: &Event) -> (Actor, String) {
-    of_gateway(trace, event).unwrap_or_else(|| (story::who(trace, event), story::sentence(trace, event)))
+    replacement_narration(trace, event).unwrap_or_else(|| (story::who(trace, event), story::sentence(trace, event)))
 }
 
 /// Like [`narration`], but with the names that the screens give to messages.
 pub(super) fn narration_for_people(trace: &Trace, event: &Event) -> (Actor, String) {
-    of_gateway(trace, event).unwrap_or_else(|| (story::who(trace, event), names::named_sentence(trace, event)))
+    replacement_narration(trace, event)
+        .unwrap_or_else(|| (story::who(trace, event), names::named_sentence(trace, event)))
 }
 
-fn of_gateway(trace: &Trace, event: &Event) -> Option<(Actor, String)> {
+/// `None` if the event has no part in the replacement of a response.
+fn replacement_narration(trace: &Trace, event: &Event) -> Option<(Actor, String)> {
     let error = match trace.scenario().fault.name.as_str() {
-        "broken-response" => return of_broken_response(trace, event),
+        "broken-response" => return broken_response_narration(trace, event),
         // The lab gives a run this name if the user injected different faults.
         "several faults" => "a server error".to_owned(),
-        name => format!("status {}", name.strip_prefix("gateway-")?.parse::<u16>().ok()?),
+        name => {
+            let status: u16 = name.strip_prefix("gateway-")?.parse().ok()?;
+            format!("status {status}")
+        }
     };
-    Some(match step(trace, event, is_error)? {
-        Step::Lost { label } => {
+    Some(match replacement_step(trace, event, is_delivered_error)? {
+        ReplacementStep::OriginalSent { label } => {
             (Actor::Service, format!("The service sends {label}, but the gateway does not pass it on."))
         }
-        Step::Replaced => (Actor::Wire, format!("The gateway responds with {error} instead.")),
-        Step::Received { attempt } => (
+        ReplacementStep::SubstituteSent => (Actor::Wire, format!("The gateway responds with {error} instead.")),
+        ReplacementStep::SubstituteArrived { attempt } => (
             Actor::Agent,
             format!("Attempt {attempt} gets {error} from the gateway. The agent cannot tell whether it took effect."),
         ),
     })
 }
 
-fn of_broken_response(trace: &Trace, event: &Event) -> Option<(Actor, String)> {
-    Some(match step(trace, event, is_reset)? {
-        Step::Lost { label } => (Actor::Service, format!("The service sends {label}.")),
-        Step::Replaced => (Actor::Wire, "The connection ends before the response does.".to_owned()),
-        Step::Received { attempt } => (Actor::Agent, format!("Attempt {attempt} gets a broken response.")),
+fn broken_response_narration(trace: &Trace, event: &Event) -> Option<(Actor, String)> {
+    Some(match replacement_step(trace, event, is_delivered_reset)? {
+        ReplacementStep::OriginalSent { label } => (Actor::Service, format!("The service sends {label}.")),
+        ReplacementStep::SubstituteSent => (Actor::Wire, "The connection ends before the response does.".to_owned()),
+        ReplacementStep::SubstituteArrived { attempt } => {
+            (Actor::Agent, format!("Attempt {attempt} gets a broken response."))
+        }
     })
 }
 
 /// An event's part in the replacement of a response.
-enum Step {
-    Lost { label: String },
-    Replaced,
-    Received { attempt: u32 },
+enum ReplacementStep {
+    OriginalSent { label: String },
+    SubstituteSent,
+    SubstituteArrived { attempt: u32 },
 }
 
-fn step(trace: &Trace, event: &Event, is_substitute: fn(&Message) -> bool) -> Option<Step> {
+fn replacement_step(trace: &Trace, event: &Event, can_be_substitute: fn(&Message) -> bool) -> Option<ReplacementStep> {
     let message = trace.message(event.what.message()?);
     let Payload::Response { attempt, .. } = message.payload else { return None };
-    let is_replaced = is_lost(message) && other_responses(trace, message).any(is_substitute);
-    let is_replacement = is_substitute(message) && other_responses(trace, message).any(is_lost);
+    let is_original = is_lost(message) && other_responses(trace, message).any(can_be_substitute);
+    let is_substitute = can_be_substitute(message) && other_responses(trace, message).any(is_lost);
     match event.what {
-        EventKind::Sent(_) if is_replaced => Some(Step::Lost { label: trace.message_label(message.id) }),
-        EventKind::Sent(_) if is_replacement => Some(Step::Replaced),
-        EventKind::Arrived(_) if is_replacement => Some(Step::Received { attempt }),
+        EventKind::Sent(_) if is_original => {
+            Some(ReplacementStep::OriginalSent { label: trace.message_label(message.id) })
+        }
+        EventKind::Sent(_) if is_substitute => Some(ReplacementStep::SubstituteSent),
+        EventKind::Arrived(_) if is_substitute => Some(ReplacementStep::SubstituteArrived { attempt }),
         _ => None,
     }
 }
 
-fn is_reset(message: &Message) -> bool {
+fn is_delivered_reset(message: &Message) -> bool {
     !is_lost(message) && matches!(message.payload, Payload::Response { answer: Response::Broken { .. }, .. })
 }
 
@@ -75,7 +87,7 @@ fn is_lost(message: &Message) -> bool {
     message.delivery == Delivery::Lost
 }
 
-fn is_error(message: &Message) -> bool {
+fn is_delivered_error(message: &Message) -> bool {
     !is_lost(message) && matches!(message.payload, Payload::Response { answer: Response::Error { .. }, .. })
 }
 

@@ -1,4 +1,7 @@
 //! Runs as JSON, for programs. Times are in milliseconds since the start of the run, amounts in cents.
+//!
+//! A run is simulated, or *observed*, which means recorded from a real client. An observed run may lack its ledger or
+//! the agent's report, and the fields that depend on them are then null. Agents and messages are numbered from 1.
 
 mod steps;
 mod writer;
@@ -81,18 +84,18 @@ pub fn event(trace: &Trace, event: &Event) -> String {
 }
 
 /// Indented JSON with a trailing newline.
-pub fn pretty(form: &impl Serialize) -> String {
-    writer::to_string(form, Layout::Indented)
+pub fn pretty(value: &impl Serialize) -> String {
+    writer::to_string(value, Layout::Indented)
 }
 
 /// Compact JSON with a trailing newline.
-pub fn line(form: &impl Serialize) -> String {
-    writer::to_string(form, Layout::OneLine)
+pub fn line(value: &impl Serialize) -> String {
+    writer::to_string(value, Layout::OneLine)
 }
 
 /// Writes the same bytes as [`line()`], and flushes `out`.
-pub(super) fn write_line(form: &impl Serialize, out: impl Write) -> io::Result<()> {
-    writer::write(form, Layout::OneLine, out)
+pub(super) fn write_line(value: &impl Serialize, out: impl Write) -> io::Result<()> {
+    writer::write(value, Layout::OneLine, out)
 }
 
 #[derive(Serialize)]
@@ -103,6 +106,7 @@ struct SummaryJson<'a> {
     quiet_duplicates: usize,
     /// The number of runs per outcome.
     outcomes: BTreeMap<&'static str, usize>,
+    /// How the service responds if one key is used for two different amounts.
     key_reuse: Value,
 }
 
@@ -135,6 +139,7 @@ pub(super) struct RunJson<'a> {
     timeouts_at_ms: Vec<Time>,
     lookups: Vec<Value>,
     replays: u32,
+    /// The number of responses that arrived after the agent had stopped waiting.
     answers_to_nobody: u32,
     ended_at_ms: Time,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -198,6 +203,7 @@ impl<'a> RunJson<'a> {
         });
         let lookups = end.lookups().filter_map(|lookup| {
             let (at, ending) = lookup.ended?;
+            // `found` is null if the lookup got no result, and false if its result was empty.
             let found = if let LookupEnd::Found(charge) = ending { Some(charge.is_some()) } else { None };
             Some(with_agent(json!({ "atMs": at, "found": found }), lookup.agent))
         });
@@ -212,7 +218,7 @@ impl<'a> RunJson<'a> {
             outcome: knows_outcome.then(|| trace.worst().name()),
             report: first_report.map(|(_, report)| report.to_string()),
             reported_at_ms: first_report.map(|(at, _)| at),
-            others: agents.iter().skip(1).map(other_agent_json).collect(),
+            others: agents.iter().skip(1).map(brief_agent_json).collect(),
             agents: agents.iter().map(agent_json).collect(),
             tasks: tasks
                 .iter()
@@ -232,9 +238,9 @@ impl<'a> RunJson<'a> {
     }
 }
 
-/// An object with one value per outcome.
-pub(super) fn by_name<T: Into<Value>>(of: impl Fn(OutcomeKind) -> T) -> Value {
-    OutcomeKind::ALL.into_iter().map(|kind| (kind.name(), of(kind))).collect()
+/// An object with one value per outcome, such as `{"right": 9, "quiet-duplicate": 7, …}`.
+pub(super) fn object_by_outcome<T: Into<Value>>(value_of: impl Fn(OutcomeKind) -> T) -> Value {
+    OutcomeKind::ALL.into_iter().map(|kind| (kind.name(), value_of(kind))).collect()
 }
 
 /// The charges of the first task. An observed run lists one task, which stands for all of them.
@@ -248,7 +254,7 @@ fn merge_non_null(parts: impl IntoIterator<Item = Value>) -> Value {
     members.flatten().filter(|(_, value)| !value.is_null()).collect()
 }
 
-fn other_agent_json(agent: &AgentResult<'_>) -> Value {
+fn brief_agent_json(agent: &AgentResult<'_>) -> Value {
     json!({
         "task": agent.task, "outcome": agent.kind.map(OutcomeKind::name),
         "report": agent.report.map(|(_, report)| report.to_string()), "reportedAtMs": agent.report.map(|(at, _)| at),
@@ -256,7 +262,7 @@ fn other_agent_json(agent: &AgentResult<'_>) -> Value {
 }
 
 fn agent_json(agent: &AgentResult<'_>) -> Value {
-    let mut fields = other_agent_json(agent);
+    let mut fields = brief_agent_json(agent);
     fields["agent"] = agent.number.into();
     fields["honest"] = agent.kind.map(OutcomeKind::is_honest).into();
     fields
@@ -275,18 +281,21 @@ fn charge_json(trace: &Trace, charge: &Charge) -> Value {
     let args = trace.args_of(charge);
     let customer = args.customer();
     let cents = args.amount_cents();
-    // `args` is written only if it has more than the customer and the amount, which get fields of their own.
-    let own_fields = usize::from(customer.is_some()) + usize::from(cents.is_some());
-    let several = charge.task.is_some() && trace.agents().len() > 1;
-    let form = json!({
-        "id": charge.id.to_string(), "atMs": charge.at, "customer": customer, "amountCents": cents,
-        "args": (own_fields != args.map().len()).then_some(args), "task": several.then(|| &trace.task_of(charge.agent).id),
-    });
 
+    // `args` is written only if it has more than the customer and the amount, which get fields of their own.
+    let extracted_args = [customer.is_some(), cents.is_some()].into_iter().filter(|is_present| *is_present).count();
+    let has_further_args = args.map().len() != extracted_args;
+    // A charge that existed before the run has no task, and with one agent the task is obvious.
+    let names_task = charge.task.is_some() && trace.agents().len() > 1;
+
+    let mut fields = merge_non_null([json!({
+        "id": charge.id.to_string(), "atMs": charge.at, "customer": customer, "amountCents": cents,
+        "args": has_further_args.then_some(args),
+        "task": names_task.then(|| &trace.task_of(charge.agent).id),
+    })]);
     // Unlike the other fields, the key is present even if it is null.
-    let mut form = merge_non_null([form]);
-    form["key"] = key_text(trace, charge.key).into();
-    form
+    fields["key"] = key_text(trace, charge.key).into();
+    fields
 }
 
 /// One event. `message` is the message id and `text` is the narration.
@@ -300,28 +309,34 @@ pub struct EventJson {
     agent: Option<usize>,
     kind: &'static str,
     text: String,
+    /// The fields that only some kinds of event have.
     #[serde(flatten)]
-    more: Value,
+    details: Value,
 }
 
 impl EventJson {
     fn of(trace: &Trace, event: &Event) -> Self {
         let (who, text) = narration(trace, event);
-        let agent = (trace.agents().len() > 1 && who != Actor::World).then(|| event.agent.index() + 1);
+        // `World` is the actor of events that belong to no agent, such as the end of the run.
+        let names_agent = trace.agents().len() > 1 && who != Actor::World;
+        let agent = names_agent.then(|| event.agent.index() + 1);
         let kind = match event.what {
+            // Only one end of this message was observed.
             EventKind::Sent(message) if trace.is_unseen(message.id) => "unseen",
             EventKind::Sent(Message { delivery: Delivery::Lost, .. }) => "lost",
             other => other.into(),
         };
+
         let message = event.what.message().map_or(Value::Null, |id| message_json(trace, id));
-        let until = if let EventKind::Sent(_) = event.what { "arrivesAtMs" } else { "untilMs" };
-        let more = merge_non_null([message, details(trace, event.what), json!({ until: event.what.until() })]);
-        Self { at_ms: event.at, who: who.word(), agent, kind, text, more }
+        let until_field = if let EventKind::Sent(_) = event.what { "arrivesAtMs" } else { "untilMs" };
+        let details =
+            merge_non_null([message, fields_of_kind(trace, event.what), json!({ until_field: event.what.until() })]);
+        Self { at_ms: event.at, who: who.word(), agent, kind, text, details }
     }
 }
 
 /// The fields specific to each kind of event.
-fn details(trace: &Trace, what: EventKind) -> Value {
+fn fields_of_kind(trace: &Trace, what: EventKind) -> Value {
     match what {
         EventKind::AttemptStarted { attempt, key, .. } => json!({ "attempt": attempt, "key": key_text(trace, key) }),
         EventKind::Committed { charge, key, .. } => {
@@ -341,13 +356,14 @@ fn details(trace: &Trace, what: EventKind) -> Value {
         }
         EventKind::Reported(report) => json!({ "report": report.to_string() }),
         EventKind::Ended { never_landed } => json!({ "neverLanded": never_landed }),
+        // These macros match the remaining kinds, which have no fields of their own.
         wire_event!() | agent_event!() | service_event!() | EventKind::LookupTimedOut { .. } => Value::Null,
     }
 }
 
 /// A message's id and kind, and the id of the message it copies or responds to.
 fn message_json(trace: &Trace, id: MessageId) -> Value {
-    let (kind, attempt, of) = match trace.message(id).payload {
+    let (kind, attempt, related_id) = match trace.message(id).payload {
         Payload::Request { attempt, copy_of: Some(original), .. } => ("copy", Some(attempt), Some(original)),
         Payload::Request { attempt, .. } => ("request", Some(attempt), None),
         Payload::Response { to, attempt, .. } => ("response", Some(attempt), Some(to)),
@@ -357,8 +373,8 @@ fn message_json(trace: &Trace, id: MessageId) -> Value {
         Payload::LookupFailed { to } => ("lookupFailed", None, Some(to)),
         Payload::Finding { to, .. } => ("finding", None, Some(to)),
     };
-    let of = of.map(|of| of.index() + 1);
-    json!({ "message": id.index() + 1, "messageKind": kind, "attempt": attempt, "ofMessage": of })
+    let related_number = related_id.map(|related| related.index() + 1);
+    json!({ "message": id.index() + 1, "messageKind": kind, "attempt": attempt, "ofMessage": related_number })
 }
 
 fn key_text(trace: &Trace, key: Option<Key>) -> Option<String> {

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use retryscope_core::model::text::escape_markup as escape;
 
-use super::written;
+use super::build_string;
 
 /// One test case.
 #[derive(Clone, Debug)]
@@ -39,16 +39,16 @@ pub fn suite(name: &str, cases: &[Case]) -> String {
 }
 
 pub(crate) fn suite_with_skipped(name: &str, cases: &[Case], skipped: &[Skipped]) -> String {
-    let count = |is: fn(&Found) -> bool| cases.iter().filter(|case| is(&case.found)).count();
-    let failures = count(|found| matches!(found, Found::Failure(_)));
-    let errors = count(|found| matches!(found, Found::Error(_)));
-    written(|out| {
+    let failures = cases.iter().filter(|case| matches!(case.found, Found::Failure(_))).count();
+    let errors = cases.iter().filter(|case| matches!(case.found, Found::Error(_))).count();
+    build_string(|out| {
         let name = escape(name);
         let tests = cases.len() + skipped.len();
         let mut counts = format!("tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\"");
         if !skipped.is_empty() {
             write!(counts, " skipped=\"{}\"", skipped.len())?;
         }
+
         writeln!(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>")?;
         writeln!(out, "<testsuites name=\"{name}\" {counts}>")?;
         writeln!(out, "  <testsuite name=\"{name}\" {counts}>")?;

@@ -7,17 +7,17 @@ use retryscope_core::model::text::capital;
 use retryscope_core::sim::KeyReuse;
 use retryscope_core::trace::{Trace, Verdict};
 
-use super::summary::answered;
-use super::{named, shown, terms, totals, written};
+use super::summary::{answered, footer_lines, notable_outcome, setup_lines};
+use super::{build_string, shown};
 
 /// The same as [`summary::text`](super::summary::text), as one table of runs and one of the key-reuse check.
 pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {
-    written(|out| write(out, runs, key_reuse))
+    build_string(|out| write(out, runs, key_reuse))
 }
 
 fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Result {
-    let counted = runs.first().map_or_else(String::new, |run| capital(&run.scenario().task.effect().plural));
-    writeln!(out, "| Fault | Strategy | {} | Verdict | Agent said |", cell(&counted))?;
+    let effects_heading = runs.first().map_or_else(String::new, |run| capital(&run.scenario().task.effect().plural));
+    writeln!(out, "| Fault | Strategy | {} | Verdict | Agent said |", cell(&effects_heading))?;
     writeln!(out, "|---|---|--:|---|---|")?;
     for run in runs {
         let scenario = run.scenario();
@@ -27,11 +27,18 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
             Verdict::ExactlyOnce => Verdict::ExactlyOnce.word().to_owned(),
             wrong => format!("**{}**", wrong.word()),
         };
-        let verdict = named(run).map_or_else(|| verdict.clone(), |kind| format!("{verdict} ({kind})"));
+        let verdict = match notable_outcome(run) {
+            Some(outcome) => format!("{verdict} ({outcome})"),
+            None => verdict,
+        };
         writeln!(out, "| {fault} | {strategy} | {} | {verdict} | {} |", run.charged(), cell(&run.said()))?;
     }
+
     writeln!(out)?;
-    terms(runs).iter().chain(&totals(runs)).try_for_each(|line| writeln!(out, "- {}", cell(line)))?;
+    for line in setup_lines(runs).iter().chain(&footer_lines(runs)) {
+        writeln!(out, "- {}", cell(line))?;
+    }
+
     writeln!(out, "\n| One idempotency key, used for | Service |")?;
     writeln!(out, "|--:|---|")?;
     for (cents, answer) in key_reuse.amounts_cents.into_iter().zip([key_reuse.first, key_reuse.second]) {

@@ -1,4 +1,7 @@
-//! The output of `retryscope odds`.
+//! The output of `retryscope odds`: the probability of each outcome, given the probability of each fault.
+//!
+//! Each strategy has a [`Row`], which is computed in one of two ways. *Enumeration* adds up the likely combinations of
+//! faults, and has an error bound. *Sampling* simulates random runs, and has confidence intervals instead.
 
 use std::fmt::Write as _;
 
@@ -14,7 +17,7 @@ use retryscope_core::trace::OutcomeKind;
 use serde_json::{Value, json};
 
 use super::json::pretty;
-use super::{service, shown, thousands, written};
+use super::{build_string, contract_label, shown, thousands};
 
 /// Outcome probabilities of several strategies under one contract.
 pub struct OddsReport<'a> {
@@ -86,6 +89,10 @@ impl Row {
             error: None,
         }
     }
+
+    const fn is_sampled(&self) -> bool {
+        self.error.is_none()
+    }
 }
 
 /// A strategy's `key` and `verify`, as a scenario file spells them.
@@ -102,16 +109,6 @@ fn key_and_lookup(key: &Value, strategy: &Strategy) -> String {
     format!("key {}, verify {}", plain(key), plain(&json!(strategy.verify)))
 }
 
-/// Formats a mean time in seconds, minutes or hours.
-fn mean(ms: f64) -> String {
-    let (unit, name) = match ms {
-        ms if ms < 120e3 => (1e3, "s"),
-        ms if ms < 7_200e3 => (60e3, "min"),
-        _ => (3_600e3, "h"),
-    };
-    format!("{:.2} {name}", ms / unit)
-}
-
 /// Above this error bound, a million samples are more accurate than enumeration.
 const SAMPLING_ERROR: f64 = 0.002;
 
@@ -119,10 +116,13 @@ pub fn text(odds: &OddsReport<'_>) -> String {
     text_with(odds, None)
 }
 
-/// `setup` is that of the file whose odds these are.
+/// Like [`text`]. If the odds are for a scenario file, `setup` describes its key, service and circumstances.
 pub(crate) fn text_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
-    let contract = setup.map_or_else(|| service(odds.contract), |setup| format!("{} ({setup})", shown(odds.contract)));
-    written(|out| {
+    let contract = match setup {
+        Some(setup) => format!("{} ({setup})", shown(odds.contract)),
+        None => contract_label(odds.contract),
+    };
+    build_string(|out| {
         if let Some(file) = odds.file {
             write!(out, "{file}: ")?;
         }
@@ -145,7 +145,7 @@ pub(crate) fn text_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String 
             write_row(out, row)?;
         }
 
-        legend(out, odds.rows)?;
+        write_legend(out, odds.rows)?;
         if odds.rows.iter().any(|row| row.error.is_some_and(|error| error > SAMPLING_ERROR)) {
             writeln!(out, "\nThere are too many combinations to enumerate. --samples 1000000 is more accurate.")?;
         }
@@ -155,29 +155,22 @@ pub(crate) fn text_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String 
 
 /// One strategy: how it was computed, its outcomes and its averages.
 fn write_row(out: &mut String, row: &Row) -> std::fmt::Result {
-    let how = match row.error {
+    let method = match row.error {
         Some(error) => {
-            let how = exactness(error);
-            let how = how.as_deref().unwrap_or("INCONCLUSIVE: almost no run could be enumerated exactly");
-            format!("{how}, {}", counted(row.runs, "run"))
+            let accuracy = exactness(error);
+            let accuracy = accuracy.as_deref().unwrap_or("INCONCLUSIVE: almost no run could be enumerated exactly");
+            format!("{accuracy}, {}", counted(row.runs, "run"))
         }
         None => format!("SAMPLED, {} runs, 99 % confidence intervals", thousands(row.runs)),
     };
-    writeln!(out, "{} ({how})\n  {}", shown(&row.strategy), row.policy)?;
+    writeln!(out, "{} ({method})\n  {}", shown(&row.strategy), row.policy)?;
 
     for (kind, interval) in OutcomeKind::ALL.iter().zip(&row.kinds) {
         let Interval { share, low, high } = interval;
-        match row.error {
-            Some(_) if *share == 0.0 => {}
-            Some(_) => writeln!(out, "  {:<16}{:>14}", kind.words(), percent(*share))?,
-            None => writeln!(
-                out,
-                "  {:<16}{:>14}   {} to {}",
-                kind.words(),
-                percent(*share),
-                percent(*low),
-                percent(*high)
-            )?,
+        if row.is_sampled() {
+            writeln!(out, "  {:<16}{:>14}   {} to {}", kind.words(), percent(*share), percent(*low), percent(*high))?;
+        } else if *share != 0.0 {
+            writeln!(out, "  {:<16}{:>14}", kind.words(), percent(*share))?;
         }
     }
 
@@ -185,18 +178,32 @@ fn write_row(out: &mut String, row: &Row) -> std::fmt::Result {
         (Some(calls), Some(lookups)) => format!("; calls {calls:.4}, lookups {lookups:.4}"),
         _ => String::new(),
     };
-    let after = mean(row.reported_after_ms);
+    let after = format_duration(row.reported_after_ms);
     let escalations = percent(row.escalations);
     writeln!(out, "  on average: report after {after}{messages}; escalates {escalations}")
 }
 
+/// Formats a time in hours from two hours on, in minutes from two minutes on, and otherwise in seconds.
+fn format_duration(ms: f64) -> String {
+    const SECOND: f64 = 1_000.0;
+    const MINUTE: f64 = 60.0 * SECOND;
+    const HOUR: f64 = 60.0 * MINUTE;
+    if ms < 2.0 * MINUTE {
+        format!("{:.2} s", ms / SECOND)
+    } else if ms < 2.0 * HOUR {
+        format!("{:.2} min", ms / MINUTE)
+    } else {
+        format!("{:.2} h", ms / HOUR)
+    }
+}
+
 /// Explains the outcomes that the rows list.
-fn legend(out: &mut String, rows: &[Row]) -> std::fmt::Result {
+fn write_legend(out: &mut String, rows: &[Row]) -> std::fmt::Result {
     if !rows.is_empty() {
         writeln!(out, "\nOutcomes:")?;
     }
     for (index, kind) in OutcomeKind::ALL.into_iter().enumerate() {
-        if rows.iter().any(|row| row.error.is_none() || row.kinds[index].share > 0.0) {
+        if rows.iter().any(|row| row.is_sampled() || row.kinds[index].share > 0.0) {
             writeln!(out, "  {:<17}{}", kind.words(), outcome::words(kind).phrase)?;
         }
     }
@@ -209,11 +216,13 @@ pub fn json(odds: &OddsReport<'_>) -> String {
 }
 
 pub(crate) fn json_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
-    let likely = |of_lookup| odds.chances.likely(of_lookup).map(|(kind, p)| (kind.name(), p)).collect::<Value>();
+    let [call_faults, lookup_faults] = [false, true].map(|of_lookup| {
+        odds.chances.likely(of_lookup).map(|(kind, probability)| (kind.name(), probability)).collect::<Value>()
+    });
     let mut document = json!({
         "contract": odds.contract,
         "chances": {
-            "calls": likely(false), "lookups": likely(true), "lateness": odds.chances.lateness.describe(),
+            "calls": call_faults, "lookups": lookup_faults, "lateness": odds.chances.lateness.describe(),
             "copiesApart": odds.chances.copies_apart,
         },
         "complete": !odds.partial,
@@ -234,7 +243,7 @@ fn row_json(row: &Row) -> Value {
     });
     json!({
         "strategy": row.strategy, "policy": row.policy, "runs": row.runs, "error": row.error,
-        "method": if row.error.is_some() { "enumeration" } else { "sampling" },
+        "method": if row.is_sampled() { "sampling" } else { "enumeration" },
         "outcomes": outcomes.collect::<Value>(), "reportedAfterMs": row.reported_after_ms,
         "calls": row.calls, "lookups": row.lookups, "escalations": row.escalations,
     })

@@ -1,6 +1,12 @@
 //! Keeps the text of `explore`, `advise` and `check` within [`LINES_MAX`] lines.
 //!
 //! A report is a list of parts. Some have shorter forms, and each [`Cut`] is made only if the report is still too long.
+//!
+//! For example, this part has three lines in the full report, and one line once lists have to be cut:
+//!
+//! ```text
+//! report.lines(["Safe, if:", "  A", "  B"]).shortened(Cut::Lists, ["Safe, if A, and if B."]);
+//! ```
 
 use strum::VariantArray;
 
@@ -26,22 +32,22 @@ impl Length {
     }
 }
 
-/// The ways to shorten a report, from the least loss.
+/// The ways to shorten a report, in the order in which they are tried. Each cut includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
 pub(super) enum Cut {
-    /// Every short report makes this cut.
+    /// Leaves out the lines that need `--details`. Every short report makes this cut.
     Details,
-    /// The run keeps only its main moments.
+    /// The timeline of the example run loses its least important lines.
     MinorMoments,
     /// Blank lines go.
     Spacing,
     /// Each list becomes one line.
     Lists,
-    /// The run keeps only the moment of its harm.
+    /// The timeline keeps only the line that shows the harm, such as the second charge.
     Moments,
 }
 
-/// The parts of a report, each with its forms from the longest.
+/// A report whose length has not been chosen yet.
 #[derive(Debug, Default)]
 pub(super) struct Outline(Vec<Part>);
 
@@ -52,15 +58,18 @@ pub(super) struct Part {
 }
 
 impl Part {
-    /// Adds the form that it has from this cut on. Cuts must be added in their order.
-    pub(super) fn or(&mut self, cut: Cut, lines: impl IntoIterator<Item = String>) -> &mut Self {
+    /// Sets the lines that replace this part once `cut` is made. Several calls must follow the order of [`Cut`].
+    pub(super) fn shortened(&mut self, cut: Cut, lines: impl IntoIterator<Item = String>) -> &mut Self {
         self.shorter.push((cut, lines.into_iter().collect()));
         self
     }
 
-    fn after(&self, cut: Option<Cut>) -> &[String] {
-        let Some(cut) = cut else { return &self.full };
-        self.shorter.iter().rfind(|(own, _)| *own <= cut).map_or(&self.full, |(_, lines)| lines)
+    /// The shortest form that `cut` and the cuts before it allow.
+    fn lines_after(&self, cut: Cut) -> &[String] {
+        match self.shorter.iter().rfind(|(required_cut, _)| *required_cut <= cut) {
+            Some((_, lines)) => lines,
+            None => &self.full,
+        }
     }
 }
 
@@ -76,27 +85,36 @@ impl Outline {
     }
 
     pub(super) fn blank(&mut self) {
-        self.line("").or(Cut::Spacing, []);
+        self.line("").shortened(Cut::Spacing, []);
     }
 
     /// Adds lines that only the full report has.
     pub(super) fn details(&mut self, lines: impl IntoIterator<Item = String>) {
-        self.lines(lines).or(Cut::Details, []);
+        self.lines(lines).shortened(Cut::Details, []);
     }
 
     /// Adds a line that only the short report has.
     pub(super) fn instead_of_details(&mut self, line: impl Into<String>) {
-        self.lines([]).or(Cut::Details, [line.into()]);
+        self.lines([]).shortened(Cut::Details, [line.into()]);
     }
 
+    /// The report as text. If a short report is too long even after every cut, it is returned in that shortest form.
     pub(super) fn text(&self, length: Length) -> String {
-        let Length::Short { other_lines } = length else { return self.after(None) };
-        let fits = |text: &String| text.lines().count() + other_lines <= LINES_MAX;
-        let mut forms = Cut::VARIANTS.iter().map(|cut| self.after(Some(*cut)));
-        forms.find(fits).unwrap_or_else(|| self.after(Cut::VARIANTS.last().copied()))
-    }
+        let Length::Short { other_lines } = length else {
+            return join_lines(self.0.iter().flat_map(|part| &part.full));
+        };
 
-    fn after(&self, cut: Option<Cut>) -> String {
-        self.0.iter().flat_map(|part| part.after(cut)).flat_map(|line| [line, "\n"]).collect()
+        let mut text = String::new();
+        for &cut in Cut::VARIANTS {
+            text = join_lines(self.0.iter().flat_map(|part| part.lines_after(cut)));
+            if text.lines().count() + other_lines <= LINES_MAX {
+                break;
+            }
+        }
+        text
     }
+}
+
+fn join_lines<'a>(lines: impl Iterator<Item = &'a String>) -> String {
+    lines.flat_map(|line| [line, "\n"]).collect()
 }

@@ -1,6 +1,15 @@
 //! The output of `retryscope run`: one run narrated in plain lines.
 //!
 //! It is meant to work with screen readers, so nothing depends on column alignment.
+//!
+//! ```text
+//! Fault: lost-ack: call 1: the response is lost.                   the settings
+//! 00:02 network: Response 1 is lost. The agent will never see it.  the events
+//! Ledger: 2 charges.                                               the ledger, with a line for each charge
+//! The agent reported at 00:35: completed.                          the reports
+//! Verdict: duplicate: the task took effect 2 times instead of once.
+//! Outcome: quiet duplicate. The agent reports success, so the extra charge goes unnoticed.
+//! ```
 
 use std::fmt::{self, Write};
 
@@ -15,18 +24,19 @@ use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, OutcomeKind, Trace, Verdict};
 
 use super::gateway::narration_for_people;
-use super::{shown, written};
+use super::{build_string, shown};
 
 /// How a story shows the order of its events.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Order {
     Times,
+    /// For a run that has no timestamps.
     Numbers,
 }
 
 impl Order {
     /// The words that give a time within a sentence: ` at 00:02`.
-    fn at(self, time: Time) -> String {
+    fn time_suffix(self, time: Time) -> String {
         if self == Self::Times { format!(" at {time}") } else { String::new() }
     }
 }
@@ -37,31 +47,36 @@ pub fn text(run: &Trace) -> String {
 }
 
 pub(crate) fn text_with(run: &Trace, order: Order) -> String {
-    written(|out| {
-        parameters(out, run)?;
-        events(out, run, order)?;
-        ledger(out, run, order)?;
-        reports(out, run, order)?;
+    build_string(|out| {
+        write_settings(out, run)?;
+        write_events(out, run, order)?;
+        write_ledger(out, run, order)?;
+        write_reports(out, run, order)?;
         if run.unknown_verdict_reason().is_some() {
             return writeln!(out, "Verdict: not known.");
         }
-        verdicts(out, run)?;
-        outcomes(out, run)
+        write_verdicts(out, run)?;
+        write_outcomes(out, run)
     })
 }
 
 /// The run's details, except for the outcome, which is printed last.
-fn parameters(out: &mut impl Write, run: &Trace) -> fmt::Result {
-    let mut about = "";
+fn write_settings(out: &mut impl Write, run: &Trace) -> fmt::Result {
+    let mut heading = "";
+    // Include the details that give away how the run ends, such as the fault.
     let with_future = true;
     for (topic, text) in by_topic(run, with_future).into_iter().filter(|(topic, _)| *topic != Topic::Outcome) {
-        about = if topic == Topic::Continued { about } else { topic.heading() };
-        writeln!(out, "{about}: {text}")?;
+        // A continued topic repeats the heading of the line before it.
+        if topic != Topic::Continued {
+            heading = topic.heading();
+        }
+        writeln!(out, "{heading}: {text}")?;
     }
     writeln!(out)
 }
 
-fn events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
+/// A line for each event. The harness's steps, such as saving a key, are a separate list, and are merged in.
+fn write_events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
     let mut number = 0;
     let mut write = |at: Time, text: String| {
         number += 1;
@@ -74,7 +89,7 @@ fn events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
     let mut steps = steps::all(run).iter().peekable();
     for (index, event) in run.events().iter().enumerate() {
         while let Some(step) = steps.next_if(|step| step.after_events as usize <= index) {
-            if let Some(text) = harness_step(run, step) {
+            if let Some(text) = step_narration(run, step) {
                 write(step.at, text)?;
             }
         }
@@ -84,8 +99,9 @@ fn events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
 }
 
 /// The actor and the sentence of a step. `None` if an event narrates it.
-fn harness_step(run: &Trace, step: &HarnessStep) -> Option<String> {
-    if matches!(step.what, StepKind::Answers(_)) {
+fn step_narration(run: &Trace, step: &HarnessStep) -> Option<String> {
+    let returns_stored_result = matches!(step.what, StepKind::Answers(_));
+    if returns_stored_result {
         return None;
     }
 
@@ -110,9 +126,9 @@ fn narration(trace: &Trace, event: &Event) -> String {
     format!("{actor}: {sentence}")
 }
 
-fn ledger(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
+fn write_ledger(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
     let counts = run.tally().charged_each(run.scenario()).into_iter().zip(run.scenario().tasks());
-    let counts = counts.map(|(charges, task)| task.effect().counted(charges) + &whose(run, "for", &task.id));
+    let counts = counts.map(|(charges, task)| task.effect().counted(charges) + &task_suffix(run, "for", &task.id));
     if run.knows_ledger() {
         writeln!(out, "Ledger: {}.", counts.collect::<Vec<_>>().join(", "))?;
     } else if run.ledger().is_empty() {
@@ -121,17 +137,17 @@ fn ledger(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
         writeln!(out, "Ledger: at least {}.", counts.collect::<Vec<_>>().join(", "))?;
     }
     for charge in run.ledger() {
-        writeln!(out, "{}", entry(run, charge, order))?;
+        writeln!(out, "{}", ledger_entry(run, charge, order))?;
     }
     Ok(())
 }
 
-fn reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
+fn write_reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
     let agents = run.agent_results();
     for agent in &agents {
         let name = if agents.len() == 1 { "the agent".to_owned() } else { agent.whose() };
         match agent.report {
-            Some((at, report)) => writeln!(out, "{} reported{}: {report}.", capital(&name), order.at(at))?,
+            Some((at, report)) => writeln!(out, "{} reported{}: {report}.", capital(&name), order.time_suffix(at))?,
             None if run.misses_report() => writeln!(out, "The status that {name} reported is not known.")?,
             None => writeln!(out, "{} reported nothing.", capital(&name))?,
         }
@@ -140,32 +156,34 @@ fn reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
 }
 
 /// A line for each task, which says how often it took effect.
-fn verdicts(out: &mut impl Write, run: &Trace) -> fmt::Result {
-    let (each, one) = if run.has_more_tasks() { ("each", "a") } else { ("the", "the") };
-    let altered = caveat::other_arguments(run).map(|id| run.task_of(run.ledger()[id.index()].agent));
-    let is_altered = |id: &Name| altered.is_some_and(|task| task.id == *id);
+fn write_verdicts(out: &mut impl Write, run: &Trace) -> fmt::Result {
+    // A recording of a real client can have more tasks than it lists. One verdict then covers all of them.
+    let (each_task, some_task) = if run.has_more_tasks() { ("each task", "a task") } else { ("the task", "the task") };
+    let task_with_other_arguments = caveat::other_arguments(run).map(|id| run.task_of(run.ledger()[id.index()].agent));
 
     for task in run.task_results() {
+        let has_other_arguments = task_with_other_arguments.is_some_and(|other| other.id == *task.id);
         let meaning = match task.verdict() {
+            // A request was still in flight when the simulation stopped.
             Verdict::ExactlyOnce if caveat::late_request(run).is_some() => {
-                format!("{each} task took effect once so far")
+                format!("{each_task} took effect once so far")
             }
-            Verdict::ExactlyOnce if is_altered(task.id) => {
-                format!("{each} task took effect once, but with other arguments")
+            Verdict::ExactlyOnce if has_other_arguments => {
+                format!("{each_task} took effect once, but with other arguments")
             }
-            Verdict::ExactlyOnce => format!("{each} task took effect once, as intended"),
+            Verdict::ExactlyOnce => format!("{each_task} took effect once, as intended"),
             Verdict::Duplicate => {
-                format!("{one} task took effect {} times instead of once", task.charges)
+                format!("{some_task} took effect {} times instead of once", task.charges)
             }
-            Verdict::Missing => format!("{one} task never took effect"),
+            Verdict::Missing => format!("{some_task} never took effect"),
         };
-        writeln!(out, "Verdict{}: {}: {meaning}.", whose(run, "of", task.id), task.verdict().name())?;
+        writeln!(out, "Verdict{}: {}: {meaning}.", task_suffix(run, "of", task.id), task.verdict().name())?;
     }
     Ok(())
 }
 
 /// A line for each agent, which compares its report with the ledger. A single agent that is right needs none.
-fn outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
+fn write_outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
     if let Some(outcome) = run.incomplete_outcome() {
         return writeln!(out, "Outcome: {outcome}.");
     }
@@ -193,23 +211,25 @@ fn outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
     Ok(())
 }
 
-/// A suffix that names the task after the preposition `of`, as in ` for invoice-7`. Empty if there is only one task.
-fn whose(run: &Trace, of: &str, task: &Name) -> String {
-    if run.scenario().tasks().len() == 1 { String::new() } else { format!(" {of} {}", shown(task)) }
+/// A suffix that names the task, as in ` for invoice-7`. Empty if there is only one task.
+fn task_suffix(run: &Trace, preposition: &str, task: &Name) -> String {
+    if run.scenario().tasks().len() == 1 { String::new() } else { format!(" {preposition} {}", shown(task)) }
 }
 
-fn entry(run: &Trace, charge: &Charge, order: Order) -> String {
+/// For example, `ch_1 at 00:02: acme, $49.00, no idempotency key.`
+fn ledger_entry(run: &Trace, charge: &Charge, order: Order) -> String {
     let effect = run.task_of(charge.agent).effect();
     let id = run.effect_id(charge.id);
     if charge.task.is_none() {
         return format!("{id} (pre-existing){}.", effect.args_suffix(run.args_of(charge)));
     }
-    let mut what = effect.shown(run.args(charge.args));
+
+    let mut details = effect.shown(run.args(charge.args));
     let key = match charge.key {
         None => "no idempotency key".to_owned(),
         Some(key) => format!("idempotency key {}", run.key_text(key)),
     };
-    let whose = whose(run, "for", &run.task_of(charge.agent).id);
-    what.push(key);
-    format!("{id}{}{whose}: {}.", order.at(charge.at), what.join(", "))
+    details.push(key);
+    let for_task = task_suffix(run, "for", &run.task_of(charge.agent).id);
+    format!("{id}{}{for_task}: {}.", order.time_suffix(charge.at), details.join(", "))
 }

@@ -1,4 +1,6 @@
-//! The output of `retryscope study`.
+//! The output of `retryscope study`, which compares the simulator's results with the measurements of a paper.
+//!
+//! A [`Part`] is one finding, printed as a table. Each of its [`Line`]s is one experimental condition.
 
 use std::fmt::Write as _;
 
@@ -6,8 +8,8 @@ use retryscope_core::model::text::wrap;
 use retryscope_core::search::study::{Line, Part};
 use serde_json::{Value, json};
 
+use super::build_string;
 use super::json::pretty;
-use super::written;
 
 /// Explains the comparison and its limits.
 const PREFACE: &str = "\
@@ -23,7 +25,7 @@ delivered twice; an error before or after the commit; HTTP 503 or 429; response 
 ";
 
 pub fn text(parts: &[Part]) -> String {
-    written(|out| {
+    build_string(|out| {
         write!(out, "{PREFACE}")?;
         for part in parts {
             writeln!(out, "\n{}", part.title)?;
@@ -31,8 +33,8 @@ pub fn text(parts: &[Part]) -> String {
                 writeln!(out, "  {line}")?;
             }
             writeln!(out, "  {:<44}{:>32}   the paper", "", "this model, in percent")?;
-            let what = part.measured;
-            writeln!(out, "  {:<44}{:>12}{:>11}{:>9}   {what}", "", "exactly once", "duplicate", "missing")?;
+            let paper_measures = part.measured;
+            writeln!(out, "  {:<44}{:>12}{:>11}{:>9}   {paper_measures}", "", "exactly once", "duplicate", "missing")?;
             for line in &part.lines {
                 write_line(out, line)?;
             }
@@ -42,10 +44,11 @@ pub fn text(parts: &[Part]) -> String {
 }
 
 fn write_line(out: &mut String, line: &Line) -> std::fmt::Result {
-    let shares = [line.exactly_once, line.duplicate, line.missing].map(|share| share * 100.0);
-    write!(out, "  {:<44}{:>12.1}{:>11.1}{:>9.1}", line.what, shares[0], shares[1], shares[2])?;
-    if let Some((first, recount)) = line.measured {
-        write!(out, "   version 1: {first}, repository: {recount}")?;
+    let [exactly_once, duplicate, missing] =
+        [line.exactly_once, line.duplicate, line.missing].map(|share| share * 100.0);
+    write!(out, "  {:<44}{exactly_once:>12.1}{duplicate:>11.1}{missing:>9.1}", line.what)?;
+    if let Some((version_1, repository)) = line.measured {
+        write!(out, "   version 1: {version_1}, repository: {repository}")?;
     }
     if let Some(share) = line.closed_form {
         write!(out, "   P(arrived by then): {:.1}", share * 100.0)?;
@@ -54,20 +57,22 @@ fn write_line(out: &mut String, line: &Line) -> std::fmt::Result {
 }
 
 pub fn json(parts: &[Part]) -> String {
-    let line = |line: &Line| {
-        let Line { what, exactly_once, duplicate, missing, error, closed_form, .. } = line;
-        let measured = |(first, recount)| json!({ "version1Percent": first, "recountPercent": recount });
-        let paper = line.measured.map(measured);
-        let model = json!({ "exactlyOnce": exactly_once, "duplicate": duplicate, "missing": missing, "error": error });
-        json!({ "condition": what, "model": model, "paper": paper, "landedByThen": closed_form })
-    };
-    let part = |part: &Part| {
-        let lines: Vec<Value> = part.lines.iter().map(line).collect();
-        json!({ "title": part.title, "why": part.why, "paperMeasures": part.measured, "lines": lines })
-    };
     pretty(&json!({
         "paper": "arXiv 2609.29095",
         "note": "The paper's figures were measured on language models, the others are this model's. Levels are not comparable.",
-        "parts": parts.iter().map(part).collect::<Vec<_>>(),
+        "parts": parts.iter().map(part_json).collect::<Vec<_>>(),
     }))
+}
+
+fn part_json(part: &Part) -> Value {
+    let lines: Vec<Value> = part.lines.iter().map(line_json).collect();
+    json!({ "title": part.title, "why": part.why, "paperMeasures": part.measured, "lines": lines })
+}
+
+fn line_json(line: &Line) -> Value {
+    let Line { what, exactly_once, duplicate, missing, error, closed_form, measured } = line;
+    let paper =
+        measured.map(|(version_1, repository)| json!({ "version1Percent": version_1, "recountPercent": repository }));
+    let model = json!({ "exactlyOnce": exactly_once, "duplicate": duplicate, "missing": missing, "error": error });
+    json!({ "condition": what, "model": model, "paper": paper, "landedByThen": closed_form })
 }

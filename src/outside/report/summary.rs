@@ -1,28 +1,40 @@
 //! Many runs in a table of plain text: `retryscope summary`.
+//!
+//! ```text
+//! lost-ack: call 1: the answer is lost
+//!   naive retry          charges=2  DUPLICATE  agent said: completed
+//!   verify then retry    charges=1  ok         agent said: completed
+//! ```
+//!
+//! Scripts compare this text, so `stable_wording` translates descriptions back to the words of earlier releases. The
+//! Markdown summary shares the lines above and below the table.
 
 use std::fmt::{self, Write};
 
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::Contract;
 use retryscope_core::model::task::money;
 use retryscope_core::model::text::width;
 use retryscope_core::sim::KeyReuse;
-use retryscope_core::trace::{Response, Trace};
+use retryscope_core::trace::{OutcomeKind, Response, Trace};
 
-use super::{named, shown, stable_wording, terms, totals, written};
+use super::deprecated::stable_wording;
+use super::{build_string, duplicates, shown};
 
 /// The minimum width of the strategy column.
-const TITLE_MIN: usize = 20;
+const TITLE_WIDTH_MIN: usize = 20;
 
 /// The runs grouped by fault, the totals, and the result of reusing an idempotency key for two amounts.
 pub fn text(runs: &[Trace], key_reuse: &KeyReuse) -> String {
-    written(|out| write(out, runs, key_reuse))
+    build_string(|out| write(out, runs, key_reuse))
 }
 
 fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Result {
     let title = |run: &Trace| shown(&run.scenario().strategy.title());
-    let columns = runs.iter().map(|run| width(&title(run))).max().unwrap_or(0).max(TITLE_MIN);
-    let terms = terms(runs);
-    if !terms.is_empty() {
-        writeln!(out, "{}\n", terms.join("\n"))?;
+    let title_width = runs.iter().map(|run| width(&title(run))).max().unwrap_or(0).max(TITLE_WIDTH_MIN);
+    let setup = setup_lines(runs);
+    if !setup.is_empty() {
+        writeln!(out, "{}\n", setup.join("\n"))?;
     }
 
     for group in runs.chunk_by(|a, b| a.scenario().fault == b.scenario().fault) {
@@ -33,12 +45,12 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
             let verdict = run.verdict().word();
             let charges = run.charged();
             let report = run.said();
-            let name = named(run).map_or_else(String::new, |kind| format!("  ({kind})"));
-            writeln!(out, "  {title:<columns$} charges={charges}  {verdict:<9}  agent said: {report}{name}")?;
+            let outcome = notable_outcome(run).map_or_else(String::new, |kind| format!("  ({kind})"));
+            writeln!(out, "  {title:<title_width$} charges={charges}  {verdict:<9}  agent said: {report}{outcome}")?;
         }
         writeln!(out)?;
     }
-    writeln!(out, "{}", totals(runs).join("\n"))?;
+    writeln!(out, "{}", footer_lines(runs).join("\n"))?;
 
     writeln!(out, "\nOne idempotency key, used for two amounts:")?;
     for (cents, answer) in key_reuse.amounts_cents.into_iter().zip([key_reuse.first, key_reuse.second]) {
@@ -59,4 +71,88 @@ pub fn answered(answer: Response) -> String {
         Response::Error { .. } => "a server error".to_owned(),
         Response::Broken { .. } => "a broken connection".to_owned(),
     }
+}
+
+/// The run's outcome, unless it is obvious from the verdict and the report.
+pub(super) fn notable_outcome(run: &Trace) -> Option<OutcomeKind> {
+    Some(run.worst()).filter(|kind| is_notable(*kind))
+}
+
+const fn is_notable(kind: OutcomeKind) -> bool {
+    !matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate)
+}
+
+/// The lines above a summary: a non-default contract, the documentation that it was read from, the circumstances, and
+/// the legend for several agents. These are taken from the first run.
+pub(super) fn setup_lines(runs: &[Trace]) -> Vec<String> {
+    let Some(run) = runs.first() else { return Vec::new() };
+    let contract = &run.scenario().contract;
+    let mut lines = Vec::new();
+    if *contract != Contract::default() {
+        let promise = run.scenario().task.effect().reword(&stable_wording::contract(contract));
+        lines.push(format!("Contract {}: {promise}.", contract.name));
+    }
+    if let Some(source) = &contract.source {
+        lines.push(format!("Read {} at {}", source.read, source.address));
+        lines.extend(source.unsaid.iter().map(|assumption| format!("Not said there: {assumption}.")));
+    }
+    let circumstances = run.spec().setup().circumstances;
+    if !circumstances.is_empty() {
+        lines.push(format!("In every run: {}.", circumstances.join("; ")));
+    }
+    lines.extend(run.legend().as_deref().map(stable_wording::sentence));
+    lines
+}
+
+/// The lines below a summary: totals, strategies and warnings, without repeats.
+pub(super) fn footer_lines(runs: &[Trace]) -> Vec<String> {
+    let (all, quiet) = duplicates(runs);
+    let mut lines = vec![
+        format!("Duplicates: {all} of {} runs", runs.len()),
+        format!("Duplicates the agent reported as completed: {quiet}"),
+    ];
+    for kind in OutcomeKind::ALL.into_iter().rev().filter(|kind| is_notable(*kind)) {
+        let of_kind: Vec<&Trace> = runs.iter().filter(|run| run.worst() == kind).collect();
+        if let Some(first) = of_kind.first() {
+            let label = first.scenario().task.effect().reword(total_label(kind));
+            lines.push(format!("{label}: {}", of_kind.len()));
+        }
+    }
+
+    for line in runs.iter().map(strategy_line).chain(runs.iter().flat_map(warning_lines)) {
+        if !lines.contains(&line) {
+            lines.push(line);
+        }
+    }
+    lines
+}
+
+/// The label of an outcome's total.
+const fn total_label(kind: OutcomeKind) -> &'static str {
+    match kind {
+        OutcomeKind::Right => "Right",
+        OutcomeKind::HonestUnknown => "Honest unknowns, which are right answers",
+        OutcomeKind::HonestFailure => "Honest failures: no charge, and the agent says so",
+        OutcomeKind::FalseFailure => "False failures: a charge, and the agent says that it failed",
+        OutcomeKind::FalseSuccess => "False successes: no charge, and the agent says that it completed",
+        OutcomeKind::LoudDuplicate => "Loud duplicates: the agent does not claim success",
+        OutcomeKind::QuietDuplicate => "Quiet duplicates",
+    }
+}
+
+fn strategy_line(run: &Trace) -> String {
+    let strategy = &run.scenario().strategy;
+    // A plain scenario has no circumstances and no hashed or pinned key. It keeps its released wording, because scripts
+    // compare the text of `summary`.
+    let key = if run.spec().is_plain() { strategy.key.words() } else { run.spec().key().phrase() };
+    format!("{}: {key}, {}", shown(&strategy.title()), strategy.verify.words())
+}
+
+fn warning_lines(run: &Trace) -> Vec<String> {
+    let title = shown(&run.scenario().strategy.title());
+    run.spec()
+        .warnings()
+        .iter()
+        .map(|warning| format!("Mind, {title}: {}", stable_wording::sentence(warning)))
+        .collect()
 }

@@ -6,8 +6,8 @@ use retryscope_core::search::table::{PLANS, Row};
 use retryscope_core::trace::OutcomeKind;
 use serde_json::json;
 
-use super::json::{by_name, pretty};
-use super::written;
+use super::build_string;
+use super::json::{object_by_outcome, pretty};
 
 const PREFACE: &str = "\
 # 1,296 fault plans for every named strategy under every named contract
@@ -27,7 +27,7 @@ A dash marks an invalid combination: a lookup by key against a service that stor
 ";
 
 pub fn markdown(rows: &[Row]) -> String {
-    written(|out| {
+    build_string(|out| {
         write!(out, "{PREFACE}")?;
         let mut strategy = None;
         for row in rows {
@@ -54,7 +54,7 @@ pub fn markdown(rows: &[Row]) -> String {
 pub fn json(rows: &[Row]) -> String {
     let to_json = |row: &Row| {
         let Row { strategy, contract, distinct, .. } = row;
-        let outcomes = row.counts.map(|counts| by_name(|kind| counts.of(kind)));
+        let outcomes = row.counts.map(|counts| object_by_outcome(|kind| counts.of(kind)));
         json!({
             "strategy": strategy, "contract": contract, "plans": PLANS, "distinct": distinct, "outcomes": outcomes,
         })

@@ -1,10 +1,19 @@
-//! Counts effects and attributes them to trials.
+//! Counts a service's effects, and attributes them to the probe's trials.
 //!
-//! A count proves something only while it follows the writes. Whenever an effect is missing, and once more at the end,
-//! a plain request must therefore raise it by exactly one operation.
+//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is a number that the probe
+//! reads from the service, as with `--count "GET /orders"`. Each increase is attributed to the trial in progress. The
+//! *lag* is the time from a response until its effect shows in the count.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. A *plain* request is a new operation, sent
-//! once and in full. If one order writes three counted rows, the count's `unit` is 3.
+//! For example, the very first request raises the count from 10 to 13, so one effect is a `unit` of 3 rows. If a later
+//! trial raises the count from 13 to 19, it has two effects, which is a duplicate.
+//!
+//! The count proves something only while it is [`Counting::Reliable`]. The probe stops counting in these cases:
+//!
+//! | State | The count | Possible cause |
+//! |---|---|---|
+//! | `Blind` | Did not rise after the very first request | It counts something else. |
+//! | `Stalled` | Did not rise after a later new operation | It has reached a page size. |
+//! | `Noisy` | Fell, or rose when no effect was due | Someone else writes to the service. |
 
 use std::mem;
 use std::time::{Duration, Instant};
@@ -25,17 +34,17 @@ const FIRST_EFFECT_WAIT: Duration = Duration::from_secs(2);
 const EFFECT_WAIT: Duration = Duration::from_millis(500);
 /// The least idle time that reveals late effects and other writers.
 const IDLE_WAIT: Duration = Duration::from_millis(750);
-/// The least delay assumed for a service that answers 202.
+/// The least lag assumed for a service that answers 202 Accepted, and so does its work later.
 const QUEUE_LAG: Duration = Duration::from_millis(50);
 
+/// The latest count, and the measured times that decide how long to wait for an effect.
 #[derive(Default)]
 pub(super) struct Meter {
     /// `None` after a failed count, so that its effects are not attributed to a later trial.
     last_count: Option<u64>,
-    /// The delay between the first response and its effect.
+    /// The lag of the very first effect.
     first_lag: Duration,
-    /// The longest such delay so far.
-    lag: Duration,
+    longest_lag: Duration,
     /// How long the latest count took.
     count_time: Duration,
 }
@@ -45,7 +54,7 @@ impl Runner<'_> {
         matches!(self.observations.counting, Counting::Reliable { .. })
     }
 
-    /// The effects of the trial in progress so far.
+    /// The effects of the trial in progress so far. `None` without a reliable count.
     pub(in crate::probe) fn effects(&self) -> Option<u64> {
         self.observations.effects(&self.trial)
     }
@@ -56,12 +65,15 @@ impl Runner<'_> {
             return;
         }
         if self.trial.first().status() == Some(202) {
-            self.meter.lag = QUEUE_LAG;
+            self.meter.longest_lag = QUEUE_LAG;
         }
+
+        // The unit is not known yet, so wait for any increase, and then for the rest of the operation's rows.
         self.observations.counting = Counting::Reliable { unit: 1 };
         self.poll_count(1, FIRST_EFFECT_WAIT).await;
-        self.meter.first_lag = self.meter.lag;
+        self.meter.first_lag = self.meter.longest_lag;
         self.settle().await;
+
         if self.is_counting() {
             self.observations.counting = match self.trial.counted() {
                 None | Some(0) => Counting::Blind,
@@ -73,10 +85,11 @@ impl Runner<'_> {
     /// Counts, waiting a limited time until the trial has `expected` effects.
     /// With 0, it counts once and does not wait.
     pub(in crate::probe) async fn await_effects(&mut self, expected: u64) {
-        self.poll_count(expected, EFFECT_WAIT + 3 * (self.meter.first_lag + self.observations.latency)).await;
+        let usual_time_to_effect = self.meter.first_lag + self.observations.latency;
+        self.poll_count(expected, EFFECT_WAIT + 3 * usual_time_to_effect).await;
     }
 
-    /// Waits for the effect of a plain, successful request. If it has none, the count has stopped following the writes.
+    /// Waits for the effect of a new operation that has succeeded. If none shows, the count has stalled.
     pub(in crate::probe) async fn require_effect(&mut self) {
         self.await_effects(1).await;
         if self.effects() == Some(0) {
@@ -84,13 +97,15 @@ impl Runner<'_> {
         }
     }
 
+    /// Counts until the trial has `expected` effects, and notes their lag. Gives up after `patience` or the quiet time,
+    /// whichever is longer.
     async fn poll_count(&mut self, expected: u64, patience: Duration) {
         let Counting::Reliable { unit } = self.observations.counting else { return };
         let start = Instant::now();
         let mut waited = Duration::ZERO;
-        while self.count().await.is_some() {
-            if self.trial.counted() >= Some(expected.saturating_mul(unit)) {
-                self.meter.lag = self.meter.lag.max(waited);
+        while self.attribute_increase().await.is_some() {
+            if self.trial.counted().is_some_and(|increase| increase >= expected.saturating_mul(unit)) {
+                self.meter.longest_lag = self.meter.longest_lag.max(waited);
                 return;
             }
             if waited >= patience.max(self.quiet_time()) {
@@ -101,7 +116,10 @@ impl Runner<'_> {
         }
     }
 
-    /// Counts until a quiet period passes without an effect. A queue may release one duplicate per period.
+    /// Counts until the count has stayed still for one period of [`Self::quiet_time`].
+    ///
+    /// A queue may release one duplicate per period, so each request of the trial can explain one period with an
+    /// increase. A count that keeps rising well beyond that is noisy.
     pub(in crate::probe) async fn settle(&mut self) {
         const SPARE_PERIODS: usize = 4;
         for _ in 0..self.trial.exchanges.len() + SPARE_PERIODS {
@@ -109,7 +127,7 @@ impl Runner<'_> {
                 return;
             }
             sleep(self.quiet_time()).await;
-            if self.count().await.unwrap_or(0) == 0 {
+            if self.attribute_increase().await.unwrap_or(0) == 0 {
                 return;
             }
         }
@@ -120,29 +138,33 @@ impl Runner<'_> {
     pub(in crate::probe) async fn await_late_effects(&mut self) {
         if self.is_counting() {
             sleep(IDLE_WAIT).await;
-            if self.count().await > Some(0) {
-                self.meter.lag = self.meter.lag.max(IDLE_WAIT / 2);
+            if self.attribute_increase().await.is_some_and(|increase| increase > 0) {
+                // The quiet time includes twice the lag, so it now covers this whole wait.
+                self.meter.longest_lag = self.meter.longest_lag.max(IDLE_WAIT / 2);
             }
         }
     }
 
-    /// Waits for `expected` effects and for any further ones, then files the trial.
+    /// Waits for `expected` effects and for any further ones, then stores the trial under `check`.
     pub(in crate::probe) async fn finish_trial(&mut self, check: Check, expected: u64) {
         let trial = self.close_trial(expected).await;
-        let is_short = self.observations.effects(&trial).is_some_and(|effects| effects < expected);
+        let lacks_effect = self.observations.effects(&trial).is_some_and(|effects| effects < expected);
         self.observations.trials.entry(check).or_default().push(trial);
-        if is_short {
+
+        // Either the service has lost a write, or the count has stalled.
+        if lacks_effect {
             self.verify_count().await;
         }
     }
 
+    /// Waits for `expected` effects and for any further ones, then returns the trial and starts an empty one.
     pub(in crate::probe) async fn close_trial(&mut self, expected: u64) -> Trial {
         self.await_effects(expected).await;
         self.settle().await;
         mem::take(&mut self.trial)
     }
 
-    /// Sends a plain request, which must raise the count by exactly one operation.
+    /// Tests the count itself: a new operation, sent once, must show as exactly one effect.
     pub(in crate::probe) async fn verify_count(&mut self) {
         // A service that refuses this payload under any new key cannot be asked for another effect.
         if !self.is_counting() || !self.observations.accepts_new_operations() {
@@ -163,11 +185,11 @@ impl Runner<'_> {
     /// Stays idle briefly. If the count moves meanwhile, effects cannot be attributed to trials.
     pub(in crate::probe) async fn verify_idle(&mut self) {
         if self.is_counting() {
-            self.stay_idle(IDLE_WAIT + 2 * self.meter.lag).await;
+            self.stay_idle(IDLE_WAIT + 2 * self.meter.longest_lag).await;
         }
     }
 
-    /// The same for a given time.
+    /// Sends nothing for the time `wait`, and marks the count as noisy if it changes meanwhile.
     pub(in crate::probe) async fn stay_idle(&mut self, wait: Duration) {
         sleep(wait).await;
         if !self.is_counting() {
@@ -181,27 +203,39 @@ impl Runner<'_> {
         }
     }
 
-    /// The times that have been measured so far. `None` before the first response.
+    /// How long a response and the counting of a trial take, for the estimate of the time left.
+    /// `None` until the first trial has finished.
     pub(in crate::probe) fn pace(&self) -> Option<Pace> {
-        let count = if self.is_counting() { self.quiet_time() + 3 * self.meter.count_time } else { Duration::ZERO };
-        (!self.observations.trials.is_empty()).then_some(Pace { response: self.observations.latency, count })
+        const COUNTS_PER_TRIAL: u32 = 3;
+        if self.observations.trials.is_empty() {
+            return None;
+        }
+        let count = if self.is_counting() {
+            self.quiet_time() + COUNTS_PER_TRIAL * self.meter.count_time
+        } else {
+            Duration::ZERO
+        };
+        Some(Pace { response: self.observations.latency, count })
     }
 
     /// How long the count must stay still before no further effect is expected.
     fn quiet_time(&self) -> Duration {
-        self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.meter.lag, duration)
+        self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.meter.longest_lag, duration)
     }
 
-    /// The count as `--other-user` sees it, if `--count` is sent with the user's own credentials.
+    /// The count as `--other-user` sees it, because each user may see only their own effects.
+    /// `None` if it fails, or if the count is not a request with the main user's credentials.
     pub(in crate::probe) async fn count_as_other_user(&self) -> Option<u64> {
         let Some(CountSource::Counter(counter)) = &self.target.count_source else { return None };
-        if self.target.options.count.is_none() || !self.target.options.count_headers.is_empty() {
+        let is_http_request = self.target.options.count.is_some();
+        let has_separate_headers = !self.target.options.count_headers.is_empty();
+        if !is_http_request || has_separate_headers {
             return None;
         }
         counter.count_as(&self.target.other_user).await.ok()
     }
 
-    /// Takes a new baseline without attributing the change to a request.
+    /// Reads the count into `last_count`, without attributing the change to a request.
     pub(in crate::probe) async fn reset_count(&mut self) -> Result<(), CountError> {
         let start = Instant::now();
         let count = match &self.target.count_source {
@@ -222,9 +256,9 @@ impl Runner<'_> {
         count.map(drop)
     }
 
-    /// Adds the increase of the count to the latest exchange, and returns it.
+    /// Reads the count, attributes its increase to the trial's latest request, and returns the increase.
     /// `None` if this count or the one before it failed, or if the count fell.
-    async fn count(&mut self) -> Option<u64> {
+    async fn attribute_increase(&mut self) -> Option<u64> {
         let before = self.meter.last_count;
         if let Err(error) = self.reset_count().await {
             self.trial.problem.get_or_insert(self.target.redactor.text(&format!("the count failed: {error}")));
@@ -238,7 +272,9 @@ impl Runner<'_> {
             self.observations.counting = Counting::Noisy;
             return None;
         };
-        *self.trial.exchanges.last_mut()?.counted.get_or_insert(0) += increase;
+
+        let latest = self.trial.exchanges.last_mut()?;
+        *latest.counted.get_or_insert(0) += increase;
         Some(increase)
     }
 }

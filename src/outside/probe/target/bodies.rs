@@ -1,11 +1,14 @@
 //! Refuses a body that the probe cannot send as the user meant it, before any write is made.
+//!
+//! For example, `--data '{"amount": 5,}'` is refused for its trailing comma. The same text is accepted as
+//! `--failing-data`, which is meant to fail, unless the probe has to parse it to insert the idempotency key.
 
 use hyper::header::CONTENT_TYPE;
 use serde::de::IgnoredAny;
 
 use crate::evidence::fields;
 use crate::evidence::json_text;
-use crate::probe::template::{Template, fill_in_place};
+use crate::probe::template::{Template, fill_keeping_positions};
 use crate::probe::{Error, Options};
 
 /// What a body must be like.
@@ -23,7 +26,7 @@ pub(super) fn validate(base: &Template, options: &Options) -> Result<(), Error> 
         ("--other-data", &options.other_data, Syntax::WellFormed),
         ("--failing-data", &options.failing_data, Syntax::Any),
     ] {
-        let Some(body) = body.as_deref().map(fill_in_place) else { continue };
+        let Some(body) = body.as_deref().map(fill_keeping_positions) else { continue };
         if let Some(problem) = problem(&body, syntax, base, options) {
             return Err(Error::invalid(option, problem));
         }
@@ -31,18 +34,23 @@ pub(super) fn validate(base: &Template, options: &Options) -> Result<(), Error> 
     Ok(())
 }
 
+/// Why `body` cannot be sent. `None` if it can.
 fn problem(body: &str, syntax: Syntax, base: &Template, options: &Options) -> Option<String> {
     let syntax_error = serde_json::from_str::<IgnoredAny>(body).err();
-    if options.tool.is_some() && json_text::members(body).is_none() {
+    let must_be_object = options.tool.is_some();
+    if must_be_object && json_text::members(body).is_none() {
         let (line, column) = syntax_error.map_or((1, 1), |error| (error.line(), error.column()));
         return Some(format!("expected the tool's arguments as a JSON object (line {line}, column {column})"));
     }
 
-    let field = base.key.unreachable_field(body);
+    // If `--data` has its key in a JSON field such as `meta.ref`, that field must be settable in every body.
+    let unreachable_key_field = base.key.unreachable_field(body);
     if let Some(error) = syntax_error
         && looks_like_json(body)
     {
-        if field.is_some() || mentions_key(body, options) {
+        // A key field cannot be found in invalid JSON, so also look for its name in the text.
+        let key_belongs_in_body = unreachable_key_field.is_some() || mentions_key(body, options);
+        if key_belongs_in_body {
             return Some(format!("invalid JSON: {error}. The probe must parse this body to put the key into it"));
         }
         if syntax == Syntax::WellFormed && is_sent_as_json(base) && !is_json_lines(body) {
@@ -51,7 +59,8 @@ fn problem(body: &str, syntax: Syntax, base: &Template, options: &Options) -> Op
             ));
         }
     }
-    field.map(|field| format!("the key belongs in the JSON field {field}, but this body has no object to hold it"))
+    unreachable_key_field
+        .map(|field| format!("the key belongs in the JSON field {field}, but this body has no object to hold it"))
 }
 
 /// Whether the text starts like JSON, or has an object after a comment or a Markdown fence.
@@ -60,12 +69,14 @@ fn looks_like_json(body: &str) -> bool {
     starts_with(&["{", "["]) || (starts_with(&["//", "/*", "#", "```"]) && body.contains('{'))
 }
 
-/// Whether a word of the text is the name of the key.
+/// Whether the text contains the name that `--key` gives, or without that option a usual name like `idempotencyKey`.
 fn mentions_key(body: &str, options: &Options) -> bool {
-    let name =
-        options.key.as_deref().map(|path| path.trim_end_matches(']').rsplit(['.', '/', '[']).next().unwrap_or(path));
     let mut words = body.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter));
-    words.any(|word| name.map_or_else(|| fields::is_key(word), |name| name.eq_ignore_ascii_case(word)))
+    let Some(path) = options.key.as_deref() else { return words.any(fields::is_key) };
+
+    // The paths `meta.ref`, `/meta/ref` and `meta[ref]` all end in the name `ref`.
+    let name = path.trim_end_matches(']').rsplit(['.', '/', '[']).next().unwrap_or(path);
+    words.any(|word| name.eq_ignore_ascii_case(word))
 }
 
 fn is_sent_as_json(base: &Template) -> bool {

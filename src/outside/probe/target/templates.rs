@@ -1,13 +1,15 @@
-//! Builds the request under test, and its variants, from the options.
+//! Builds the templates of the probe's requests from its options.
 //!
-//! A *variant* is that request with one part replaced for one check, such as its body by `--other-data`.
+//! A *template* is a request that still needs a key, and values for the placeholders `{{unique}}` and `{{uuid}}`. The
+//! *base* template is the request under test. A *variant* replaces one part of it for one check. For example,
+//! `--other-data` gives the `changed-body` check a variant with another body.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hyper::header::{ACCEPT, CONTENT_TYPE, HeaderValue, USER_AGENT};
+use hyper::header::{ACCEPT, CONTENT_TYPE, HeaderMap, HeaderValue, USER_AGENT};
 use hyper::{Method, Uri};
 
-use super::{bodies, client, headers, origin};
+use super::{bodies, checked_client, origin, parse_headers};
 use crate::evidence::payload;
 use crate::http::client::parse_url;
 use crate::mcp::message::Message;
@@ -16,11 +18,43 @@ use crate::probe::template::{Endpoint, Framing, Operation, Peer, Template, path_
 use crate::probe::{Check, Error, Options};
 
 /// The limit in the MCP specification.
-const TOOL_BYTES_MAX: usize = 128;
+const TOOL_NAME_BYTES_MAX: usize = 128;
 
+pub(super) fn base_template(options: &Options) -> Result<Template, Error> {
+    let endpoint = endpoint(options)?;
+    let method = write_method(options)?;
+    let default_body = if options.tool.is_some() { "{}" } else { "" };
+    let body = options.data.as_deref().unwrap_or(default_body).to_owned();
+
+    // The key is looked for in a sample request, because a body with placeholders may not parse.
+    let sample = Operation::new();
+    let sample_body = sample.fill(&body);
+    let query = endpoint.url().and_then(Uri::query).unwrap_or_default();
+    let mut headers = parse_headers("--header", &options.headers)?;
+    let (key, framing) = if let Some(tool) = &options.tool {
+        validate_tool_name(tool)?;
+        (KeyLocation::find_for_tool(options.key.as_deref(), &headers, &sample_body)?, Framing::Tool(tool.clone()))
+    } else {
+        let key = KeyLocation::find(options.key.as_deref(), &headers, query, &sample_body)?;
+        let is_tool_call = Message::parse(sample_body.clone()).tool().is_some();
+        // The body may be a whole MCP call. Each attempt then gets a new JSON-RPC id, unless the key is in a header: a
+        // middleware that reads the header may compare whole bodies, and would take a new id for a changed payload.
+        let framing =
+            if is_tool_call { Framing::JsonRpc { new_id_per_attempt: key.header.is_none() } } else { Framing::Plain };
+        (key, framing)
+    };
+    add_default_headers(&mut headers, &framing, &body);
+
+    let key_pattern = key_pattern(&key.values(&headers, query, &sample_body), &sample)?;
+    let template = Template { endpoint, peer: Peer::Main, framing, method, headers, body, key, key_pattern };
+    bodies::validate(&template, options)?;
+    Ok(template)
+}
+
+/// The URL under test, or standard input and output if the user has given a command that starts an MCP server.
 fn endpoint(options: &Options) -> Result<Endpoint, Error> {
     if options.server.is_empty() {
-        return client("URL", &options.url, options).map(Endpoint::Http);
+        return checked_client("URL", &options.url, options).map(Endpoint::Http);
     }
     if options.tool.is_none() {
         return Err(Error::invalid("--tool", "is required with a server command"));
@@ -40,7 +74,7 @@ fn endpoint(options: &Options) -> Result<Endpoint, Error> {
 }
 
 fn validate_tool_name(name: &str) -> Result<(), Error> {
-    if name.is_empty() || name.len() > TOOL_BYTES_MAX || !name.bytes().all(|byte| byte.is_ascii_graphic()) {
+    if name.is_empty() || name.len() > TOOL_NAME_BYTES_MAX || !name.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(Error::invalid("--tool", "expected the name of a tool, such as create_order"));
     }
     Ok(())
@@ -54,29 +88,9 @@ fn write_method(options: &Options) -> Result<Method, Error> {
     }
 }
 
-pub(super) fn template(options: &Options) -> Result<Template, Error> {
-    let endpoint = endpoint(options)?;
-    let method = write_method(options)?;
-    let default_body = if options.tool.is_some() { "{}" } else { "" };
-    let body = options.data.as_deref().unwrap_or(default_body).to_owned();
-
-    // The key is looked for in a sample request, because a body with placeholders may not parse.
-    let sample = Operation::new();
-    let sample_body = sample.fill(&body);
-    let query = endpoint.url().and_then(Uri::query).unwrap_or_default();
-    let mut headers = headers("--header", &options.headers)?;
-    let (key, framing) = if let Some(tool) = &options.tool {
-        validate_tool_name(tool)?;
-        (KeyLocation::find_for_tool(options.key.as_deref(), &headers, &sample_body)?, Framing::Tool(tool.clone()))
-    } else {
-        let key = KeyLocation::find(options.key.as_deref(), &headers, query, &sample_body)?;
-        let is_tool_call = Message::parse(sample_body.clone()).tool().is_some();
-        // A middleware that reads the key from a header may fingerprint the whole message, id included.
-        let framing = if is_tool_call { Framing::JsonRpc { renumber: key.header.is_none() } } else { Framing::Plain };
-        (key, framing)
-    };
-
-    let accept = if framing == Framing::Plain { "*/*" } else { "application/json, text/event-stream" };
+/// Adds the usual headers that the user has not set.
+fn add_default_headers(headers: &mut HeaderMap, framing: &Framing, body: &str) {
+    let accept = if *framing == Framing::Plain { "*/*" } else { "application/json, text/event-stream" };
     headers.entry(USER_AGENT).or_insert(HeaderValue::from_static("retryscope-probe"));
     headers.entry(ACCEPT).or_insert(HeaderValue::from_static(accept));
     if !body.is_empty() {
@@ -84,17 +98,17 @@ pub(super) fn template(options: &Options) -> Result<Template, Error> {
         let content_type = if is_json { "application/json" } else { "application/x-www-form-urlencoded" };
         headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static(content_type));
     }
-
-    let key_pattern = key_pattern(&key.values(&headers, query, &sample_body), &sample)?;
-    let template = Template { endpoint, peer: Peer::Main, framing, method, headers, body, key, key_pattern };
-    bodies::validate(&template, options)?;
-    Ok(template)
 }
 
-/// The form of generated keys: the first sample value with a placeholder, or else a UUID.
-fn key_pattern(values: &[String], sample: &Operation) -> Result<String, Error> {
-    let mut patterns = values.iter().map(|value| sample.unfill(value));
-    let pattern = patterns.find(|pattern| sample.fill(pattern) != *pattern).unwrap_or_else(|| "{{uuid}}".to_owned());
+/// The form of generated keys. `sample_keys` are the keys that the user wrote, possibly filled in by `sample`.
+///
+/// The first one with a placeholder is the pattern, as in `Idempotency-Key: order-{{unique}}`. A fixed key such as
+/// `abc` cannot serve more than one operation, so UUIDs replace it.
+fn key_pattern(sample_keys: &[String], sample: &Operation) -> Result<String, Error> {
+    let mut patterns = sample_keys.iter().map(|value| sample.unfill(value));
+    let with_placeholder = patterns.find(|pattern| sample.fill(pattern) != *pattern);
+    let pattern = with_placeholder.unwrap_or_else(|| "{{uuid}}".to_owned());
+
     // The key may go into a header, a form and a query, and is escaped for none of them.
     if !sample.fill(&pattern).bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~:/@".contains(&byte)) {
         return Err(Error::invalid("--key", "a key with a placeholder may only contain letters, digits and -._~:/@"));
@@ -102,12 +116,7 @@ fn key_pattern(values: &[String], sample: &Operation) -> Result<String, Error> {
     Ok(pattern)
 }
 
-/// The runs of digits that a parser may round, so that two different numbers would look equal.
-fn long_numbers(body: &str) -> BTreeSet<String> {
-    let runs = body.split(|letter: char| !letter.is_ascii_digit());
-    runs.filter(|digits| digits.len() > f64::DIGITS as usize).map(str::to_owned).collect()
-}
-
+/// The variant of each check whose option was given.
 pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Check, Template>, Error> {
     let mut variants = BTreeMap::new();
     if let Some(body) = &options.other_data {
@@ -119,7 +128,7 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
     }
     if !options.other_user.is_empty() {
         let mut other = Template { peer: Peer::OtherUser, ..base.clone() };
-        other.headers.extend(headers("--other-user", &options.other_user)?);
+        other.headers.extend(parse_headers("--other-user", &options.other_user)?);
         if other.headers == base.headers {
             return Err(Error::invalid("--other-user", "must differ from the --header values"));
         }
@@ -129,24 +138,25 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
         variants.insert(Check::AfterError, Template { body: body.clone(), ..base.clone() });
     }
 
-    let Some(own) = base.endpoint.url() else { return Ok(variants) };
+    let Some(base_url) = base.endpoint.url() else { return Ok(variants) };
     if let Some(url) = &options.other_url {
-        let url = if url.starts_with('/') { origin(own) + url } else { url.clone() };
-        let endpoint = other_endpoint("--other-url", &url, own, options)?;
+        let url = if url.starts_with('/') { origin(base_url) + url } else { url.clone() };
+        let endpoint = other_endpoint("--other-url", &url, base_url, options)?;
         variants.insert(Check::RouteScope, Template { endpoint, peer: Peer::OtherUrl, ..base.clone() });
     }
     if let Some(url) = &options.second_url {
+        // A bare origin, such as `http://localhost:3001`, gets the path and query of the URL under test.
         let url = match parse_url(url) {
-            Ok(host) if host.path() == "/" && host.query().is_none() => origin(&host) + &path_and_query(own),
+            Ok(host) if host.path() == "/" && host.query().is_none() => origin(&host) + &path_and_query(base_url),
             _ => url.clone(),
         };
-        let endpoint = other_endpoint("--second-url", &url, own, options)?;
+        let endpoint = other_endpoint("--second-url", &url, base_url, options)?;
         variants.insert(Check::SecondInstance, Template { endpoint, peer: Peer::SecondInstance, ..base.clone() });
     }
     Ok(variants)
 }
 
-/// Whether two bodies have the same value once they are filled in, whatever their spelling.
+/// Whether two bodies have the same value once they are filled in, as `{"a":1}` and `{ "a": 1 }` do.
 fn have_same_payload(one: &Template, other: &Template) -> bool {
     let operation = one.new_operation();
     let content = |template: &Template| {
@@ -156,9 +166,15 @@ fn have_same_payload(one: &Template, other: &Template) -> bool {
     content(one) == content(other)
 }
 
-fn other_endpoint(option: &'static str, url: &str, own: &Uri, options: &Options) -> Result<Endpoint, Error> {
-    let client = client(option, url, options)?;
-    if client.url() == own {
+/// The runs of digits that a parser may round, so that two different numbers would look equal.
+fn long_numbers(body: &str) -> BTreeSet<String> {
+    let runs = body.split(|letter: char| !letter.is_ascii_digit());
+    runs.filter(|digits| digits.len() > f64::DIGITS as usize).map(str::to_owned).collect()
+}
+
+fn other_endpoint(option: &'static str, url: &str, base_url: &Uri, options: &Options) -> Result<Endpoint, Error> {
+    let client = checked_client(option, url, options)?;
+    if client.url() == base_url {
         return Err(Error::invalid(option, "must differ from the URL under test"));
     }
     Ok(Endpoint::Http(client))

@@ -1,4 +1,8 @@
 //! Sends HTTP requests with control over their bytes: whole, simultaneously, or followed by a hang-up.
+//!
+//! To provoke a race, the probe sends identical *copies* of a request. For example, eight connections each write all
+//! but the last byte, wait at a barrier, and then write that byte together. hyper offers no such control, so this
+//! module writes requests itself, and uses hyper only to parse the responses.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +13,7 @@ use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
 use tokio::time::{sleep, timeout};
 
-use super::{Delivery, Release};
+use super::{Completion, Delivery, Release};
 use crate::http::client::{self, Client, ClientError, Stream};
 use crate::http::sse::EventReader;
 use crate::mcp::http::{is_plain_stream, next_response};
@@ -22,41 +26,38 @@ pub(in crate::probe) struct Outgoing {
     pub(super) http: hyper::Request<String>,
     /// Whether an event stream is read only up to its JSON-RPC response.
     pub(super) is_mcp: bool,
-    /// The request that follows a hang-up.
+    /// MCP's `notifications/cancelled`, to be sent after a hang-up.
     pub(super) cancellation: Option<hyper::Request<String>>,
 }
 
 impl Outgoing {
-    /// Returns `None` after a hang-up. Sets `sent` to the time of the last write.
-    pub(super) async fn send(
-        &self,
-        delivery: Delivery,
-        sent: &mut Instant,
-    ) -> Result<Option<Response<Bytes>>, ClientError> {
+    /// Sets `sent` to the time of the last write.
+    pub(super) async fn send(&self, delivery: Delivery, sent: &mut Instant) -> Result<Completion, ClientError> {
         let bytes = serialize(&self.http);
-        let held_back = match delivery {
+        let held_back_length = match delivery {
             Delivery::Whole | Delivery::Abandon(_) => 0,
             Delivery::Together { release: Release::FirstByte, .. } => bytes.len(),
             Delivery::Together { release: Release::LastByte, .. } => 1,
             Delivery::Truncate(_) => self.http.body().len().div_ceil(2),
         };
-        let (start, rest) = bytes.split_at(bytes.len() - held_back);
+        let (first_part, held_back) = bytes.split_at(bytes.len() - held_back_length);
+
         let mut stream = connect(&self.client, &delivery).await?;
-        *sent = write(&mut stream, start).await;
+        *sent = write(&mut stream, first_part).await;
         match delivery {
             Delivery::Whole => {}
             Delivery::Together { barrier, patience, .. } => {
                 _ = timeout(patience, barrier.wait()).await;
-                *sent = write(&mut stream, rest).await;
+                *sent = write(&mut stream, held_back).await;
             }
             Delivery::Abandon(wait) | Delivery::Truncate(wait) => {
                 sleep(wait).await;
                 drop(stream);
                 self.cancel().await;
-                return Ok(None);
+                return Ok(Completion::NotAwaited);
             }
         }
-        self.read_response(stream).await.map(Some)
+        self.read_response(stream).await.map(Completion::Response)
     }
 
     async fn cancel(&self) {
@@ -74,14 +75,17 @@ impl Outgoing {
     async fn read_response(&self, mut stream: Box<dyn Stream>) -> Result<Response<Bytes>, ClientError> {
         let (parser_end, mut service_end) = duplex(64 * 1024);
         let copy = async move {
+            // Wait until hyper has begun to write its placeholder request.
             _ = service_end.read_u8().await;
             _ = tokio::io::copy(&mut stream, &mut service_end).await;
             _ = service_end.shutdown().await;
+            // Never finish, so that only `parse` can end the `select!` below.
             std::future::pending().await
         };
         let parse = async {
             let response = self.client.send_on(parser_end, hyper::Request::new(Empty::<Bytes>::new())).await?;
-            if !(self.is_mcp && is_plain_stream(&response)) {
+            let is_mcp_event_stream = self.is_mcp && is_plain_stream(&response);
+            if !is_mcp_event_stream {
                 return client::buffer(response, RESPONSE_BYTES_MAX).await;
             }
             let (mut head, events) = response.into_parts();
@@ -97,8 +101,8 @@ impl Outgoing {
     }
 }
 
-/// Returns when the write began. A server may respond and close before it has read everything, so errors are left to
-/// the read that follows.
+/// Returns the time at which the write began. A server may respond and close before it has read everything, so errors
+/// are left to the read that follows.
 async fn write(stream: &mut Box<dyn Stream>, bytes: &[u8]) -> Instant {
     let began = Instant::now();
     _ = stream.write_all(bytes).await;
@@ -106,7 +110,9 @@ async fn write(stream: &mut Box<dyn Stream>, bytes: &[u8]) -> Instant {
     began
 }
 
-/// A copy that finds the listen backlog full reconnects once the others are released. TCP would wait a second.
+/// Opens a connection. Simultaneous copies can fill the server's listen backlog, and TCP would then wait a second
+/// before it tries again. A copy therefore starts over after 1.5 times `patience`, when the other copies have left the
+/// barrier.
 async fn connect(client: &Client, delivery: &Delivery) -> Result<Box<dyn Stream>, ClientError> {
     if let Delivery::Together { patience, .. } = delivery
         && let Ok(connected) = timeout(*patience * 3 / 2, client.connect()).await

@@ -1,7 +1,9 @@
-//! Frames the requests of the shared MCP client for the endpoint under test.
+//! Prepares the probe's MCP messages: the tool call under test, and the supporting requests that open a session, list
+//! the tools and count effects.
 //!
-//! To *frame* a JSON-RPC message is to wrap it as an HTTP request, or as a line for standard input. `base` is a request
-//! under test, whose endpoint, headers and session the message shares.
+//! `crate::mcp::client` writes the JSON-RPC messages. This module *frames* them, which is to wrap each as an HTTP
+//! request or as a line for standard input. Throughout, `base` is a request under test. A supporting request borrows
+//! its endpoint, headers and session, so that it has the same `Authorization`, for example.
 
 use std::time::Duration;
 
@@ -20,19 +22,24 @@ use crate::probe::template::{Endpoint, Request};
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Transport {
-    /// Frames the call under test.
-    pub(super) async fn tool_call(&mut self, request: &Request, name: &str) -> Result<Outgoing, TransportError> {
+    pub(super) async fn prepare_tool_call(
+        &mut self,
+        request: &Request,
+        name: &str,
+    ) -> Result<Outgoing, TransportError> {
         let session = self.session(request).await?;
         let id = fresh_id();
-        // Without a session, the hang-up itself is the cancellation over HTTP.
-        let cancellation = (!session.is_stateless() || request.endpoint.url().is_none()).then(|| session.cancel(&id));
+        // Over HTTP without a session, closing the connection cancels a call. Otherwise, that takes a notification.
+        let hang_up_cancels = session.is_stateless() && !request.endpoint.is_stdio();
+        let cancellation = if hang_up_cancels { None } else { Some(session.cancel(&id)) };
+
         let call =
             ToolCall { name, arguments: request.http.body(), meta: request.meta.clone(), definitions: &self.tools };
         let call = session.call_tool(id, call);
         self.frame(request, call, cancellation)
     }
 
-    /// Calls the count tool as the sender of `base`.
+    /// Calls the tool of `--count-tool`, which reports the service's number of effects.
     pub(in crate::probe) async fn count(
         &mut self,
         base: &Request,
@@ -40,22 +47,24 @@ impl Transport {
     ) -> Result<Message, TransportError> {
         let session = self.session(base).await?;
         let request = tool.request(&session, fresh_id(), &self.tools);
-        Ok(self.channel(base).request(request).await?.0)
+        let (response, _headers) = self.channel(base).request(request).await?;
+        Ok(response)
     }
 
-    /// Fetches the definitions of the server's tools, which later calls obey. `None` if it does not list them.
+    /// Fetches the definitions of the server's tools, and keeps them for later calls. `None` if it does not list them.
     pub(in crate::probe) async fn list_tools(&mut self, base: &Request) -> Option<&[Value]> {
         let session = self.session(base).await.ok()?;
         self.tools = client::list_tools(&mut self.channel(base), &session).await?;
         Some(&self.tools)
     }
 
+    /// The session in which `base` is sent. It is opened on first use.
     async fn session(&mut self, base: &Request) -> Result<Session, TransportError> {
         if let Some(session) = self.sessions.get(&base.peer) {
             return Ok(session.clone());
         }
         let mut channel = self.channel(base);
-        if base.endpoint.url().is_none() {
+        if base.endpoint.is_stdio() {
             channel.timeout = channel.timeout.max(START_TIMEOUT);
         }
         let session = match client::initialize(&mut channel, HANDSHAKE_VERSION).await {
@@ -71,7 +80,8 @@ impl Transport {
         SideChannel { timeout: self.timeout, transport: self, base }
     }
 
-    /// Addresses a message to the endpoint of `base`, with its headers. `cancellation` follows a hang-up.
+    /// Addresses a message to the endpoint of `base`, with its headers. Starts a server on standard input if none is
+    /// running yet. `cancellation` is sent only if the probe abandons the message.
     fn frame(
         &mut self,
         base: &Request,
@@ -81,29 +91,32 @@ impl Transport {
         let Endpoint::Http(client) = &base.endpoint else {
             let server = match &mut self.server {
                 Some(server) => server,
-                none => none.insert(stdio::Server::start(&self.command).map_err(TransportError::Start)?),
+                not_started @ None => {
+                    not_started.insert(stdio::Server::start(&self.command).map_err(TransportError::Start)?)
+                }
             };
             return Ok(Outgoing::Stdio(server.outgoing(message, cancellation)));
         };
 
-        let as_http = |message: client::Request| {
-            let mut http = base.http.clone();
-            // Only the call under test carries the idempotency key.
-            if let Some(name) = &base.key_header
-                && message.tool.as_deref() != base.framing.tool()
-            {
-                http.headers_mut().remove(name);
-            }
-            http.headers_mut().extend(message.headers);
-            http.map(|_| message.text)
-        };
-        let http = as_http(message);
-        let cancellation = cancellation.map(as_http);
+        let http = http_request(base, message);
+        let cancellation = cancellation.map(|notification| http_request(base, notification));
         Ok(Outgoing::Http(Box::new(http::Outgoing { client: client.clone(), http, is_mcp: true, cancellation })))
     }
 }
 
-/// Carries the requests that are not under test, as the sender of `base`.
+/// The HTTP request of `base`, with `message` as its body. Only the call under test keeps the idempotency key.
+fn http_request(base: &Request, message: client::Request) -> hyper::Request<String> {
+    let mut http = base.http.clone();
+    let is_call_under_test = message.tool.as_deref() == base.framing.tool();
+    if !is_call_under_test && let Some(key_header) = &base.key_header {
+        http.headers_mut().remove(key_header);
+    }
+    http.headers_mut().extend(message.headers);
+    *http.body_mut() = message.text;
+    http
+}
+
+/// Sends the supporting requests.
 struct SideChannel<'a> {
     transport: &'a mut Transport,
     base: &'a Request,
@@ -118,11 +131,14 @@ impl Channel for SideChannel<'_> {
         let transfer = self.transport.frame(self.base, request, None)?.send(Delivery::Whole, self.timeout).await;
         let response =
             transfer.result.map_err(|ending| TransportError::NoResponse { method, ending: ending.to_string() })?;
+
         let status = response.status().as_u16();
         let message = find_response(response.headers(), response.body());
         // An error page in JSON also has an `error` member, but it is no JSON-RPC response.
         let message = message.filter(|message| message.json["jsonrpc"].is_string() || response.status().is_success());
-        Ok((message.ok_or(TransportError::Status { method, status })?, response.into_parts().0.headers))
+        let message = message.ok_or(TransportError::Status { method, status })?;
+        let (head, _body) = response.into_parts();
+        Ok((message, head.headers))
     }
 
     async fn notify(&mut self, notification: client::Request) -> Result<(), TransportError> {

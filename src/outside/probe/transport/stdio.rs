@@ -1,4 +1,7 @@
 //! An MCP server that runs as a child process, with several requests in flight on its standard input.
+//!
+//! Each message is one line. A request registers its JSON-RPC id as *pending*, and a background task hands it the line
+//! of the server's output that has the same id. Only [`Server`] holds a strong sender, so dropping it closes the input.
 
 use std::ffi::OsString;
 use std::sync::Arc;
@@ -6,12 +9,11 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use hyper::Response;
-use hyper::body::Bytes;
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{Receiver, Sender, WeakSender};
 use tokio::time::{sleep, timeout};
 
-use super::Delivery;
+use super::{Completion, Delivery};
 use crate::http::client::ClientError;
 use crate::mcp::client::Request;
 use crate::mcp::message::Message;
@@ -31,11 +33,13 @@ pub(super) struct Server {
     _process: GracefulExit,
 }
 
+/// Gives the process time to exit before dropping it, which kills it.
 struct GracefulExit(Process);
 
 impl Drop for GracefulExit {
     fn drop(&mut self) {
-        self.0.wait_within(SHUTDOWN_TIMEOUT, &AtomicBool::new(false));
+        let never_hurry = AtomicBool::new(false);
+        self.0.wait_within(SHUTDOWN_TIMEOUT, &never_hurry);
     }
 }
 
@@ -48,7 +52,7 @@ impl Server {
     }
 
     pub(super) fn outgoing(&self, message: Request, cancellation: Option<Request>) -> Outgoing {
-        // JSON has line breaks only between tokens.
+        // JSON has line breaks only between tokens, so replacing them changes no value.
         let line = message.text.replace(['\r', '\n'], " ");
         let cancellation = cancellation.map(|notification| notification.text);
         Outgoing {
@@ -64,20 +68,29 @@ impl Server {
 /// Hands responses to their requests, and answers the server's own requests.
 async fn dispatch(mut lines: Receiver<Line>, input: WeakSender<String>, pending: Arc<PendingRequests>) {
     while let Some(line) = lines.recv().await {
-        match line.map(|line| pending.route(Message::parse(line))) {
-            Ok(Some(request)) if request.is_request() => {
-                let response = if request.json["method"] == "ping" {
-                    rpc::result(request.id(), &json!({}))
-                } else {
-                    rpc::error(ErrorCode::MethodNotFound, request.id(), "the probe has no client capabilities")
-                };
-                _ = write(&input, response.to_string()).await;
+        let message = match line {
+            Ok(text) => Message::parse(text),
+            // The line was too long or not UTF-8. Fail the request that waits for it.
+            Err(error_response) => {
+                pending.fail(&error_response["id"]);
+                continue;
             }
-            Ok(_) => {}
-            Err(unreadable) => _ = pending.fail(&unreadable["id"]),
+        };
+        if let Some(unclaimed) = pending.route(message)
+            && unclaimed.is_request()
+        {
+            _ = write(&input, response_to_server(&unclaimed).to_string()).await;
         }
     }
     pending.close();
+}
+
+fn response_to_server(request: &Message) -> Value {
+    if request.json["method"] == "ping" {
+        rpc::result(request.id(), &json!({}))
+    } else {
+        rpc::error(ErrorCode::MethodNotFound, request.id(), "the probe has no client capabilities")
+    }
 }
 
 async fn write(input: &WeakSender<String>, line: String) -> Result<(), ClientError> {
@@ -90,29 +103,28 @@ pub(in crate::probe) struct Outgoing {
     /// `None` for a notification.
     id: Option<Value>,
     line: String,
+    /// The line that cancels the request, if the probe abandons it.
     cancellation: Option<String>,
 }
 
 impl Outgoing {
-    /// Returns `None` for a notification or a cancelled request. Sets `sent` to the time of the write.
-    pub(super) async fn send(
-        self,
-        delivery: Delivery,
-        sent: &mut Instant,
-    ) -> Result<Option<Response<Bytes>>, ClientError> {
+    /// Sets `sent` to the time of the write.
+    pub(super) async fn send(self, delivery: Delivery, sent: &mut Instant) -> Result<Completion, ClientError> {
         let request = self.id.map(|id| self.pending.register(id));
         if let Delivery::Together { barrier, patience, .. } = &delivery {
             _ = timeout(*patience, barrier.wait()).await;
         }
         *sent = Instant::now();
         write(&self.input, self.line).await?;
-        let Some(request) = request else { return Ok(None) };
+
+        let Some(request) = request else { return Ok(Completion::NotAwaited) };
         if let (Delivery::Abandon(wait) | Delivery::Truncate(wait), Some(cancellation)) = (delivery, self.cancellation)
         {
             sleep(wait).await;
-            return write(&self.input, cancellation).await.map(|()| None);
+            write(&self.input, cancellation).await?;
+            return Ok(Completion::NotAwaited);
         }
         let message = request.response.await.map_err(|_| ClientError::NoResponse)?;
-        Ok(Some(Response::new(message.text.into())))
+        Ok(Completion::Response(Response::new(message.text.into())))
     }
 }

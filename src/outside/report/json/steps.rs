@@ -1,4 +1,7 @@
 //! The steps of a run's harnesses as JSON: `harnessSteps`.
+//!
+//! With a pinned key, the harness keeps a record of each operation. A *step* is an action around that record, such as
+//! saving the key, resending the saved arguments, or a person's decision. `state` is the state of the record.
 
 use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
 use retryscope_core::trace::{Refusal, Response, Trace};

@@ -11,27 +11,27 @@ pub(super) enum Layout {
     OneLine,
 }
 
-/// Writes `form` and a newline, and flushes `out`.
-pub(super) fn write(form: &impl Serialize, layout: Layout, mut out: impl Write) -> io::Result<()> {
+/// Writes `value` and a newline, and flushes `out`.
+pub(super) fn write(value: &impl Serialize, layout: Layout, mut out: impl Write) -> io::Result<()> {
     let escaper = Escaper(&mut out);
     match layout {
-        Layout::Indented => serde_json::to_writer_pretty(escaper, form)?,
-        Layout::OneLine => serde_json::to_writer(escaper, form)?,
+        Layout::Indented => serde_json::to_writer_pretty(escaper, value)?,
+        Layout::OneLine => serde_json::to_writer(escaper, value)?,
     }
     out.write_all(b"\n")?;
     out.flush()
 }
 
-pub(super) fn to_string(form: &impl Serialize, layout: Layout) -> String {
+pub(super) fn to_string(value: &impl Serialize, layout: Layout) -> String {
     let mut bytes = Vec::new();
-    write(form, layout, &mut bytes).expect("all names in an object are strings");
+    write(value, layout, &mut bytes).expect("all names in an object are strings");
     String::from_utf8(bytes).expect("JSON is UTF-8")
 }
 
 /// `None` if the text is longer than `bytes_max`.
-pub(super) fn to_string_within(form: &impl Serialize, layout: Layout, bytes_max: usize) -> Option<String> {
+pub(super) fn to_string_within(value: &impl Serialize, layout: Layout, bytes_max: usize) -> Option<String> {
     let mut buffer = LimitedBuffer { bytes: Vec::new(), bytes_max };
-    write(form, layout, &mut buffer).ok()?;
+    write(value, layout, &mut buffer).ok()?;
     String::from_utf8(buffer.bytes).ok()
 }
 
@@ -53,6 +53,8 @@ impl Write for LimitedBuffer {
     }
 }
 
+/// Replaces each hidden character by its JSON escape, such as `\u202e` for a right-to-left override.
+///
 /// Relies on `serde_json`'s promise that each of its writes is valid UTF-8.
 struct Escaper<'a>(&'a mut dyn Write);
 
@@ -64,8 +66,10 @@ impl Write for Escaper<'_> {
             self.0.write_all(bytes)?;
             return Ok(bytes.len());
         }
+
         let text = str::from_utf8(bytes).map_err(io::Error::other)?;
         let mut written = 0;
+        // A raw newline can only be part of the indentation, so it stays.
         for (start, hidden) in text.match_indices(|letter| letter != '\n' && is_hidden(letter)) {
             self.0.write_all(&bytes[written..start])?;
             for unit in hidden.encode_utf16() {
