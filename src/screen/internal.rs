@@ -43,6 +43,41 @@ pub use crate::terminal::output::contain_panic;
 use crate::terminal::runtime::{FileReader, Runtime};
 use crate::terminal::{self, Extensions, Program};
 
+// Running in a terminal
+
+/// Like [`terminal::run`], but `choice` says whether a terminal with a light background gets the light theme.
+pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, terminal::Error> {
+    terminal::run_with(program, choice, &Extensions::none())
+}
+
+/// Like [`run`], for the walkthrough, which draws each page in full, and its headline in double size if it can.
+pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
+    runtime.app_mut().share_circumstances();
+    runtime.app_mut().start_motion();
+    terminal::run_with(runtime, choice, &Runtime::EXTENSIONS)
+}
+
+pub const fn app_of(runtime: &mut Runtime) -> &mut App {
+    runtime.app_mut()
+}
+
+/// Like [`Runtime::with_watched_file`], for a file that may have more than a plain scenario.
+pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Result<RunSpec, String>) -> Runtime {
+    runtime.with_file_reader(file, FileReader::Spec(read))
+}
+
+/// Plays the opening page and the moves of a game, as in a terminal.
+pub fn start_motion(app: &mut App) {
+    app.start_motion();
+}
+
+/// Like [`App::key`]. `repeated_after` is the time since the previous key, if that was the same one.
+pub fn timed_key(app: &mut App, key: KeyEvent, repeated_after: Option<Duration>) -> ControlFlow {
+    app.timed_key(key, repeated_after)
+}
+
+// Rooms and workshops
+
 /// Makes the list of challenges show how to join a room, and count its seats.
 pub fn host(app: &mut App, audience: Audience) {
     app.host(audience);
@@ -55,13 +90,29 @@ pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> V
     Phones { address_choice: Some(choice), ..Phones::new(ballot, url, reach) }
 }
 
+/// A flag that is set whenever the talk that `phones` follow is on its summary. The caller may clear it.
+pub fn summary_signal(phones: &Phones) -> Arc<AtomicBool> {
+    Arc::clone(&phones.has_reached_summary)
+}
+
+/// Makes the talk say that its handout is being prepared. The caller then sets the returned cell: to `true` once the
+/// file is ready, or to `false` if it could not be made.
+pub fn announce_handout(phones: &mut Phones) -> Arc<OnceLock<bool>> {
+    Arc::clone(phones.export.insert(Arc::default()))
+}
+
+/// Which picture the phones show: the lesson's open page at its start, at its pause for the speaker, or at its end.
+pub fn still(app: &App) -> Still {
+    app.still()
+}
+
 /// Adds the quizzes and the levels to a lesson whose room is open.
 pub fn host_workshop(app: &mut App, server: impl WorkshopServer + 'static) {
     app.host_workshop(Box::new(server));
 }
 
-/// Moves a workshop that has just been opened to a checkpoint. Returns `false`, and changes nothing, if that does not
-/// fit.
+/// Moves a workshop that has just been opened to a checkpoint. Returns `false`, and changes nothing, if the checkpoint
+/// does not fit the lesson or the quizzes.
 pub fn resume_workshop(app: &mut App, checkpoint: &Checkpoint) -> bool {
     app.resume_workshop(checkpoint).is_some()
 }
@@ -91,11 +142,7 @@ pub fn save_at_interrupt(app: &App) -> Option<&Result<String, String>> {
     app.save_at_interrupt()
 }
 
-pub const fn app_of(runtime: &mut Runtime) -> &mut App {
-    runtime.app_mut()
-}
-
-/// The quizzes of a workshop that have answers which no file holds.
+/// The quizzes of a workshop that have unsaved answers. A quiz is a lesson of questions, so it has a `LessonState`.
 pub fn unsaved_quizzes(app: &App) -> Vec<(WorkshopQuiz, &LessonState)> {
     app.unsaved_quizzes()
 }
@@ -110,31 +157,21 @@ pub fn is_quiz_finished(quiz: &LessonState) -> bool {
     quiz.is_quiz_finished()
 }
 
-/// The open page of a lesson, at the latest moment that it has reached.
-pub fn still(app: &App) -> Still {
-    app.still()
+// A lesson's pages
+
+/// Opens the lesson's next page, at the end of its playback. Returns `false` on a last page.
+pub fn turn_page(app: &mut App) -> bool {
+    app.show_next_page()
 }
 
-/// Like [`terminal::run`], with a choice of what a light terminal does to the theme.
-pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, terminal::Error> {
-    terminal::run_with(program, choice, &Extensions::none())
+/// The playback of a lesson's open page, which shows these runs.
+pub fn page_schedule(lesson: &LessonState, runs: &[&retryscope_core::trace::Trace]) -> Schedule {
+    lesson.schedule(runs, lesson.page_start())
 }
 
-/// Like [`run`], for the walkthrough, which draws each page in full, and its headline in double size if it can.
-pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
-    runtime.app_mut().share_circumstances();
-    runtime.app_mut().start_motion();
-    terminal::run_with(runtime, choice, &Runtime::EXTENSIONS)
-}
-
-/// A flag that is set whenever the talk that `phones` follow is on its summary. The caller may clear it.
-pub fn summary_signal(phones: &Phones) -> Arc<AtomicBool> {
-    Arc::clone(&phones.has_reached_summary)
-}
-
-/// Makes the talk say that its file is being prepared, until the caller sets the result to whether the file is ready.
-pub fn announce_handout(phones: &mut Phones) -> Arc<OnceLock<bool>> {
-    Arc::clone(phones.export.insert(Arc::default()))
+/// Makes the app draw the current screen as if playback had reached `position`. `None` means that it has finished.
+pub fn show_position(app: &mut App, position: Option<Position>) {
+    app.show_position(position);
 }
 
 /// Whether the open page of a lesson leads to the recipe and the tools.
@@ -147,52 +184,19 @@ pub fn advanced_heading(lesson: &LessonState) -> &'static str {
     lesson.advanced_heading()
 }
 
-/// Like [`Runtime::with_watched_file`], for a file that may have more than a plain scenario.
-pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Result<RunSpec, String>) -> Runtime {
-    runtime.with_file_reader(file, FileReader::Spec(read))
-}
-
-/// Like [`Challenges::new`], for files that may have more than a plain scenario.
-pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
-    Challenges::of_specs(own, progress)
-}
-
-/// The buttons of the game on screen. There are none on any other screen.
-pub fn game_buttons(app: &App) -> Vec<Button> {
-    app.game().map(crate::screens::game::buttons::of).unwrap_or_default()
-}
-
-/// The game on screen, as far as it has been played.
-pub fn game(app: &App) -> Option<&Game> {
-    Some(app.game()?.game())
-}
-
-/// The run that a request to save a scenario is about: the moves of a game, or else the editor's run.
-pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
-    if app.is_challenged() && app.challenges().failure.is_some() {
-        return Some(app.spec().clone());
-    }
-    game(app).map(Game::scenario).or_else(|| Some(app.edit()?.spec().clone()))
-}
-
-/// Gives a finding the location that a narrow column shows.
-pub fn set_short_location(entry: &mut FindingEntry, location: String) {
-    entry.short_location = Some(location);
-}
-
-/// The sentences that a summary page adds to its own, from its runs.
+/// The sentences that a summary page derives from its runs, and adds to the lesson's text.
 pub fn summary_sentences(app: &App) -> Vec<String> {
     app.with_page_input(summary::sentences)
-}
-
-/// A description in everyday words of one of the summary's four faults.
-pub fn fault_description(fault: &Fault) -> Option<&'static str> {
-    crate::explain::wording::main_fault(fault).map(|[long, _]| long)
 }
 
 /// Whether a summary states the reported status once, above its table, and not in each cell.
 pub fn states_common_report(app: &App) -> bool {
     app.with_page_input(summary::states_report)
+}
+
+/// A description in everyday words of one of the summary's four faults.
+pub fn fault_description(fault: &Fault) -> Option<&'static str> {
+    crate::explain::wording::main_fault(fault).map(|[long, _]| long)
 }
 
 /// The fixes that the lesson has tried up to the open page, with their marks, if that page names one.
@@ -201,32 +205,41 @@ pub fn tried_fixes(app: &App) -> Option<String> {
     Some(fixes.line().to_string().trim().to_owned())
 }
 
+// The game and the other screens
+
+/// Like [`Challenges::new`], for files that may have more than a plain scenario.
+pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
+    Challenges::of_specs(own, progress)
+}
+
+/// The game on screen, as far as it has been played.
+pub fn game(app: &App) -> Option<&Game> {
+    Some(app.game()?.game())
+}
+
+/// The buttons of the game on screen. There are none on any other screen.
+pub fn game_buttons(app: &App) -> Vec<Button> {
+    app.game().map(crate::screens::game::buttons::of).unwrap_or_default()
+}
+
+/// The run to save as a scenario file: the one that breaks a player's fix, the moves of a game, or the editor's run.
+pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
+    let shows_failure_of_fix = app.is_challenged() && app.challenges().failure.is_some();
+    if shows_failure_of_fix {
+        return Some(app.spec().clone());
+    }
+    if let Some(game) = game(app) {
+        return Some(game.scenario());
+    }
+    Some(app.edit()?.spec().clone())
+}
+
 /// The advice that Ctrl-S saves on the Advice screen, once its search has ended.
 pub fn advice_to_save(app: &App) -> Option<retryscope_core::internal::advise::SpecAdvice> {
     app.advising()?.whole_advice_to_save()
 }
 
-/// The playback of a lesson's open page, which shows these runs.
-pub fn page_schedule(lesson: &LessonState, runs: &[&retryscope_core::trace::Trace]) -> Schedule {
-    lesson.schedule(runs, lesson.page_start())
-}
-
-/// Makes the app draw what is open as playing at a position, or with `None` as finished.
-pub fn show_position(app: &mut App, position: Option<Position>) {
-    app.show_position(position);
-}
-
-/// Opens the lesson's next page, finished. Returns `false` on a last page.
-pub fn turn_page(app: &mut App) -> bool {
-    app.show_next_page()
-}
-
-/// Plays the opening page and the moves of a game, as in a terminal.
-pub fn start_motion(app: &mut App) {
-    app.start_motion();
-}
-
-/// Like [`App::key`]. `repeated_after` is the time since the previous key, if that was the same one.
-pub fn timed_key(app: &mut App, key: KeyEvent, repeated_after: Option<Duration>) -> ControlFlow {
-    app.timed_key(key, repeated_after)
+/// Gives a finding the location that a narrow column shows.
+pub fn set_short_location(entry: &mut FindingEntry, location: String) {
+    entry.short_location = Some(location);
 }

@@ -4,6 +4,9 @@
 //!
 //! For example: response 1 was lost, so the agent timed out; it retried; and without a key, the service could not spot
 //! the repeat. A `Charge` is any effect in the ledger, and one with `nth > 1` is a duplicate.
+//!
+//! Start at [`History::explain`]. Each child module adds the methods that answer one question, such as why a lookup
+//! missed an effect. They return *clauses*, which have no capital or full stop, so that they can be joined.
 
 pub(super) mod initiator;
 mod key;
@@ -12,6 +15,7 @@ mod outcome;
 mod person;
 mod repeats;
 mod retry;
+mod shortcut;
 mod wait;
 
 use retry::Repeat;
@@ -57,7 +61,7 @@ pub(crate) enum Place {
     Duplicate(ChargeId),
 }
 
-/// A run, as far as it is known.
+/// A run up to the time on the clock.
 #[derive(Clone, Copy)]
 pub(crate) struct History<'a> {
     pub(crate) trace: &'a Trace,
@@ -66,7 +70,8 @@ pub(crate) struct History<'a> {
 }
 
 impl<'a> History<'a> {
-    /// Explains the latest duplicate under a headline for all of them, or else the outcome.
+    /// Explains the latest duplicate, or the outcome if there is no duplicate. If there are several duplicates, the
+    /// headline covers all of them.
     pub(crate) fn explain(self) -> Explanation {
         let Some(duplicate) = self.world.ledger.iter().rfind(|charge| charge.nth > 1) else {
             return self.explain_outcome();
@@ -80,66 +85,93 @@ impl<'a> History<'a> {
         let Some(original) = self.original_of(duplicate) else {
             return Explanation::of(format!("{} repeats an earlier entry.", self.trace.effect_id(duplicate.id)));
         };
-        // With three or more effects, these can differ: `original` is chosen by its key, and `repeated` by who sent it.
-        let repeated = self.effect_repeated_by(duplicate).unwrap_or(original);
-        let Repeat { reason, mut causes } = self.explain_repeat(repeated, duplicate);
-        let has_same_key = duplicate.key.is_some() && original.key == duplicate.key;
-        let unrecognised = self.why_unrecognised(if has_same_key { original } else { repeated }, duplicate);
+        let from_closest_sender = self.earlier_effect_from_closest_sender(duplicate).unwrap_or(original);
+        let Repeat { reason, mut causes } = self.explain_repeat(from_closest_sender, duplicate);
 
-        let detail = unrecognised.sentence.clone();
+        // If any earlier effect had the duplicate's key, the question is why that key did not help, whoever sent it.
+        let compared = if have_same_key(original, duplicate) { original } else { from_closest_sender };
+        let key_cause = self.why_unrecognised(compared, duplicate);
+
+        let detail = key_cause.sentence.clone();
         causes.truncate(CAUSES_MAX - 1);
-        causes.push(unrecognised);
+        causes.push(key_cause);
         Explanation { headline: sentence(&reason.clause), detail, causes }
     }
 
-    /// The earlier effect of its task that best explains a duplicate.
-    fn effect_repeated_by(self, duplicate: &Charge) -> Option<&'a Charge> {
-        let earlier = self.world.ledger[..duplicate.id.index()].iter();
-        self.repeated_by(duplicate, earlier.filter(|other| other.task == duplicate.task))
-    }
-
-    /// The charge that a duplicate repeats: the latest of its task with the same key, or else the latest.
+    /// The effect that a duplicate repeats: the latest of its task with the same key, or else the latest of its task.
     pub(crate) fn original_of(self, duplicate: &Charge) -> Option<&'a Charge> {
-        let earlier = self.world.ledger[..duplicate.id.index()].iter().rev();
-        let mut of_task = earlier.filter(|other| other.task == duplicate.task);
-        let with_same_key = duplicate.key.and_then(|key| of_task.clone().find(|other| other.key == Some(key)));
-        with_same_key.or_else(|| of_task.next())
+        if let Some(key) = duplicate.key
+            && let Some(with_same_key) = self.earlier_effects_of_task(duplicate).rfind(|other| other.key == Some(key))
+        {
+            return Some(with_same_key);
+        }
+        self.earlier_effects_of_task(duplicate).next_back()
     }
 
-    /// The effect that best explains why this one's request exists: the last of `others` that came from the same
-    /// request, or else from the same agent, or else from anyone.
-    fn repeated_by<'c>(self, effect: &Charge, others: impl Iterator<Item = &'c Charge>) -> Option<&'c Charge> {
-        let sent = |charge: &Charge| charge.request.map(|id| self.as_sent(id).id);
-        others.max_by_key(|other| (sent(other).is_some() && sent(other) == sent(effect), other.agent == effect.agent))
+    fn earlier_effect_from_closest_sender(self, duplicate: &Charge) -> Option<&'a Charge> {
+        self.effect_from_closest_sender(duplicate, self.earlier_effects_of_task(duplicate))
     }
 
-    /// The request that the agent sent, of which this may be a copy.
-    fn as_sent(self, id: MessageId) -> &'a Message {
+    fn earlier_effects_of_task(self, duplicate: &Charge) -> impl DoubleEndedIterator<Item = &'a Charge> {
+        self.world.ledger[..duplicate.id.index()].iter().filter(|other| other.task == duplicate.task)
+    }
+
+    /// The last of `candidates` that came from the same request as `effect`, or else from the same agent, or else from
+    /// anyone. For example, agent 1's retry is explained by its own first request, even if agent 2 charged in between.
+    fn effect_from_closest_sender<'c>(
+        self,
+        effect: &Charge,
+        candidates: impl Iterator<Item = &'c Charge>,
+    ) -> Option<&'c Charge> {
+        candidates.max_by_key(|candidate| {
+            let is_same_request = match (candidate.request, effect.request) {
+                (Some(one), Some(other)) => self.original_request(one).id == self.original_request(other).id,
+                _ => false,
+            };
+            let is_same_agent = candidate.agent == effect.agent;
+            (is_same_request, is_same_agent)
+        })
+    }
+
+    /// The original requests of two deliveries, in the order in which they were sent.
+    fn originals_in_sending_order(self, one: MessageId, other: MessageId) -> [&'a Message; 2] {
+        let mut requests = [self.original_request(one), self.original_request(other)];
+        requests.sort_by_key(|request| request.id);
+        requests
+    }
+
+    /// If `id` is a copy that the network made, the request that the agent sent. Otherwise, the message itself.
+    fn original_request(self, id: MessageId) -> &'a Message {
         match self.trace.message(id).payload {
             Payload::Request { copy_of: Some(original), .. } => self.trace.message(original),
             _ => self.trace.message(id),
         }
     }
 
-    /// The arrival time alone does not tell. A message that is due after the run's horizon, the time limit for late
-    /// messages, stays in flight even if the clock passes its arrival time.
+    /// Whether a message has arrived by the time on the clock.
     fn has_arrived(self, message: &Message) -> bool {
+        // A run has a time limit for late messages. One that is due after that limit stays in flight, even if the
+        // clock passes its arrival time.
         let is_in_flight = self.world.wire.binary_search_by_key(&message.id, |sent| sent.message.id).is_ok();
         message.arrives_at().is_some_and(|at| at <= self.world.at) && !is_in_flight
     }
 
     /// Whether the service was down when a message reached it.
-    fn met_outage(self, id: MessageId) -> bool {
+    fn arrived_during_outage(self, id: MessageId) -> bool {
         let arrival = self.trace.message(id).arrives_at().filter(|at| *at <= self.world.at);
         arrival.is_some_and(|at| self.trace.scenario().fault.plan.outage(at).is_some())
     }
 
-    /// The known events of a message's agent, after it was sent.
+    /// The events of a message's agent, from just after the message was sent up to the time on the clock.
     fn events_after(self, message: &'a Message) -> impl Iterator<Item = &'a Event> {
-        let is_at_start = message.sent_at == Time::ZERO;
-        let first = if is_at_start { 0 } else { events_until(self.trace, message.sent_at.back(SimDuration::ms(1))) };
-        let known = (first..).map_while(move |index| self.trace.event(index));
-        known
+        // Jump to the millisecond in which the message was sent. `events_until` counts the events up to a time.
+        let first_index = if message.sent_at == Time::ZERO {
+            0
+        } else {
+            events_until(self.trace, message.sent_at.back(SimDuration::ms(1)))
+        };
+        (first_index..)
+            .map_while(move |index| self.trace.event(index))
             .take_while(move |event| event.at <= self.world.at)
             .skip_while(move |event| !matches!(event.what, EventKind::Sent(sent) if sent.id == message.id))
             .skip(1)
@@ -168,7 +200,12 @@ impl Cause {
     }
 }
 
+/// Whether both effects have a key, and it is the same key.
+pub(super) fn have_same_key(one: &Charge, other: &Charge) -> bool {
+    one.key.is_some() && one.key == other.key
+}
+
 /// Turns a clause into a sentence. The clause must not start with the user's own text, which would get a capital.
-fn sentence(clause: &str) -> String {
+pub(super) fn sentence(clause: &str) -> String {
     format!("{}.", capital(clause))
 }

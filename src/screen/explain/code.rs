@@ -1,7 +1,13 @@
 //! The code on screen: the harness's retry loop, the service's handler, or a speaker's own listing.
 //!
-//! Generated code is a list of statements, each with its step in the algorithm. The step matches a statement with its
-//! counterpart in another version, and with the line that is executing.
+//! Generated code is a list of statements. Each has a *step*, which names its role, such as making the key or sending
+//! the call. Steps identify the line that is executing, and put the lines of a diff in order. These two lines have the
+//! same step, so a diff shows them together:
+//!
+//! ```text
+//! - send(args)  # waits 30 s
+//! + send(key, args)  # waits 30 s
+//! ```
 
 mod challenge;
 mod harm;
@@ -20,7 +26,7 @@ use retryscope_core::trace::{Snapshot, Trace};
 #[non_exhaustive]
 pub struct CodeView {
     pub title: String,
-    /// The version that a diff starts from. May be empty.
+    /// Such as `changes from naive retry`. It is empty unless generated code differs from its previous version.
     pub subtitle: String,
     pub lines: Vec<CodeLine>,
 }
@@ -56,6 +62,21 @@ struct Statement<Step> {
     text: String,
     flaw: Option<&'static str>,
     is_detail: bool,
+}
+
+impl<Step: Copy + PartialEq> Statement<Step> {
+    fn into_line(self, change: Change, current: Option<Step>) -> CodeLine {
+        // A removed line is not part of this run, so it can neither execute nor cause harm.
+        let is_removed = change == Change::Removed;
+        CodeLine {
+            text: self.text,
+            change,
+            is_current: !is_removed && current == Some(self.step),
+            is_marked: false,
+            flaw: if is_removed { None } else { self.flaw },
+            is_detail: self.is_detail,
+        }
+    }
 }
 
 impl CodeView {
@@ -107,10 +128,10 @@ impl CodeView {
 
 /// Marks the line that has caused harm, if any.
 fn with_flaw<Step: PartialEq>(mut lines: Vec<Statement<Step>>, flaw: Option<Flaw<Step>>) -> Vec<Statement<Step>> {
-    if let Some(Flaw { step, words }) = flaw
+    if let Some(Flaw { step, note }) = flaw
         && let Some(line) = lines.iter_mut().find(|line| line.step == step)
     {
-        line.flaw = Some(words);
+        line.flaw = Some(note);
     }
     lines
 }
@@ -126,32 +147,28 @@ fn split_marker(line: &str) -> (Change, &str) {
 }
 
 /// The lines of `new`, merged with those that only `old` has. A modified line appears twice: removed, then added.
+/// Without `old`, no line counts as changed. `current` is the step that is executing.
 fn diff<Step: Copy + Ord>(
     new: Vec<Statement<Step>>,
     old: Option<Vec<Statement<Step>>>,
     current: Option<Step>,
 ) -> Vec<CodeLine> {
     let is_diff = old.is_some();
-    let mut removed = old.unwrap_or_default();
-    let mut statements = Vec::new();
+    let mut only_in_old = old.unwrap_or_default();
+    let mut merged = Vec::new();
     for statement in new {
-        let counterpart = removed.iter().position(|old| old.step == statement.step && old.text == statement.text);
-        let change = if is_diff && counterpart.is_none() { Change::Added } else { Change::Same };
-        if let Some(index) = counterpart {
-            removed.remove(index);
+        let unchanged = only_in_old.iter().position(|old| old.step == statement.step && old.text == statement.text);
+        if let Some(index) = unchanged {
+            only_in_old.remove(index);
         }
-        statements.push((statement, change));
+        let change = if is_diff && unchanged.is_none() { Change::Added } else { Change::Same };
+        merged.push((statement, change));
     }
+    merged.extend(only_in_old.into_iter().map(|statement| (statement, Change::Removed)));
 
-    statements.extend(removed.into_iter().map(|statement| (statement, Change::Removed)));
-    statements.sort_by_key(|(statement, change)| (statement.step, *change != Change::Removed));
-
-    let line = |(Statement { step, text, flaw, is_detail }, change)| {
-        let exists = change != Change::Removed;
-        let flaw = if exists { flaw } else { None };
-        CodeLine { text, change, is_current: exists && current == Some(step), is_marked: false, flaw, is_detail }
-    };
-    statements.into_iter().map(line).collect()
+    // Within a step, the removed line comes first, because `false` sorts before `true`.
+    merged.sort_by_key(|(statement, change)| (statement.step, *change != Change::Removed));
+    merged.into_iter().map(|(statement, change)| statement.into_line(change, current)).collect()
 }
 
 #[cfg(test)]

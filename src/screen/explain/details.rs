@@ -1,26 +1,31 @@
 //! The text of the Details screen: a run's fault, settings and outcome, each said once.
+//!
+//! The text is a list of paragraphs. Each has a topic, which the screen shows as its heading, as in
+//! `Timeout  The agent waits 30 s for each response.`
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::details::{Topic, by_topic};
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
-use retryscope_core::model::text::{capital, shown};
+use retryscope_core::model::text::shown;
 use retryscope_core::model::{AgentId, Strategy, Time};
 use retryscope_core::sim::details::sources;
 use retryscope_core::trace::{Key, Payload, Trace};
 
+use super::causes::sentence;
 use super::wording;
 use crate::runs::grid::Grid;
 
-/// The most keys that are spelled out, and the number of messages that are searched for them.
+/// The most keys that are spelled out.
 const KEYS_MAX: usize = 3;
+/// How many messages are searched for those keys.
 const MESSAGES_SEARCHED: usize = 64;
 
 pub(crate) type Paragraph = (Topic, String);
 
-/// How much of a run's future the text may tell.
+/// How much of a run's future the text may tell. Each level includes the ones before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Disclosure {
-    /// The audience is still guessing.
+    /// Only the settings, because the audience is still guessing what happens.
     Settings,
     Fault,
     Outcome,
@@ -35,7 +40,7 @@ pub(crate) fn headline(trace: &Trace) -> String {
     format!("The task: {}, exactly once.", task.effect().asked(&task.args))
 }
 
-/// Names the circumstances in force.
+/// Inserts a first paragraph that lists the circumstances, such as `The agent restarts.`, if there are any.
 pub(crate) fn name_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid) {
     let circumstances = wording::circumstances(grid);
     if !circumstances.is_empty() {
@@ -44,43 +49,49 @@ pub(crate) fn name_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid) {
 }
 
 pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph> {
-    // The report of the `run` command has the same facts, and words some of them well enough.
-    let report = by_topic(trace, disclosure == Disclosure::Outcome);
-    let reported = |topics: &'static [Topic]| report.iter().filter(move |(topic, _)| topics.contains(topic)).cloned();
+    // Some paragraphs are copied from the text that `retryscope run` prints.
+    let printed = by_topic(trace, disclosure == Disclosure::Outcome);
     let scenario = trace.scenario();
     let is_simulated = trace.observed().is_none();
 
-    let mut all: Vec<Paragraph> = reported(&[Topic::About, Topic::Source, Topic::Observed]).collect();
-    all.dedup();
-    if disclosure >= Disclosure::Fault && (is_simulated || !scenario.fault.plan.is_empty()) {
-        all.push((Topic::Fault, sentence(&wording::faults(&scenario.fault.plan))));
+    let mut paragraphs: Vec<Paragraph> =
+        with_topics(&printed, &[Topic::About, Topic::Source, Topic::Observed]).collect();
+    paragraphs.dedup();
+
+    // A simulated run states its fault even if nothing fails. A recording states only a fault that it lists.
+    let has_fault_to_state = is_simulated || !scenario.fault.plan.is_empty();
+    if disclosure >= Disclosure::Fault && has_fault_to_state {
+        paragraphs.push((Topic::Fault, sentence(&wording::faults(&scenario.fault.plan))));
     }
     if disclosure == Disclosure::Outcome {
-        all.push((Topic::Outcome, outcome(trace)));
+        paragraphs.push((Topic::Outcome, outcome(trace)));
     }
-    all.extend(reported(&[Topic::Warning]));
+    paragraphs.extend(with_topics(&printed, &[Topic::Warning]));
+
+    let tasks_and_strategies = with_topics(&printed, &[Topic::Task, Topic::Strategy]);
     if is_simulated {
-        all.extend(strategy(trace));
-        all.extend(keys(trace, disclosure));
-        all.push((
-            Topic::Tool,
-            format!("{}, for the operation {}.", shown(&scenario.task.tool), shown(&scenario.task.id)),
-        ));
+        paragraphs.extend(strategy(trace));
+        paragraphs.extend(keys(trace, disclosure));
+        let tool = format!("{}, for the operation {}.", shown(&scenario.task.tool), shown(&scenario.task.id));
+        paragraphs.push((Topic::Tool, tool));
+        // The first two are the first agent's task and strategy, which have just been described.
+        paragraphs.extend(tasks_and_strategies.skip(2));
     } else {
-        all.extend(keys(trace, disclosure));
+        paragraphs.extend(keys(trace, disclosure));
+        paragraphs.extend(tasks_and_strategies);
     }
-    // In a simulated run, skip two paragraphs: the first agent's task and strategy have been described above.
-    all.extend(reported(&[Topic::Task, Topic::Strategy]).skip(if is_simulated { 2 } else { 0 }));
-    all.extend(service(trace));
-    all.extend(reported(&[Topic::Before]));
+
+    paragraphs.extend(service(trace));
+    // The effects that were in the ledger before the run.
+    paragraphs.extend(with_topics(&printed, &[Topic::Before]));
     if is_simulated {
-        all.push((Topic::Network, network(trace)));
+        paragraphs.push((Topic::Network, network(trace)));
     }
-    all
+    paragraphs
 }
 
-fn sentence(clause: &str) -> String {
-    capital(clause) + "."
+fn with_topics(paragraphs: &[Paragraph], topics: &[Topic]) -> impl Iterator<Item = Paragraph> {
+    paragraphs.iter().filter(|(topic, _)| topics.contains(topic)).cloned()
 }
 
 fn outcome(trace: &Trace) -> String {
@@ -102,11 +113,10 @@ fn outcome(trace: &Trace) -> String {
     }
 }
 
-/// The first agent's behaviour, and then its numbers.
+/// The first agent's behaviour, its timeout and its attempts.
 fn strategy(trace: &Trace) -> [Paragraph; 3] {
     let scenario = trace.scenario();
     let Strategy { timeout, max_attempts, backoff, .. } = &scenario.strategy;
-    // The numbers get rows of their own.
     let behaviour = trace.spec().describe_without_timing(AgentId::default());
     let attempts = match max_attempts.get() {
         1 => "Only one.".to_owned(),
@@ -122,9 +132,9 @@ fn strategy(trace: &Trace) -> [Paragraph; 3] {
 /// The first keys in full, each beside its badge (the short name that the stage shows), and then how a key is made.
 fn keys(trace: &Trace, disclosure: Disclosure) -> Option<Paragraph> {
     // A second key could be the answer to the audience's question.
-    let most = if disclosure == Disclosure::Settings { 1 } else { KEYS_MAX };
+    let keys_shown = if disclosure == Disclosure::Settings { 1 } else { KEYS_MAX };
     let mut sentences = Vec::new();
-    for key in first_keys(trace).into_iter().take(most) {
+    for key in first_keys(trace).into_iter().take(keys_shown) {
         let badge = wording::key_name(trace, key);
         let text = trace.key_text(key);
         if badge != text {

@@ -1,7 +1,13 @@
 //! The fix that the Why screen describes and plays.
 //!
 //! A fix is a changed run and three lines of text: the change that is needed, further changes, and the condition under
-//! which they work.
+//! which they work. The core finds the changes by simulation. For example, a recorded client without a key may get:
+//!
+//! ```text
+//! Pin the key: save it and the first arguments, and resend those.
+//! Ask a person if no response settles the outcome.
+//! The service must honour the key.
+//! ```
 
 use retryscope_core::internal::recipe::{self, fix};
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
@@ -9,7 +15,7 @@ use retryscope_core::model::{Contract, Scenario, Strategy, Text};
 use retryscope_core::trace::OutcomeKind;
 use retryscope_core::trace::world::Charge;
 
-use super::causes::History;
+use super::causes::{History, have_same_key};
 
 pub(crate) struct Fix {
     /// The three lines, joined by newlines. The second may be empty.
@@ -18,57 +24,68 @@ pub(crate) struct Fix {
     pub(crate) spec: RunSpec,
 }
 
+impl Fix {
+    fn new(spec: RunSpec, needed: &str, further: &str, condition: &str) -> Self {
+        Self { text: [needed, further, condition].join("\n"), spec }
+    }
+}
+
+/// `None` if no fix could be confirmed by simulation.
 pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
     if history.trace.observed().is_some() {
         return for_recording(history, duplicate);
     }
     let fix = fix::find(history.trace.spec())?;
-    // A small window leaves out the condition, so the second line has every remaining change.
-    let mut rest = fix.further;
+
+    // `later` holds the changes to the service that only other faults would need. They go in the second line, because
+    // a small window leaves out the third.
+    let mut further = fix.further;
     if !fix.later.is_empty() {
-        rest.push("A risk remains.".to_owned());
-        rest.extend(fix.later);
+        further.push("A risk remains.".to_owned());
+        further.extend(fix.later);
     }
-    let text = [&fix.needed.join(" "), &rest.join(" "), fix.condition].join("\n");
-    Some(Fix { text, spec: fix.spec })
+    Some(Fix::new(fix.spec, &fix.needed.join(" "), &further.join(" "), fix.condition))
 }
 
-/// A real client's settings are unknown, so it gets the recipe itself, and a simulated client plays that.
+/// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, with
+/// the recorded timing, and finds the changes that even such a client would need.
 fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
     let recorded = history.trace.scenario();
-    let pinned = Policy::recipe().strategy.clone();
-    let own = &recorded.strategy;
-    let strategy = Strategy { max_attempts: own.max_attempts, timeout: own.timeout, backoff: own.backoff, ..pinned };
+    let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
+    let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::recipe().strategy.clone() };
     let fix = fix::find(&RunSpec::of(Scenario { strategy, ..recorded.clone() }).with_record())?;
 
-    let had_one_key = duplicate.is_some_and(|duplicate| {
-        duplicate.key.is_some() && history.original_of(duplicate).is_some_and(|original| original.key == duplicate.key)
-    });
-    let changes = [fix.needed, fix.further].concat().join(" ");
-    // The simulated service stands in for one about which a recording may prove nothing.
-    let condition = if history.trace.knows_contract() { fix.condition } else { "The service must honour the key." };
-
     let [_name, _pin, _resend, ask_a_person] = recipe::STEPS;
-    let mut spec = fix.spec;
-    let [action, rest, condition] = if !recorded.contract.stores_keys() && !fix.changes_service {
-        ["Send once.", ask_a_person, fix.condition]
-    } else if !changes.is_empty() {
-        [changes.as_str(), if had_one_key { "" } else { recipe::SUMMARY }, condition]
-    } else if had_one_key {
-        // Both effects had the same key, so the service is at fault. The fix plays against the default service.
-        let own = &spec.plain().contract;
-        let standard = Contract { processing: own.processing, ledger: own.ledger.clone(), ..Contract::default() };
-        let name = if standard == Contract::default() { standard.name.clone() } else { Text::new("fixed") };
-        spec = spec.with(|parts| parts.plain.contract = Contract { name, ..standard });
-        [
-            "The service must save each key atomically with its effect, and keep it.",
-            "",
-            "The client had one key already.",
-        ]
-    } else if history.trace.worst() == OutcomeKind::FalseFailure {
-        [recipe::REPORT_UNKNOWN, "", "Retry only with a pinned key."]
-    } else {
-        [recipe::SUMMARY, ask_a_person, condition]
-    };
-    Some(Fix { text: [action, rest, condition].join("\n"), spec })
+    if !recorded.contract.stores_keys() && !fix.changes_service {
+        return Some(Fix::new(fix.spec, "Send once.", ask_a_person, fix.condition));
+    }
+
+    let has_reused_key = duplicate.is_some_and(|duplicate| {
+        history.original_of(duplicate).is_some_and(|original| have_same_key(original, duplicate))
+    });
+    // `fix.condition` is about the simulated service. A recording may not show whether the real one honours keys.
+    let condition = if history.trace.knows_contract() { fix.condition } else { "The service must honour the key." };
+    let changes_beyond_recipe = [fix.needed, fix.further].concat().join(" ");
+    if !changes_beyond_recipe.is_empty() {
+        let pin_the_key = if has_reused_key { "" } else { recipe::SUMMARY };
+        return Some(Fix::new(fix.spec, &changes_beyond_recipe, pin_the_key, condition));
+    }
+
+    // If both effects had the same key, the service is at fault.
+    if has_reused_key {
+        let needed = "The service must save each key atomically with its effect, and keep it.";
+        return Some(Fix::new(with_standard_service(&fix.spec), needed, "", "The client had one key already."));
+    }
+    if history.trace.worst() == OutcomeKind::FalseFailure {
+        return Some(Fix::new(fix.spec, recipe::REPORT_UNKNOWN, "", "Retry only with a pinned key."));
+    }
+    Some(Fix::new(fix.spec, recipe::SUMMARY, ask_a_person, condition))
+}
+
+/// The same run against the default service, which honours keys. The processing time and the initial ledger are kept.
+fn with_standard_service(spec: &RunSpec) -> RunSpec {
+    let recorded = &spec.plain().contract;
+    let standard = Contract { processing: recorded.processing, ledger: recorded.ledger.clone(), ..Contract::default() };
+    let name = if standard == Contract::default() { standard.name.clone() } else { Text::new("fixed") };
+    spec.with(|parts| parts.plain.contract = Contract { name, ..standard })
 }

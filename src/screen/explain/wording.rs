@@ -21,10 +21,13 @@ pub(crate) const fn outcome(kind: OutcomeKind) -> &'static str {
 
 /// The outcome of a whole run, or the long label of a reason to doubt it, such as `a request still in flight`.
 pub(crate) fn outcome_of(trace: &Trace) -> &'static str {
-    caveat::of_run(trace).map_or(outcome(trace.worst()), |caveat| caveat.labels()[0])
+    let Some(caveat) = caveat::of_run(trace) else { return outcome(trace.worst()) };
+    let [long_label, _short_label] = caveat.labels();
+    long_label
 }
 
-/// The name of a service. `keyed` is a name for files and options, which the lesson does not teach.
+/// The name of a service on screen. Files and options call the default service `keyed`, but the lesson does not teach
+/// that word, so it is shown as `standard`.
 pub(crate) fn service(contract: &Contract) -> String {
     match contract.name.strip_prefix("keyed") {
         Some(suffix @ ("" | "-edited")) => format!("standard{suffix}"),
@@ -63,6 +66,7 @@ pub(crate) fn faults(plan: &FaultPlan) -> String {
 
 /// What one of the summary's four faults does, in a long and a short form.
 pub(crate) fn main_fault(fault: &Fault) -> Option<[&'static str; 2]> {
+    // In the order of the presets: none, lost-ack, late-commit and redelivery.
     const WORDS: [[&str; 2]; 4] = [
         ["nothing fails", "no fault"],
         ["response is lost", "no response"],
@@ -72,15 +76,17 @@ pub(crate) fn main_fault(fault: &Fault) -> Option<[&'static str; 2]> {
     Fault::presets().iter().zip(WORDS).find(|(main, _)| main.plan == fault.plan).map(|(_, words)| words)
 }
 
-/// A strategy's title as the head of a column. A key decides the column's outcomes, so the head must not omit it.
+/// A strategy's title as the head of a column. A title that an earlier column has too becomes `own pinned key`.
 pub(crate) fn column_title(strategies: &[Strategy], column: usize) -> String {
     let strategy = &strategies[column];
     let title = names::of_strategy(strategy);
     if strategies[..column].iter().any(|earlier| names::of_strategy(earlier) == title) {
         return format!("own {title}");
     }
-    let omits_key = strategy.key != KeyPolicy::None && !title.contains("key") && Strategy::known().contains(strategy);
-    if omits_key { format!("{title} with key") } else { title }
+
+    // A key decides the column's outcomes, so mention it if the title of a preset does not.
+    let has_unmentioned_key = strategy.key != KeyPolicy::None && !title.contains("key");
+    if has_unmentioned_key && Strategy::known().contains(strategy) { format!("{title} with key") } else { title }
 }
 
 /// The circumstances that all runs of a grid meet, each as a clause: `the agent restarts`.
@@ -92,10 +98,10 @@ pub(crate) fn circumstances(grid: &Grid) -> Vec<String> {
 /// The circumstances of a grid, without any that would add an agent to a run that already has the most agents allowed.
 pub(crate) fn simulated_circumstances(grid: &Grid) -> Vec<Circumstance> {
     let left_out = grid.open_spec().left_out();
-    grid.circumstances().into_iter().filter(|one| !left_out.contains(&one)).collect()
+    grid.circumstances().into_iter().filter(|circumstance| !left_out.contains(&circumstance)).collect()
 }
 
-/// Whether any call has other arguments than its task, whether or not it was sent.
+/// Whether an agent sent other arguments than its task's, or a model wrote such a call that may never have been sent.
 pub(crate) fn has_changed_call(run: &Trace) -> bool {
     let differs = |agent, args| *run.args(args) != run.task_of(agent).args;
     run.messages().any(|sent| matches!(sent.payload, Payload::Request { args, .. } if differs(sent.agent, args)))
@@ -120,15 +126,15 @@ pub(crate) fn short_strategy_name(title: &str) -> String {
     }
 }
 
-/// Each strategy's title and short name. One that would read like an earlier one is called `own pinned key`.
+/// Each strategy's title and short name. If an earlier strategy has either name, both get a prefix: `own pinned key`.
 pub(crate) fn strategy_names(strategies: &[Strategy]) -> Vec<[String; 2]> {
-    let mut all: Vec<[String; 2]> = Vec::new();
+    let mut pairs: Vec<[String; 2]> = Vec::new();
     for title in strategies.iter().map(names::of_strategy) {
-        let own = [title.clone(), short_strategy_name(&title)];
-        let is_taken = all.iter().flatten().any(|earlier| own.contains(earlier));
-        all.push(if is_taken { own.map(|name| format!("own {name}")) } else { own });
+        let pair = [title.clone(), short_strategy_name(&title)];
+        let is_taken = pairs.iter().flatten().any(|earlier_name| pair.contains(earlier_name));
+        pairs.push(if is_taken { pair.map(|name| format!("own {name}")) } else { pair });
     }
-    all
+    pairs
 }
 
 /// `the agent`. If there are several, `the agent for invoice-8` or `agent 2`.
@@ -152,7 +158,8 @@ pub(crate) fn message_name(trace: &Trace, message: &Message) -> String {
     }
 }
 
-/// The operation ID that names an agent, if there are several agents and no two work on the same operation.
+/// The operation ID that names an agent, if there are several agents and no two work on the same operation. It is
+/// always `None` in a recording of a real client.
 pub(crate) fn operation_of(trace: &Trace, agent: AgentId) -> Option<&str> {
     if trace.agents().len() <= 1 || trace.observed().is_some() {
         return None;
@@ -195,7 +202,8 @@ pub(crate) fn key_name(trace: &Trace, key: Key) -> String {
     const OWN_NAME_MAX: usize = 8;
 
     let text = trace.key_text(key);
-    if trace.observed().is_some() && matches!(key, Key::Given(_)) && (1..=OWN_NAME_MAX).contains(&width(&text)) {
+    let is_from_real_client = trace.observed().is_some() && matches!(key, Key::Given(_));
+    if is_from_real_client && (1..=OWN_NAME_MAX).contains(&width(&text)) {
         return text;
     }
     fingerprint(text.as_bytes())[..DIGITS].to_uppercase()

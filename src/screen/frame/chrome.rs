@@ -1,4 +1,15 @@
 //! The frame of every screen: title bar, headline, rules and footer.
+//!
+//! ```text
+//! ─ Help  Keys ──────────────────── 1 of 4 ─   title bar: a title on the left, and a status on the right
+//!
+//!   One sentence with the main point.          headline, which a screen draws at the top of its body
+//!
+//!  ...                                         the rest of the body
+//!  Esc back  q quit                            footer: the key bar, or a status message in its place
+//! ```
+//!
+//! Most screens call [`page`], and then [`headline()`].
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -13,37 +24,23 @@ use crate::widgets::{headline, pane};
 
 /// The separator between the parts of a title.
 const GAP: &str = "  ";
+/// The columns that each side of the title bar needs besides its text: a piece of the rule, and two spaces.
+const TITLE_PADDING: usize = 3;
+/// The columns of the space before and after each line of a headline.
+const HEADLINE_PADDING: usize = 2;
 /// The width from which a list and its description are side by side.
 pub(crate) const SIDE_BY_SIDE: u16 = 76;
-/// The maximum width of that list.
-const LIST_MAX: u16 = 50;
+/// The width of a list beside its description is 9/20 of the area, up to this limit.
+const LIST_COLUMNS_MAX: u16 = 50;
 const HEADLINE_ROWS_MAX: usize = 3;
-/// The least height of a list above its description, and the height of the description from which the list grows.
-const LIST_ROWS: u16 = 5;
+/// The least height of a list that is stacked above its description.
+const LIST_ROWS_MIN: u16 = 5;
+/// The height that such a description gets before its list grows.
 const DESCRIPTION_ROWS: u16 = 10;
 /// The maximum height of a status message.
-const MESSAGE_ROWS: usize = 4;
+const MESSAGE_ROWS_MAX: usize = 4;
 
-/// Draws the title bar.
-pub(crate) fn bar(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut left: &str, right: &str) {
-    let room = usize::from(row.width).saturating_sub(width(right) + 6);
-    // Drop trailing parts of the title until it fits.
-    while width(left) > room
-        && let Some((head, _)) = left.rsplit_once(GAP)
-    {
-        left = head;
-    }
-    rule(frame, row, appearance, &[(0, &cut(appearance, left, room))], Glyph::TeeDown);
-
-    if !right.is_empty() {
-        let right = Line::styled(format!(" {right} "), appearance.style(StyleRole::Title));
-        let columns = [Constraint::Fill(1), Constraint::Length(capped_u16(right.width() + 1))];
-        let [_, corner] = Layout::horizontal(columns).areas(row);
-        write(frame, corner, &right);
-    }
-}
-
-/// Draws the title bar and the footer, and returns the area between them.
+/// Draws the title bar and the footer, and returns the area between them. An export has neither.
 pub(crate) fn page(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, title: &str, status: &str) -> Rect {
     if input.medium.is_export() {
         return area;
@@ -56,15 +53,37 @@ pub(crate) fn page(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, tit
 
 /// Draws the title bar of a screen.
 pub(crate) fn title_bar(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, title: &str, status: &str) {
-    // The error message disappears at the next key, so the title keeps a reminder.
-    let mark = if input.is_file_stale { format!("saved file not shown{GAP}") } else { String::new() };
-    bar(frame, row, input.appearance, (mark + title).trim_end(), status);
+    // If the scenario file was saved with an error, the screen still shows its earlier version. The error message
+    // disappears at the next key, so the title keeps a reminder.
+    let reminder = if input.is_file_stale { format!("saved file not shown{GAP}") } else { String::new() };
+    bar(frame, row, input.appearance, (reminder + title).trim_end(), status);
+}
+
+/// Draws a rule with a text at each end. If both do not fit, the left text is shortened.
+pub(crate) fn bar(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut left: &str, right: &str) {
+    let left_columns = usize::from(row.width).saturating_sub(width(right) + 2 * TITLE_PADDING);
+    // Drop trailing parts of the title until it fits: `Help  Keys` becomes `Help`.
+    while width(left) > left_columns
+        && let Some((head, _)) = left.rsplit_once(GAP)
+    {
+        left = head;
+    }
+    rule(frame, row, appearance, &[(0, &cut(appearance, left, left_columns))], Glyph::TeeDown);
+
+    if !right.is_empty() {
+        let right = Line::styled(format!(" {right} "), appearance.style(StyleRole::Title));
+        // One column of the rule stays visible after the text.
+        let columns = [Constraint::Fill(1), Constraint::Length(capped_u16(right.width() + 1))];
+        let [_, corner] = Layout::horizontal(columns).areas(row);
+        write(frame, corner, &right);
+    }
 }
 
 /// Draws the key bar, or a message in its place, at the bottom of a screen.
 pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>) {
-    let message = message(input, area);
-    let rows = skip_rows(area, usize::from(area.height).saturating_sub(message.len().max(1)));
+    let message = footer_message(input, area);
+    let footer_height = message.len().max(1);
+    let rows = skip_rows(area, usize::from(area.height).saturating_sub(footer_height));
     if message.is_empty() {
         key_bar::draw(frame, rows, input.appearance, &input.key_hints);
     } else {
@@ -73,33 +92,46 @@ pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>) {
     }
 }
 
-/// Draws the headline at the top of an area, and returns the rest. There is a blank row below it, and one above it,
-/// as far as that leaves `needed` rows.
-pub(crate) fn headline(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str, needed: usize) -> Rect {
+/// Draws the headline at the top of an area, and returns the area below it. The caller needs `rows_needed` of those
+/// rows, and any spare rows become margins.
+pub(crate) fn headline(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    appearance: Appearance,
+    text: &str,
+    rows_needed: usize,
+) -> Rect {
     let columns = columns_in(area);
     // User text can be of any length.
-    let text = wrap_to_rows(appearance, text, columns.saturating_sub(2), HEADLINE_ROWS_MAX).join(" ");
+    let text = wrap_to_rows(appearance, text, columns.saturating_sub(HEADLINE_PADDING), HEADLINE_ROWS_MAX).join(" ");
     let lines = headline::lines(appearance, &text, columns);
-    let spare = usize::from(area.height).saturating_sub(lines.len() + needed);
-    let rest = paragraph(frame, skip_rows(area, usize::from(spare >= 2)), &lines);
-    skip_rows(rest, usize::from(spare >= 1))
+
+    let spare_rows = usize::from(area.height).saturating_sub(lines.len() + rows_needed);
+    let (margin_above, margin_below) = match spare_rows {
+        0 => (0, 0),
+        1 => (0, 1),
+        _ => (1, 1),
+    };
+    let below_headline = paragraph(frame, skip_rows(area, margin_above), &lines);
+    skip_rows(below_headline, margin_below)
 }
 
 /// The areas of the title bar, the body and the footer.
 pub(crate) fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
-    let below = capped_u16(message(input, area).len().max(1));
-    Layout::vertical([Constraint::Length(1), Constraint::Fill(1), Constraint::Length(below)]).areas(area)
+    let footer_height = capped_u16(footer_message(input, area).len().max(1));
+    Layout::vertical([Constraint::Length(1), Constraint::Fill(1), Constraint::Length(footer_height)]).areas(area)
 }
 
-/// The status message that replaces the footer, unless the caption shows it.
-fn message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
+/// The lines of the status message that replaces the key bar, if any. A screen with a caption shows errors and
+/// confirmations there, through [`notice`]. A hint about a key (`Elsewhere`) is always in the footer.
+fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match input.message {
         Some(StatusMessage::Elsewhere(text)) => (StyleRole::Late, text),
         Some(StatusMessage::Problem(text)) if !input.has_caption => (StyleRole::Bad, text),
         Some(StatusMessage::News(text)) if !input.has_caption => (StyleRole::Title, text),
         _ => return Vec::new(),
     };
-    styled(input.appearance, role, wrap_to_rows(input.appearance, text, columns_in(area), MESSAGE_ROWS)).collect()
+    styled(input.appearance, role, wrap_to_rows(input.appearance, text, columns_in(area), MESSAGE_ROWS_MAX)).collect()
 }
 
 /// An error or a confirmation, for a screen that shows it in place of its caption.
@@ -112,20 +144,30 @@ pub(crate) fn notice(input: &ViewInput<'_>, columns: usize, rows: usize) -> Opti
     Some(styled(input.appearance, role, wrap_to_rows(input.appearance, text, columns, rows)).collect())
 }
 
-/// Draws a horizontal rule with titles at given columns, and a joint before each but the first.
+/// Draws a horizontal rule with titles at given columns, and a joint before each but the first: `─ One ──┬─ Two ──`.
 pub(crate) fn rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, titles: &[(u16, &str)], joint: Glyph) {
     fill(frame, row, appearance, Glyph::Horizontal);
-    for (n, (x, title)) in titles.iter().enumerate().filter(|(_, (x, _))| *x < row.width) {
-        if n > 0 {
-            fill(frame, Rect { x: row.x + x - 1, width: 1, ..row }, appearance, joint);
+    for (index, &(column, title)) in titles.iter().enumerate() {
+        if column >= row.width {
+            continue;
         }
-        if !title.is_empty() {
-            let until = titles.get(n + 1).map_or(row.width, |(next, _)| next.saturating_sub(1)).min(row.width);
-            let room = usize::from(until.saturating_sub(*x + 1));
-            let title = cut(appearance, &format!(" {title}"), room) + " ";
-            let title = Line::styled(title, appearance.style(StyleRole::Title));
-            write(frame, Rect { x: row.x + x + 1, width: capped_u16(room), ..row }, &title);
+        if index > 0 {
+            fill(frame, Rect { x: row.x + column - 1, width: 1, ..row }, appearance, joint);
         }
+        if title.is_empty() {
+            continue;
+        }
+
+        // A title starts after one column of the rule, and ends at the next joint at the latest.
+        let start = column + 1;
+        let end = match titles.get(index + 1) {
+            Some((next_column, _)) => next_column.saturating_sub(1).min(row.width),
+            None => row.width,
+        };
+        let columns = usize::from(end.saturating_sub(start));
+        let padded = cut(appearance, &format!(" {title}"), columns) + " ";
+        let line = Line::styled(padded, appearance.style(StyleRole::Title));
+        write(frame, Rect { x: row.x + start, width: capped_u16(columns), ..row }, &line);
     }
 }
 
@@ -136,13 +178,14 @@ fn fill(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, glyph: Glyph)
 /// Splits an area for a list and its description: side by side, or stacked if it is narrow.
 pub(crate) fn list_and_description(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) -> [Rect; 2] {
     if area.width >= SIDE_BY_SIDE {
-        let list = Constraint::Length((area.width * 9 / 20).min(LIST_MAX));
+        let list = Constraint::Length((area.width * 9 / 20).min(LIST_COLUMNS_MAX));
         return Layout::horizontal([list, Constraint::Fill(1)]).spacing(1).areas(area);
     }
 
-    let list_rows = area.height.saturating_sub(1 + DESCRIPTION_ROWS).max(LIST_ROWS);
-    let rows = [Constraint::Length(list_rows), Constraint::Length(1), Constraint::Fill(1)];
-    let [list, line, words] = Layout::vertical(rows).areas(area);
-    rule(frame, line, appearance, &[], Glyph::TeeUp);
-    [list, words]
+    let divider_rows = 1;
+    let list_rows = area.height.saturating_sub(divider_rows + DESCRIPTION_ROWS).max(LIST_ROWS_MIN);
+    let rows = [Constraint::Length(list_rows), Constraint::Length(divider_rows), Constraint::Fill(1)];
+    let [list, divider, description] = Layout::vertical(rows).areas(area);
+    rule(frame, divider, appearance, &[], Glyph::TeeUp);
+    [list, description]
 }

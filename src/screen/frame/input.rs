@@ -40,7 +40,8 @@ pub(crate) struct ViewInput<'a> {
     pub(crate) is_file_stale: bool,
     pub(crate) key_hints: Vec<KeyHint>,
     pub(crate) device: Device,
-    /// `None`, unless the frame is for a seat, or is drawn to find the target of a click.
+    /// Collects the targets and a screen reader's text while the views draw. It is `None`, unless the frame is for a
+    /// seat, or is drawn to find the target of a click.
     pub(crate) annotations: Option<RefCell<Annotations>>,
 }
 
@@ -159,7 +160,7 @@ pub(crate) struct Presentation<'a> {
     pub(crate) page_end: Option<Time>,
     /// Whether the page is an open question, whose answer nothing may give away.
     pub(crate) is_question: bool,
-    /// Whether a request says `no key`. A lesson waits until it has introduced keys.
+    /// Whether a request without a key is labelled `no key`. It is false until the lesson has introduced keys.
     pub(crate) mentions_keys: bool,
     /// The column that is highlighted as the evidence for an answer.
     pub(crate) evidence: Option<Pane>,
@@ -197,13 +198,13 @@ impl StatusMessage {
         text
     }
 
-    /// The hint for a digit beyond the end of a list.
+    /// The hint for a digit key beyond the end of a list of `count` entries. The key `1` has the `index` 0.
     pub(crate) fn unlisted(index: usize, count: usize) -> Self {
         Self::Elsewhere(format!("There is no {} here: the last is {count}.", index + 1))
     }
 }
 
-/// The size of the type in which a verdict is shown.
+/// The size of the letters in which a verdict is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TypeSize {
     Normal,

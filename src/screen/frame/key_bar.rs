@@ -17,11 +17,13 @@ pub(crate) enum Rank {
     Exit,
     /// The controls without which the screen cannot be used.
     Core,
-    /// Keys that are worth more than the menu, which also leads to them.
+    /// Keys that are kept in preference to the menu's key, such as the key for Why on the run screen.
     Important,
+    /// The key that opens the menu.
     Menu,
+    /// The other keys of the current screen.
     Screen,
-    /// Keys that are only shown in a wide terminal.
+    /// Keys that the screen only inherits, such as the global ones. They fit only in a wide terminal.
     Extra,
 }
 
@@ -36,7 +38,7 @@ pub(crate) struct KeyHint {
 
 impl KeyHint {
     fn width(&self) -> usize {
-        width(&self.key) + 1 + self.label.len()
+        width(&self.key) + " ".len() + self.label.len()
     }
 }
 
@@ -58,12 +60,12 @@ fn fitting(hints: &[KeyHint], columns: usize) -> Vec<usize> {
     let mut by_rank: Vec<usize> = (0..hints.len()).collect();
     by_rank.sort_by_key(|index| hints[*index].rank);
 
-    // The last hint needs no gap.
-    let mut room = columns + GAP.len() - MARGIN.len();
+    // Each hint is counted with the gap after it. The last one needs no gap, so start with one gap to spare.
+    let mut columns_left = columns + GAP.len() - MARGIN.len();
     let mut shown = Vec::new();
     for index in by_rank {
-        if let Some(remaining) = room.checked_sub(hints[index].width() + GAP.len()) {
-            room = remaining;
+        if let Some(remaining) = columns_left.checked_sub(hints[index].width() + GAP.len()) {
+            columns_left = remaining;
             shown.push(index);
         }
     }

@@ -30,23 +30,31 @@ pub(crate) fn contract_label(input: &ViewInput<'_>, columns: u16) -> Option<Stri
     // the screen, so it must not change this label.
     let contract = &input.spec().plain().contract;
     // A lesson describes its service in its own words.
-    if input.is_lesson_page() || !input.trace().knows_contract() || Contract::known().first() == Some(contract) {
+    if input.is_lesson_page() || !input.trace().knows_contract() {
         return None;
     }
-    let label = if columns < NARROW { "" } else { "service: " };
-    Some(format!("{label}{}", cut(input.appearance, &wording::service(contract), usize::from(columns / 4))))
+    let is_default = Contract::known().first() == Some(contract);
+    if is_default {
+        return None;
+    }
+
+    let prefix = if columns < NARROW { "" } else { "service: " };
+    let name_columns_max = usize::from(columns / 4);
+    Some(format!("{prefix}{}", cut(input.appearance, &wording::service(contract), name_columns_max)))
 }
 
 /// The state of playback, such as `▮▮ paused`. The time is on the stage's axis.
 pub(crate) fn playback(input: &ViewInput<'_>) -> String {
     let glyph = |glyph| input.appearance.glyph(glyph);
-    let plays = glyph(Glyph::Playing);
+    let playing = glyph(Glyph::Playing);
     match input.clock.playback {
         Playback::Still => String::new(),
-        Playback::NextPageIn(left) => format!("{plays}auto, next in {} s", left.as_millis().div_ceil(1_000)),
-        Playback::Live => format!("{plays}live"),
+        Playback::NextPageIn(time_left) => {
+            format!("{playing}auto, next in {} s", time_left.as_millis().div_ceil(1_000))
+        }
+        Playback::Live => format!("{playing}live"),
         Playback::Frozen => format!("{} frozen", glyph(Glyph::Paused)),
-        Playback::Playing { speed_factor } => format!("{plays}{speed_factor}x"),
+        Playback::Playing { speed_factor } => format!("{playing}{speed_factor}x"),
         Playback::Paused => format!("{} paused", glyph(Glyph::Paused)),
         Playback::Ended => format!("{}end", glyph(Glyph::AtEnd)),
     }

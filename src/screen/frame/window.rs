@@ -10,10 +10,12 @@ use crate::widgets::lines;
 /// The smallest supported terminal, in columns and rows.
 pub const SIZE_MIN: (u16, u16) = (44, 16);
 
+/// Draws the notice that replaces every screen in a window below `SIZE_MIN`.
 pub(crate) fn too_small(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
+    let (columns_min, rows_min) = SIZE_MIN;
     let words = [
         format!("Too small: {}x{}.", area.width, area.height),
-        format!("Needs {}x{}.", SIZE_MIN.0, SIZE_MIN.1),
+        format!("Needs {columns_min}x{rows_min}."),
         "q quits.".to_owned(),
     ];
     lines::write_all(frame, area, words.map(|line| Line::styled(line, appearance.style(StyleRole::Text))));
@@ -25,6 +27,7 @@ pub(crate) fn replace_non_ascii(frame: &mut Frame<'_>, appearance: Appearance) {
         return;
     }
     let glyphs = [("\u{d7}", appearance.glyph(Glyph::Times)), ("\u{2026}", appearance.glyph(Glyph::Ellipsis))];
+    // The signs of the euro, the pound and the yen.
     let currencies = [("\u{20ac}", "E"), ("\u{a3}", "L"), ("\u{a5}", "Y")];
     for (symbol, fallback) in glyphs.into_iter().chain(currencies) {
         for cell in &mut frame.buffer_mut().content {

@@ -1,4 +1,8 @@
-//! Who caused each request of an agent after its first. The network's copies are not requests of an agent.
+//! Who caused each request of an agent after its first: the agent itself, its SDK, a restart or a person.
+//!
+//! The answer is in the *interval*, which is the agent's events between two of its requests. For example, an agent
+//! sends request 1, crashes, resumes without its progress, and sends request 2. The initiator of request 2 is the
+//! restart. A copy that the network makes of a request does not end an interval.
 
 use retryscope_core::internal::steps;
 use retryscope_core::trace::{Event, EventKind, Message, Payload};
@@ -9,24 +13,27 @@ use super::History;
 pub(crate) enum Initiator {
     /// The agent retried.
     Agent,
+    /// The SDK resent the request, within one attempt of the agent.
     Sdk,
     /// The agent lost its progress in a crash.
     Restart,
     /// A later step failed, so the agent ran the operation again.
     RepeatedTurn,
-    /// A person chose "failed".
+    /// A person chose "failed", which lets the operation run again.
     Person,
 }
 
 /// What an agent did between one request and its next.
 pub(crate) struct Interval<'a> {
+    /// The request that starts the interval.
     pub(super) previous: &'a Message,
+    /// The request that ends it.
     pub(super) request: &'a Message,
     pub(crate) initiator: Initiator,
     /// A restart that lost the agent's progress.
     pub(super) restart: Option<&'a Event>,
-    /// The event that ended the last lookup.
-    pub(super) lookup: Option<&'a Event>,
+    /// The event that ended the last lookup that failed or found nothing.
+    pub(super) lookup_end: Option<&'a Event>,
 }
 
 impl<'a> History<'a> {
@@ -35,33 +42,35 @@ impl<'a> History<'a> {
         std::iter::successors(self.interval_after(request), move |interval| self.interval_after(interval.request))
     }
 
+    /// `None` if the agent has sent no request since `previous`.
     fn interval_after(self, previous: &'a Message) -> Option<Interval<'a>> {
         let mut restart: Option<&Event> = None;
-        let mut lookup = None;
-        let mut retrier = Initiator::Agent;
+        let mut lookup_end = None;
+        let mut agent_or_sdk = Initiator::Agent;
         for event in self.events_after(previous) {
             match event.what {
                 EventKind::Sent(Message { id, payload: Payload::Request { copy_of: None, .. }, .. }) => {
                     let request = self.trace.message(id);
-                    let initiator = match (self.decision_between(previous, request), restart) {
-                        (Some(_), _) => Initiator::Person,
-                        (None, Some(restart)) if steps::repeats_turn(self.trace, restart.agent, restart.at) => {
-                            Initiator::RepeatedTurn
-                        }
-                        (None, Some(_)) => Initiator::Restart,
-                        (None, None) => retrier,
+                    let initiator = if self.decision_between(previous, request).is_some() {
+                        Initiator::Person
+                    } else if let Some(restart) = restart {
+                        // A repeated turn has the same events as a crash. Only the harness's steps tell them apart.
+                        let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
+                        if repeats_turn { Initiator::RepeatedTurn } else { Initiator::Restart }
+                    } else {
+                        agent_or_sdk
                     };
-                    return Some(Interval { previous, request, initiator, restart, lookup });
+                    return Some(Interval { previous, request, initiator, restart, lookup_end });
                 }
                 EventKind::HarnessResumed { progress_kept: false, .. } => restart = Some(event),
-                EventKind::Resending { .. } => retrier = Initiator::Sdk,
-                EventKind::AttemptStarted { .. } => retrier = Initiator::Agent,
-                EventKind::LookupTimedOut { .. } | EventKind::NothingToRead { .. } => lookup = Some(event),
+                EventKind::Resending { .. } => agent_or_sdk = Initiator::Sdk,
+                EventKind::AttemptStarted { .. } => agent_or_sdk = Initiator::Agent,
+                EventKind::LookupTimedOut { .. } | EventKind::NothingToRead { .. } => lookup_end = Some(event),
                 EventKind::Arrived(id) => {
                     if let Payload::Finding { found: None, .. } | Payload::LookupFailed { .. } =
                         self.trace.message(id).payload
                     {
-                        lookup = Some(event);
+                        lookup_end = Some(event);
                     }
                 }
                 _ => {}

@@ -1,4 +1,7 @@
 //! Why the service did not recognise a repeat.
+//!
+//! This compares the idempotency keys of two effects of one task. For example, if neither has a key, the cause is
+//! `Without a key, the service could not spot the repeat.`
 
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
 use retryscope_core::internal::{steps, why_not_deduplicated};
@@ -9,33 +12,44 @@ use super::{Cause, History, Place};
 
 impl History<'_> {
     pub(super) fn why_unrecognised(self, original: &Charge, duplicate: &Charge) -> Cause {
+        Cause::new(duplicate.at, Place::Duplicate(duplicate.id), &self.clause_about_keys(original, duplicate))
+    }
+
+    fn clause_about_keys(self, original: &Charge, duplicate: &Charge) -> String {
         let trace = self.trace;
-        let is_keyless_service = trace.knows_contract() && !trace.scenario().contract.stores_keys();
-        let clause = match (original.key, duplicate.key) {
-            (None, None) if trace.observed().is_some() => {
-                "no key was seen that would have marked the repeat".to_owned()
-            }
-            // Name both causes: a key alone would not have helped, and nor would a service that honours keys.
-            (None, None) if is_keyless_service => {
-                "the requests had no key, and this service would not have honoured one".to_owned()
-            }
-            (one, other) if is_keyless_service && one != other => {
-                "the requests had no key in common, and this service would not have honoured one".to_owned()
-            }
-            _ if is_keyless_service => "this service does not honour keys, so it could not spot the repeat".to_owned(),
+        let is_recording = trace.observed().is_some();
+        if is_recording && original.key.is_none() && duplicate.key.is_none() {
+            return "no key was seen that would have marked the repeat".to_owned();
+        }
+
+        if trace.knows_contract() && !trace.scenario().contract.stores_keys() {
+            // Blame the service alone only if the requests shared a key. Otherwise, both sides need a fix.
+            let clause = match (original.key, duplicate.key) {
+                (None, None) => "the requests had no key, and this service would not have honoured one",
+                (one, other) if one != other => {
+                    "the requests had no key in common, and this service would not have honoured one"
+                }
+                _ => "this service does not honour keys, so it could not spot the repeat",
+            };
+            return clause.to_owned();
+        }
+
+        match (original.key, duplicate.key) {
             (None, None) => "without a key, the service could not spot the repeat".to_owned(),
             (None, _) | (_, None) => "only one of the requests had a key, so the service ran both".to_owned(),
-            (Some(one), Some(other)) if one == other && trace.knows_contract() => {
-                why_not_deduplicated(trace, duplicate, original)
+            (Some(one), Some(other)) if one == other => {
+                if trace.knows_contract() {
+                    why_not_deduplicated(trace, duplicate, original)
+                } else {
+                    "the key was the same, but the service ran both".to_owned()
+                }
             }
-            (Some(one), Some(other)) if one == other => "the key was the same, but the service ran both".to_owned(),
             // Distinct keys with the same text are placeholders for keys that were not observed.
             (Some(one), Some(other)) if trace.key_text(one) == trace.key_text(other) => {
                 "the recording does not show whether the keys were the same".to_owned()
             }
             (Some(_), Some(_)) => self.why_keys_differ(original, duplicate).to_owned(),
-        };
-        Cause::new(duplicate.at, Place::Duplicate(duplicate.id), &clause)
+        }
     }
 
     fn why_keys_differ(self, original: &Charge, duplicate: &Charge) -> &'static str {
@@ -57,7 +71,8 @@ impl History<'_> {
         if self.has_lost_key_in_crash(original, duplicate) {
             return "the key was lost in the crash, so the retry looked like a new task";
         }
-        // `Key::Run` lasts until the agent starts over. Without a crash, that leaves a repeated turn.
+        // `Key::Run` lasts until the agent starts over. It did not crash, so it must have repeated its turn,
+        // which it does if a later step fails.
         if matches!(keys, (Some(Key::Run(..)), Some(Key::Run(..)))) {
             return "the repeated turn made a new key, so it looked like a new task";
         }
@@ -77,14 +92,12 @@ impl History<'_> {
             return false;
         }
         let (Some(one), Some(other)) = (one.request, other.request) else { return false };
-        let mut requests = [self.as_sent(one), self.as_sent(other)];
-        requests.sort_by_key(|request| request.id);
-        let [first, second] = requests;
+        let [first, second] = self.originals_in_sending_order(one, other);
 
         let between = self.events_after(first).take_while(|event| event.what != EventKind::Sent(*second));
-        let mut losses =
+        let mut key_losses =
             between.filter(|event| matches!(event.what, EventKind::HarnessResumed { key_kept: false, .. }));
         // An agent that repeats its turn, because a later step failed, has the same event without a crash.
-        losses.any(|loss| !steps::repeats_turn(self.trace, loss.agent, loss.at))
+        key_losses.any(|loss| !steps::repeats_turn(self.trace, loss.agent, loss.at))
     }
 }

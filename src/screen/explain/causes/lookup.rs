@@ -1,4 +1,7 @@
 //! Why a lookup did not prevent a retry.
+//!
+//! Before it retries, an agent may look for its effect in the ledger. That lookup can give no result, or a result that
+//! misses the effect: a lookup at 33 s finds nothing if request 1 takes 90 s to arrive.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::world::Charge;
@@ -19,10 +22,21 @@ pub(super) enum LookupFailure {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum LookupMiss {
     NoResult(LookupFailure),
+    /// The ledger was read while the request was in flight.
     BeforeArrival,
+    /// The ledger was read while the service was working on the request.
     BeforeEffect,
+    /// The effect existed, but the lookup read data that was this old.
     StaleData(SimDuration),
+    /// The effect was visible, but it did not match the lookup's query.
     NoMatch,
+}
+
+/// The service's read of its ledger for a lookup.
+struct LedgerRead {
+    at: Time,
+    /// How old the data was.
+    lag: SimDuration,
 }
 
 impl LookupFailure {
@@ -62,36 +76,34 @@ impl History<'_> {
             _ => return None,
         };
         let has_arrived = self.trace.message(lookup).arrives_at().is_some_and(|at| at <= end.at);
-        Some(if has_arrived && self.met_outage(lookup) { LookupFailure::ServiceDown } else { failure })
+        Some(if has_arrived && self.arrived_during_outage(lookup) { LookupFailure::ServiceDown } else { failure })
     }
 
     /// Why the lookup that ended with this event did not find `effect`.
     pub(super) fn lookup_miss(self, end: &Event, effect: &Charge) -> LookupMiss {
-        let read = end.what.message().and_then(|result| self.read_behind(self.trace.message(result)));
-        let Some((read_at, lag)) = read else {
+        let read = end.what.message().and_then(|result| self.read_for_result(self.trace.message(result)));
+        let Some(read) = read else {
             return LookupMiss::NoResult(self.lookup_failure(end).unwrap_or(LookupFailure::Error));
         };
 
         let arrival = effect.request.and_then(|request| self.trace.message(request).arrives_at());
-        if arrival.is_some_and(|at| at > read_at) {
+        if arrival.is_some_and(|at| at > read.at) {
             LookupMiss::BeforeArrival
-        } else if effect.at > read_at {
+        } else if effect.at > read.at {
             LookupMiss::BeforeEffect
-        } else if effect.at + lag > read_at {
-            LookupMiss::StaleData(lag)
+        } else if effect.at + read.lag > read.at {
+            LookupMiss::StaleData(read.lag)
         } else {
             LookupMiss::NoMatch
         }
     }
 
-    /// The time and the staleness of the read that gave a lookup's result.
-    fn read_behind(self, result: &Message) -> Option<(Time, SimDuration)> {
-        let Payload::Finding { to, .. } = result.payload else { return None };
-        self.events_after(self.trace.message(to)).take_while(|event| event.at <= result.sent_at).find_map(|event| {
-            match event.what {
-                EventKind::Read { lookup, lag, .. } if lookup == to => Some((event.at, lag)),
-                _ => None,
-            }
+    fn read_for_result(self, result: &Message) -> Option<LedgerRead> {
+        let Payload::Finding { to: lookup_id, .. } = result.payload else { return None };
+        let since_lookup = self.events_after(self.trace.message(lookup_id));
+        since_lookup.take_while(|event| event.at <= result.sent_at).find_map(|event| match event.what {
+            EventKind::Read { lookup, lag, .. } if lookup == lookup_id => Some(LedgerRead { at: event.at, lag }),
+            _ => None,
         })
     }
 }

@@ -13,17 +13,27 @@ impl<'a> History<'a> {
     /// The decision of "failed" that made an agent send `next`, if one came after `previous`.
     pub(super) fn decision_between(self, previous: &Message, next: &Message) -> Option<&'a HarnessStep> {
         let decision = steps::decision(self.trace, previous.agent, next.sent_at)?;
-        // If `previous` was sent at the same time as the decision, only the order of events tells which came first.
-        // `after_events` is the number of events before the decision.
-        let since_decision = (decision.after_events as usize..).map_while(|index| self.trace.event(index));
-        let mut same_instant = since_decision.take_while(|event| event.at == decision.at);
-        let is_before =
-            decision.at < previous.sent_at || same_instant.any(|event| event.what == EventKind::Sent(*previous));
-        (!is_before && steps::runs_again(self.trace, previous.agent, decision.at)).then_some(decision)
+        if self.is_sent_after(previous, decision) {
+            return None;
+        }
+        steps::runs_again(self.trace, previous.agent, decision.at).then_some(decision)
+    }
+
+    fn is_sent_after(self, request: &Message, decision: &HarnessStep) -> bool {
+        if request.sent_at > decision.at {
+            return true;
+        }
+
+        // If both have the same time, only the order of events tells which came first.
+        let next_event_index = decision.after_events as usize;
+        (next_event_index..)
+            .map_while(|index| self.trace.event(index))
+            .take_while(|event| event.at == decision.at)
+            .any(|event| event.what == EventKind::Sent(*request))
     }
 
     /// The person's decision about an agent's operation, if they have made one.
-    pub(super) fn decision(self, agent: AgentId) -> Option<Cause> {
+    pub(super) fn decision_of_person(self, agent: AgentId) -> Option<Cause> {
         let decision = steps::decision(self.trace, agent, self.world.at)?;
         let clause = match (decision.what, self.trace.spec().person_waits()) {
             (StepKind::PersonDecides { found: Some(effect), is_accepted: true }, Some(wait)) => {

@@ -11,45 +11,62 @@ use super::{History, sentence};
 const EFFECTS_COMPARED: usize = 16;
 
 impl History<'_> {
-    /// Why the tasks reached the service more than once. `None` if there is only the reason for `latest`.
-    pub(super) fn headline_of_repeats(self, latest: &Charge) -> Option<String> {
+    /// Why the tasks reached the service more than once. `None` if fewer than two duplicates are found, because the
+    /// latest duplicate's own headline is then enough.
+    pub(super) fn headline_of_repeats(self, latest_duplicate: &Charge) -> Option<String> {
         // An effect with `nth == 0` was in the ledger before the run started.
-        let of_run = self.world.ledger.iter().filter(|charge| charge.nth > 0);
-        let mut effects: Vec<&Charge> = of_run.take(EFFECTS_COMPARED).collect();
-        let is_partial = effects.last().map(|charge| charge.id) != self.world.ledger.last().map(|charge| charge.id);
+        let effects_of_run = self.world.ledger.iter().filter(|charge| charge.nth > 0);
+        let effects: Vec<&Charge> = effects_of_run.take(EFFECTS_COMPARED).collect();
+        let is_truncated = effects.last().map(|charge| charge.id) != self.world.ledger.last().map(|charge| charge.id);
 
-        // In sending order, an earlier request explains why a later one exists.
-        effects.sort_by_key(|charge| (charge.task, charge.request.map(|id| (self.as_sent(id).id, id))));
-        let mut reasons = Vec::new();
-        for (index, effect) in effects.iter().enumerate() {
-            let earlier = effects[..index].iter().copied().filter(|other| other.task == effect.task);
-            if let Some(repeated) = self.repeated_by(effect, earlier) {
-                reasons.push(self.explain_repeat(repeated, effect).reason);
-            }
-        }
+        let mut reasons = self.reasons_for_duplicates(effects);
         if reasons.len() < 2 {
             return None;
         }
 
         // In a long ledger, the latest duplicate may not have been among those compared.
-        if is_partial && let Some(repeated) = self.effect_repeated_by(latest) {
-            reasons.push(self.explain_repeat(repeated, latest).reason);
+        if is_truncated && let Some(earlier) = self.earlier_effect_from_closest_sender(latest_duplicate) {
+            reasons.push(self.explain_repeat(earlier, latest_duplicate).reason);
         }
-        Some(sentence(&joined(&reasons)))
+        Some(sentence(&combined_clause(&reasons)))
+    }
+
+    /// A reason for each effect but the first of its task.
+    fn reasons_for_duplicates(self, mut effects: Vec<&Charge>) -> Vec<Reason> {
+        // The ledger's order would not do: a late request 1 takes effect after request 2, but is the reason for it.
+        // So sort each task's effects by when their requests were sent, with a copy right after its original.
+        effects.sort_by_key(|charge| (charge.task, charge.request.map(|id| (self.original_request(id).id, id))));
+
+        let mut reasons = Vec::new();
+        for (index, effect) in effects.iter().enumerate() {
+            let sent_earlier = effects[..index].iter().copied().filter(|other| other.task == effect.task);
+            if let Some(earlier) = self.effect_from_closest_sender(effect, sent_earlier) {
+                reasons.push(self.explain_repeat(earlier, effect).reason);
+            }
+        }
+        reasons
     }
 }
 
-/// Joins the clauses of the first two reasons that differ in more than the number of a message.
-fn joined(reasons: &[Reason]) -> String {
-    let is_alike = |one: &Reason, other: &Reason| (one.agent, one.trigger) == (other.agent, other.trigger);
+/// Joins the first reason and the next one that is not like it.
+fn combined_clause(reasons: &[Reason]) -> String {
     let first = &reasons[0];
-    let mut others = reasons.iter().filter(|reason| !is_alike(reason, first));
-    let Some(second) = others.next() else {
-        // A clause such as `the network delivered request 1 three times` already covers every duplicate.
-        let is_said = reasons.iter().all(|reason| reason.clause == first.clause);
-        return if is_said { first.clause.clone() } else { format!("{}, and the same happened again", first.clause) };
-    };
+    let mut unlike_first = reasons.iter().filter(|reason| !are_alike(reason, first));
+    if let Some(second) = unlike_first.next() {
+        let has_third = unlike_first.any(|reason| !are_alike(reason, second));
+        let more = if has_third { ", among other causes" } else { "" };
+        return format!("{}; also, {}{more}", first.clause, second.clause);
+    }
 
-    let more = if others.any(|third| !is_alike(third, second)) { ", among other causes" } else { "" };
-    format!("{}; also, {}{more}", first.clause, second.clause)
+    if reasons.iter().all(|reason| reason.clause == first.clause) {
+        // A clause such as `the network delivered request 1 three times` already covers every duplicate.
+        first.clause.clone()
+    } else {
+        format!("{}, and the same happened again", first.clause)
+    }
+}
+
+/// Whether one agent met the same kind of trouble twice, as in `response 1 was lost` and `response 2 was lost`.
+fn are_alike(one: &Reason, other: &Reason) -> bool {
+    one.agent == other.agent && one.trigger == other.trigger
 }

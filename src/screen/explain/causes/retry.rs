@@ -1,7 +1,15 @@
 //! Why a task reached the service more than once.
 //!
-//! Given two effects of one task, it looks at their requests. One request was delivered twice, two agents each sent
-//! one, or one agent retried. A retry is explained by its [`Interval`]: the agent's events since its previous request.
+//! The requests behind two effects of one task show one of three cases:
+//!
+//! | Case | Example |
+//! |---|---|
+//! | One request arrived twice | `the network delivered request 1 twice` |
+//! | Two agents each sent a request | `agent 1 and agent 2 both worked on task-42` |
+//! | One agent sent two requests | `response 1 was lost, so the agent retried` |
+//!
+//! The last case is explained by an [`Interval`], which is the agent's events between two requests, and often by an
+//! [`Obstacle`], which is whatever kept the earlier request from getting a successful response.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
@@ -23,10 +31,13 @@ pub(super) struct Repeat {
 }
 
 impl Repeat {
+    const fn new(agent: AgentId, trigger: Trigger, clause: String, causes: Vec<Cause>) -> Self {
+        Self { reason: Reason { agent, trigger, clause }, causes }
+    }
+
     /// For a recording that lacks one of the requests.
     fn unexplained() -> Self {
-        let clause = "the task was sent again".to_owned();
-        Self { reason: Reason { agent: AgentId::default(), trigger: Trigger::Unknown, clause }, causes: Vec::new() }
+        Self::new(AgentId::default(), Trigger::Unknown, "the task was sent again".to_owned(), Vec::new())
     }
 }
 
@@ -52,119 +63,141 @@ pub(super) enum Trigger {
     NeedlessRepeat { has_succeeded: bool },
 }
 
+/// A request that took effect, and that its agent sent again all the same.
+struct RepeatedRequest<'a> {
+    request: &'a Message,
+    effect: &'a Charge,
+    /// Whether the service forgot the request's pinned key while the harness still relied on it.
+    key_expired_early: bool,
+}
+
 impl<'a> History<'a> {
     pub(super) fn explain_repeat(self, original: &Charge, duplicate: &Charge) -> Repeat {
-        let Some((one, other)) = original.request.zip(duplicate.request) else {
+        let (Some(original_delivery), Some(duplicate_delivery)) = (original.request, duplicate.request) else {
             return Repeat::unexplained();
         };
-        // `as_sent` maps a copy to the request that the agent sent, so equal IDs mean one request delivered twice.
-        let mut requests = [self.as_sent(one), self.as_sent(other)];
-        requests.sort_by_key(|request| request.id);
-        let [first, second] = requests;
+        let [first, second] = self.originals_in_sending_order(original_delivery, duplicate_delivery);
+
         if first.id == second.id {
-            self.redelivery(first, one.max(other))
-        } else if first.agent == second.agent {
-            let effect = if self.as_sent(one).id == first.id { original } else { duplicate };
-            self.explain_retry(first, effect, second, self.has_outlived_key(original, duplicate))
-        } else {
+            // A copy is made after its original, so it has the higher ID.
+            let copy = original_delivery.max(duplicate_delivery);
+            return self.explain_redelivery(first, copy);
+        }
+        if first.agent != second.agent {
             let task = &self.trace.task_of(second.agent).id;
             let clause = format!("{} and {} both worked on {task}", first.agent, second.agent);
             let causes = vec![Cause::of_sender(second, &clause)];
-            Repeat { reason: Reason { agent: second.agent, trigger: Trigger::OtherAgent, clause }, causes }
+            return Repeat::new(second.agent, Trigger::OtherAgent, clause, causes);
         }
+
+        // A late first request takes effect after its retry, so its effect is the duplicate.
+        let effect = if self.original_request(original_delivery).id == first.id { original } else { duplicate };
+        let key_expired_early = self.has_key_expired_early(original, duplicate);
+        self.explain_retry(&RepeatedRequest { request: first, effect, key_expired_early }, second)
     }
 
-    fn redelivery(self, request: &Message, copy: MessageId) -> Repeat {
+    fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
         // Only a request that goes through a queue has a lease: the time after which the queue delivers it again.
         let lease = self.trace.lease_of(request);
         // The network makes all its copies at once. A queue can make another at any later time.
-        let last = if lease.is_some() { self.world.at } else { self.trace.message(copy).sent_at };
-        let sent = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= last);
-        let is_delivery = |message: &&Message| self.as_sent(message.id).id == request.id && self.has_arrived(message);
-        let deliveries = sent.filter(is_delivery).count();
-        let times = times(deliveries);
+        let copied_until = if lease.is_some() { self.world.at } else { self.trace.message(copy).sent_at };
+        let messages = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= copied_until);
+        let deliveries = messages
+            .filter(|message| self.original_request(message.id).id == request.id && self.has_arrived(message))
+            .count();
+
+        let times = times_in_words(deliveries);
         let name = message_name(self.trace, request);
         let clause = match lease {
             Some(lease) => format!("no response came within {}, so the queue delivered {name} {times}", lease.human()),
             None => format!("the network delivered {name} {times}"),
         };
         let causes = vec![Cause::new(self.trace.message(copy).sent_at, Place::Arrow(copy), &clause)];
-        Repeat { reason: Reason { agent: request.agent, trigger: Trigger::Redelivery { deliveries }, clause }, causes }
+        Repeat::new(request.agent, Trigger::Redelivery { deliveries }, clause, causes)
     }
 
-    /// Why an agent went on after `first`, which led to `effect`. `trusts_key` says that its harness overstated the
-    /// key's lifetime.
-    fn explain_retry(self, first: &'a Message, effect: &Charge, second: &Message, trusts_key: bool) -> Repeat {
-        let mut intervals = self.intervals_after(first).take_while(|interval| interval.request.id <= second.id);
-        let Some(next) = intervals.next() else { return Repeat::unexplained() };
-        let mut repeat = self.explain_interval(first, effect, &next, trusts_key);
+    /// Why an agent sent `second` after `first`. Both requests took effect.
+    fn explain_retry(self, first: &RepeatedRequest<'a>, second: &Message) -> Repeat {
+        let mut intervals = self.intervals_after(first.request).take_while(|interval| interval.request.id <= second.id);
+        let Some(first_interval) = intervals.next() else { return Repeat::unexplained() };
+        let mut repeat = self.explain_interval(first, &first_interval);
 
         // `second` may not be the next request. For example, the agent's retry is lost, and a restart then sends the
         // request that takes effect. Both reasons are given.
-        if let Some(later) = intervals.last().filter(|later| later.initiator != next.initiator) {
-            let mut last = self.explain_interval(first, effect, &later, trusts_key);
-            repeat.causes.extend(last.causes.pop());
-            repeat.reason.clause = format!("{}; later, {}", repeat.reason.clause, last.reason.clause);
+        if let Some(last_interval) = intervals.last()
+            && last_interval.initiator != first_interval.initiator
+        {
+            let mut later = self.explain_interval(first, &last_interval);
+            repeat.causes.extend(later.causes.pop());
+            repeat.reason.clause = format!("{}; later, {}", repeat.reason.clause, later.reason.clause);
         }
         repeat
     }
 
-    /// Why the request that ends an interval was sent, although `first` led to `effect`.
-    fn explain_interval(self, first: &Message, effect: &Charge, interval: &Interval<'a>, trusts_key: bool) -> Repeat {
-        let Interval { previous, request, initiator, .. } = *interval;
-        let agent = agent_name(self.trace, first.agent);
-        let name = self.trace.message_label(first.id);
-        let is_sdk_retry = initiator == Initiator::Sdk;
-        let who = if is_sdk_retry { "the SDK" } else { &agent };
+    /// Why the request that ends an interval was sent. The causes are the previous request's obstacle, if it had one,
+    /// and then the decision to send again.
+    fn explain_interval(self, first: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Repeat {
+        let Interval { previous, request: retry, initiator, .. } = *interval;
+        let agent_id = first.request.agent;
+        let agent = agent_name(self.trace, agent_id);
+        let first_name = self.trace.message_label(first.request.id);
         let obstacle = self.obstacle(previous);
-        let retried = |clause: &str| Cause::of_sender(request, clause);
         let mut causes = Vec::from_iter(obstacle.as_ref().map(Obstacle::cause));
 
-        let (trigger, clause) = if let Some(decision) = self.decision_between(previous, request) {
-            let clause = format!("the person looked before {name} took effect, and chose \"failed\"");
+        if let Some(decision) = self.decision_between(previous, retry) {
+            let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
             causes.push(Cause::new(decision.at, Place::Step(*decision), &clause));
-            (Trigger::Person, clause)
-        } else if let Some(restart) = interval.restart {
+            return Repeat::new(agent_id, Trigger::Person, clause, causes);
+        }
+
+        if let Some(restart) = interval.restart {
             if self.end_of_wait(previous).is_some_and(|end| matches!(end.what, EventKind::HarnessCrashed { .. })) {
-                // The restart's clause stands for the crash, which needs no cause of its own.
+                // The obstacle is the crash itself, which the restart's clause already covers.
                 causes.clear();
             }
-            let clause = self.restart_clause(restart, &name, trusts_key);
+            let clause = self.restart_clause(restart, &first_name, first.key_expired_early);
             causes.push(Cause::of_agent(restart, &clause));
-            (Trigger::Restart, clause)
-        } else if let Some(end) = interval.lookup {
-            let miss = self.lookup_miss(end, effect);
-            let clause = format!("{}, so {agent} retried", miss.clause(&name, &self.trace.effect_id(effect.id)));
-            causes.push(Cause::of_agent(end, &clause));
-            (Trigger::Lookup(miss), clause)
-        } else if let Some(obstacle) = obstacle {
-            let decision = if trusts_key {
+            return Repeat::new(agent_id, Trigger::Restart, clause, causes);
+        }
+
+        if let Some(lookup_end) = interval.lookup_end {
+            let miss = self.lookup_miss(lookup_end, first.effect);
+            let effect_name = self.trace.effect_id(first.effect.id);
+            let clause = format!("{}, so {agent} retried", miss.clause(&first_name, &effect_name));
+            causes.push(Cause::of_agent(lookup_end, &clause));
+            return Repeat::new(agent_id, Trigger::Lookup(miss), clause, causes);
+        }
+
+        let is_sdk_retry = initiator == Initiator::Sdk;
+        let sender = if is_sdk_retry { "the SDK" } else { &agent };
+        if let Some(obstacle) = obstacle {
+            let decision = if first.key_expired_early {
                 "the harness trusted the service to remember the key, and resent".to_owned()
             } else {
-                format!("{agent} could not know whether {name} had taken effect, and retried")
+                format!("{agent} could not know whether {first_name} had taken effect, and retried")
             };
             causes.push(match self.end_of_wait(previous) {
                 Some(end) if !is_sdk_retry => Cause::of_agent(end, &decision),
-                _ => retried(&format!("the SDK sent the request again, without telling {agent}")),
+                _ => Cause::of_sender(retry, &format!("the SDK sent the request again, without telling {agent}")),
             });
             let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry };
-            (trigger, format!("{}, so {who} retried", obstacle.clause))
-        } else {
-            // There was no obstacle, so a wait that had ended by then had ended in success.
-            let has_succeeded = self.end_of_wait(previous).is_some_and(|end| end.at <= request.sent_at);
-            let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
-            let clause = format!("{who} repeated {} {when}", self.trace.message_label(previous.id));
-            causes.push(retried(&clause));
-            (Trigger::NeedlessRepeat { has_succeeded }, clause)
-        };
-        Repeat { reason: Reason { agent: first.agent, trigger, clause }, causes }
+            return Repeat::new(agent_id, trigger, format!("{}, so {sender} retried", obstacle.clause), causes);
+        }
+
+        // Nothing went wrong with the previous request. It had either succeeded, or was still waiting for its response.
+        let has_succeeded = self.end_of_wait(previous).is_some_and(|end| end.at <= retry.sent_at);
+        let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
+        let clause = format!("{sender} repeated {} {when}", self.trace.message_label(previous.id));
+        causes.push(Cause::of_sender(retry, &clause));
+        Repeat::new(agent_id, Trigger::NeedlessRepeat { has_succeeded }, clause, causes)
     }
 
     /// Why an agent that had restarted sent its request again.
-    fn restart_clause(self, restart: &Event, request: &str, trusts_key: bool) -> String {
+    fn restart_clause(self, restart: &Event, request: &str, key_expired_early: bool) -> String {
         let agent = agent_name(self.trace, restart.agent);
         let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
-        if self.trace.spec().key_of(restart.agent).pin().is_none() {
+        let has_record = self.trace.spec().key_of(restart.agent).pin().is_some();
+        if !has_record {
             return if repeats_turn {
                 format!("a later step failed, so {agent} ran the operation again")
             } else {
@@ -173,7 +206,7 @@ impl<'a> History<'a> {
         }
 
         let restarted = if repeats_turn { "repeated its turn" } else { "restarted" };
-        if trusts_key {
+        if key_expired_early {
             format!("{agent} {restarted} and resent the key, trusting the service to remember it")
         } else {
             format!("{agent} {restarted}, and its record had no response to {request}")
@@ -181,22 +214,26 @@ impl<'a> History<'a> {
     }
 
     /// Whether the service had forgotten a pinned key between two effects, sooner than the harness assumed.
-    fn has_outlived_key(self, original: &Charge, duplicate: &Charge) -> bool {
+    fn has_key_expired_early(self, original: &Charge, duplicate: &Charge) -> bool {
         let Some(pin) = self.trace.spec().key_of(duplicate.agent).pin() else { return false };
         let contract = &self.trace.scenario().contract;
-        // How long the service keeps a key. `None` means for ever.
-        let kept = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
-        let apart = original.at.max(duplicate.at).since(original.at.min(duplicate.at));
-        original.key == duplicate.key && kept.is_some_and(|kept| kept < pin.key_lifetime && kept <= apart)
+        let limit = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
+        // Without a limit, the service keeps its keys for ever.
+        let Some(retention) = limit else { return false };
+
+        let time_between = original.at.max(duplicate.at).since(original.at.min(duplicate.at));
+        let has_expired = retention <= time_between;
+        let is_shorter_than_assumed = retention < pin.key_lifetime;
+        original.key == duplicate.key && has_expired && is_shorter_than_assumed
     }
 }
 
-/// How often, in words that can follow the number of a request.
-fn times(count: usize) -> String {
-    const WORDS: [&str; 8] = ["three", "four", "five", "six", "seven", "eight", "nine", "ten"];
+/// `twice` or `three times`. It never starts with a digit, which would read as `delivered request 1 3 times`.
+fn times_in_words(count: usize) -> String {
+    const THREE_TO_TEN: [&str; 8] = ["three", "four", "five", "six", "seven", "eight", "nine", "ten"];
     match count {
         0..=2 => "twice".to_owned(),
-        3..=10 => format!("{} times", WORDS[count - 3]),
+        3..=10 => format!("{} times", THREE_TO_TEN[count - 3]),
         _ => format!("a total of {count} times"),
     }
 }

@@ -17,8 +17,8 @@ pub(super) struct Obstacle {
     pub(super) problem: Problem,
     /// Such as `response 1 was lost`.
     pub(super) clause: String,
-    /// Who timed out because of it, if anyone did.
-    timed_out: Option<String>,
+    /// Such as `the agent` or `the SDK`. `None` if the wait ended with a response or a crash.
+    who_timed_out: Option<String>,
 }
 
 /// An obstacle in a form that can be compared: `response 1 was lost` and `response 2 was lost` are the same problem.
@@ -30,13 +30,16 @@ pub(super) enum Problem {
     Error,
     NoConnection,
     Reset,
-    Outage,
+    RefusedInOutage,
     Refused(Refusal),
     ServiceCrashed,
-    ServiceDown,
-    /// The request had this delay, if any.
-    StillWorking(Option<SimDuration>),
+    DroppedInOutage,
+    /// The service had not finished at the timeout. There is a `request_delay` if the request also arrived late.
+    StillWorking {
+        request_delay: Option<SimDuration>,
+    },
     Lost(Leg),
+    /// The message was not delayed, but the timeout came before it arrived.
     StillInFlight(Leg),
     /// The delay is known once the message has arrived.
     Delayed(Leg, Option<SimDuration>),
@@ -51,11 +54,11 @@ pub(super) enum Leg {
 
 impl Obstacle {
     const fn new(at: Time, place: Place, problem: Problem, clause: String) -> Self {
-        Self { at, place, problem, clause, timed_out: None }
+        Self { at, place, problem, clause, who_timed_out: None }
     }
 
     pub(super) fn cause(&self) -> Cause {
-        match &self.timed_out {
+        match &self.who_timed_out {
             Some(who) => Cause::new(self.at, self.place, &format!("{}, so {who} timed out", self.clause)),
             None => Cause::new(self.at, self.place, &self.clause),
         }
@@ -65,6 +68,7 @@ impl Obstacle {
 impl<'a> History<'a> {
     /// The event that ended the wait for a request: a response, a timeout or a crash.
     pub(super) fn end_of_wait(self, request: &'a Message) -> Option<&'a Event> {
+        // An SDK can send several calls within one attempt. `Resending` means that it has given up on one of them.
         let Payload::Request { attempt: own_attempt, call: own_call, .. } = request.payload else { return None };
         self.events_after(request).find(|event| match event.what {
             EventKind::TimedOut { attempt } | EventKind::Resending { attempt, .. } => attempt == own_attempt,
@@ -81,31 +85,32 @@ impl<'a> History<'a> {
         let end = self.end_of_wait(request)?;
         let agent = agent_name(self.trace, request.agent);
         match end.what {
-            EventKind::Arrived(id) => self.bad_response(self.trace.message(id), end.at),
+            EventKind::Arrived(id) => self.obstacle_in_response(self.trace.message(id), end.at),
             EventKind::HarnessCrashed { .. } => {
                 let clause = format!("{agent} crashed while it waited for a response");
                 Some(Obstacle::new(end.at, Place::Agent(*end), Problem::AgentCrashed, clause))
             }
-            EventKind::Resending { .. } => Some(self.silence(request, end, "the SDK".to_owned())),
-            _ => Some(self.silence(request, end, agent)),
+            EventKind::Resending { .. } => Some(self.obstacle_at_timeout(request, end, "the SDK".to_owned())),
+            _ => Some(self.obstacle_at_timeout(request, end, agent)),
         }
     }
 
-    fn bad_response(self, response: &Message, at: Time) -> Option<Obstacle> {
-        let Payload::Response { answer, to, .. } = response.payload else { return None };
+    /// `None` if the response is a success.
+    fn obstacle_in_response(self, response: &Message, arrived_at: Time) -> Option<Obstacle> {
+        let Payload::Response { answer, to: request_id, .. } = response.payload else { return None };
         // Name the message that this response answers. If the network delivered the request twice, the copy may have
         // been refused while the original succeeded.
-        let name = message_name(self.trace, self.trace.message(to));
+        let name = message_name(self.trace, self.trace.message(request_id));
         let events = self.trace.events_at(response.sent_at).iter().map(|event| event.what);
-        let mut of_request = events.filter(|what| what.message() == Some(to));
-        let committed = of_request.clone().any(|what| matches!(what, EventKind::Committed { .. }));
+        let mut events_about_request = events.filter(|what| what.message() == Some(request_id));
+        let took_effect = events_about_request.clone().any(|what| matches!(what, EventKind::Committed { .. }));
 
         let (problem, clause) = match answer {
             Response::Success { .. } => return None,
             Response::Error { replayed: true } => {
                 (Problem::StoredError, format!("the service returned a stored error for {name}"))
             }
-            Response::Error { .. } if committed => {
+            Response::Error { .. } if took_effect => {
                 (Problem::ErrorAfterEffect, format!("the service ran {name} but returned an error"))
             }
             Response::Error { .. } => (Problem::Error, format!("the service returned an error for {name}")),
@@ -113,33 +118,38 @@ impl<'a> History<'a> {
             Response::Broken { refused: false } => {
                 (Problem::Reset, format!("the connection for {name} was {}", RESET.long))
             }
-            Response::Refused(_) if self.met_outage(to) => {
-                (Problem::Outage, format!("the service was {} when {name} arrived", UNAVAILABLE.long))
+            Response::Refused(_) if self.arrived_during_outage(request_id) => {
+                (Problem::RefusedInOutage, format!("the service was {} when {name} arrived", UNAVAILABLE.long))
             }
             Response::Refused(refusal) => (Problem::Refused(refusal), refusal_clause(refusal, &name)),
         };
 
-        // A recording may show only the response, and not what the service did.
-        let was_observed = of_request.any(|what| matches!(what, EventKind::Failed { .. } | EventKind::Refused { .. }));
-        let (at, place) =
-            if was_observed { (response.sent_at, Place::Service(to)) } else { (at, Place::Arrow(response.id)) };
+        // Point at the service's failure or refusal. If there is no such event, as in a recording that shows only the
+        // response, point at the response's arrow.
+        let has_service_event =
+            events_about_request.any(|what| matches!(what, EventKind::Failed { .. } | EventKind::Refused { .. }));
+        let (at, place) = if has_service_event {
+            (response.sent_at, Place::Service(request_id))
+        } else {
+            (arrived_at, Place::Arrow(response.id))
+        };
         Some(Obstacle::new(at, place, problem, clause))
     }
 
     /// Why no response to a request had arrived when `who` timed out.
-    fn silence(self, request: &'a Message, timeout: &Event, who: String) -> Obstacle {
+    fn obstacle_at_timeout(self, request: &'a Message, timeout: &Event, who: String) -> Obstacle {
         let deadline = timeout.at;
         let name = message_name(self.trace, request);
         let waited = deadline.since(request.sent_at).human();
 
         // Follow the request to the service and back. Each step that it took in time replaces the earlier obstacle.
         let arrived_in_time = request.arrives_at().is_some_and(|at| at <= deadline);
-        let mut latest = if arrived_in_time { None } else { self.undelivered(request, &waited) };
+        let mut obstacle = if arrived_in_time { None } else { self.obstacle_in_network(request, &waited) };
         for event in self.events_after(request).take_while(|event| event.at <= deadline) {
             let is_about_request = event.what.message() == Some(request.id);
-            latest = match event.what {
+            obstacle = match event.what {
                 EventKind::Sent(response) if response.answers() == Some(request.id) => {
-                    self.undelivered(&response, &waited)
+                    self.obstacle_in_network(&response, &waited)
                 }
                 EventKind::ServiceCrashed { .. } if is_about_request => {
                     let clause = "the service crashed before it responded".to_owned();
@@ -147,7 +157,7 @@ impl<'a> History<'a> {
                 }
                 EventKind::Unheard { .. } if is_about_request => {
                     let clause = format!("the service was down when {name} arrived");
-                    Some(Obstacle::new(event.at, Place::Service(request.id), Problem::ServiceDown, clause))
+                    Some(Obstacle::new(event.at, Place::Service(request.id), Problem::DroppedInOutage, clause))
                 }
                 EventKind::Began { .. } | EventKind::Held { .. } if is_about_request => {
                     Some(self.still_working(request, timeout, &name, &waited))
@@ -156,10 +166,10 @@ impl<'a> History<'a> {
             };
         }
 
-        let obstacle = latest.unwrap_or_else(|| {
+        let obstacle = obstacle.unwrap_or_else(|| {
             Obstacle::new(deadline, Place::Agent(*timeout), Problem::Unexplained, format!("{name} got no response"))
         });
-        Obstacle { timed_out: Some(who), ..obstacle }
+        Obstacle { who_timed_out: Some(who), ..obstacle }
     }
 
     /// The obstacle of a request that the service had not finished at the timeout. It also names a late arrival.
@@ -172,11 +182,11 @@ impl<'a> History<'a> {
             Some(delay) => format!("{name} took {} to arrive, and the service was still working on it", delay.human()),
             None => format!("the service was still working on {name} after {waited}"),
         };
-        Obstacle::new(timeout.at, Place::Agent(*timeout), Problem::StillWorking(delay), clause)
+        Obstacle::new(timeout.at, Place::Agent(*timeout), Problem::StillWorking { request_delay: delay }, clause)
     }
 
     /// What kept a message from arriving in time. `None` if a log does not show that.
-    fn undelivered(self, message: &Message, waited: &str) -> Option<Obstacle> {
+    fn obstacle_in_network(self, message: &Message, waited: &str) -> Option<Obstacle> {
         if self.trace.is_unseen(message.id) {
             return None;
         }
@@ -185,7 +195,6 @@ impl<'a> History<'a> {
         let leg = if message.is_outbound() { Leg::Request } else { Leg::Response };
         let (problem, clause) = match message.arrives_at() {
             None => (Problem::Lost(leg), format!("{name} was lost")),
-            // The message had its normal speed, and the timeout came first all the same.
             Some(_) if self.trace.is_on_time(message) => {
                 (Problem::StillInFlight(leg), format!("{name} was still in flight after {waited}"))
             }

@@ -12,13 +12,17 @@ impl CodeView {
     pub(crate) fn of_game(game: &Game, at: Time) -> Self {
         let trace = game.trace();
         let mut listing = harness::listing(&game.fullest_run(), &trace.scenario().task);
-        // The player chooses the model's words, so a retry may have the same ones.
+
+        // The usual line, `if attempt >= 2: args = new_args()`, says that every retry is reworded. In a game, the
+        // player decides that.
         if game.challenge().rules().offers_trick(Trick::Reword)
-            && let Some(statement) = listing.iter_mut().find(|statement| statement.step == Step::Drift)
+            && let Some(statement) = listing.iter_mut().find(|statement| statement.step == Step::NewArgs)
         {
             "  args = model.write_call()".clone_into(&mut statement.text);
         }
+
         let current = harness::current_step(trace, &Snapshot::at(trace, at));
-        Self::generated("Harness code", diff(listing, None, current), None)
+        let previous_listing = None;
+        Self::generated("Harness code", diff(listing, previous_listing, current), None)
     }
 }

@@ -1,6 +1,7 @@
 //! Finds the line of generated code that has caused harm in a run, up to the clock.
 //!
-//! A line that is merely risky is not marked: the same code has no mark in a run that goes well.
+//! A line that is merely risky is not marked: the same code has no mark in a run that goes well. For example,
+//! `key = new_key()` gets the note `new every time` only once two keys have led to two charges.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::contract::{KeyRecording, Keys};
@@ -10,12 +11,12 @@ use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{EventKind, Snapshot, Trace};
 
 use super::{harness, service};
-use crate::explain::causes::History;
+use crate::explain::causes::{History, have_same_key};
 
 pub(super) struct Flaw<Step> {
     pub(super) step: Step,
     /// The note beside the line, such as `new every time` beside `key = new_key()`.
-    pub(super) words: &'static str,
+    pub(super) note: &'static str,
 }
 
 /// The first effect that happened twice.
@@ -33,71 +34,82 @@ impl<'a> Repeat<'a> {
         let original = world.ledger.iter().find(|charge| charge.task == duplicate.task)?;
         Some(Self { original, duplicate })
     }
-
-    fn has_one_key(&self) -> bool {
-        self.duplicate.key.is_some() && self.duplicate.key == self.original.key
-    }
 }
 
-/// The line because of which a service that honours keys could not recognise a repeat, or that skipped an operation.
+/// The line of the harness that sent a repeat without the first request's key, or that wrongly skipped an operation.
 pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<harness::Step>> {
     if !world.is_duplicate() && harness::has_skipped_an_operation(trace, world) {
-        return Some(Flaw { step: harness::Step::Cache, words: "wrong" });
+        return Some(Flaw { step: harness::Step::Cache, note: "wrong" });
     }
 
-    let repeat = Repeat::first_in(world)?;
-    // The code is that of the first agent.
+    let Repeat { original, duplicate } = Repeat::first_in(world)?;
+    // The code on screen is that of the first agent, so it cannot be blamed for an agent with another strategy.
     let strategy = trace.strategy_of(AgentId::default());
-    let ran_this_code =
-        [repeat.original, repeat.duplicate].iter().all(|charge| trace.strategy_of(charge.agent) == strategy);
-    if repeat.has_one_key() || !ran_this_code || !trace.scenario().contract.stores_keys() {
+    if trace.strategy_of(original.agent) != strategy || trace.strategy_of(duplicate.agent) != strategy {
+        return None;
+    }
+    let is_fault_of_service = have_same_key(original, duplicate) || !trace.scenario().contract.stores_keys();
+    if is_fault_of_service {
         return None;
     }
 
-    let has_two_keys = repeat.original.key.is_some() && repeat.duplicate.key.is_some();
-    let loses_key = || History { trace, world }.has_lost_key_in_crash(repeat.original, repeat.duplicate);
-    let words = match strategy.key {
-        KeyPolicy::None => return Some(Flaw { step: harness::Step::Call, words: "no key" }),
-        KeyPolicy::AfterFirst if !has_two_keys => "none at first",
-        _ if !has_two_keys => return None,
+    if strategy.key == KeyPolicy::None {
+        return Some(Flaw { step: harness::Step::Call, note: "no key" });
+    }
+    if original.key.is_none() || duplicate.key.is_none() {
+        return match strategy.key {
+            KeyPolicy::AfterFirst => Some(Flaw { step: harness::key_step(trace.spec()), note: "none at first" }),
+            // The code makes a key for every attempt, so something else dropped it, such as an SDK's own retry.
+            _ => None,
+        };
+    }
+
+    // The two effects have different keys.
+    let history = History { trace, world };
+    let note = match strategy.key {
         KeyPolicy::PerAttempt => "new every time",
-        KeyPolicy::PerRun if loses_key() => "lost in a crash",
+        KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => "lost in a crash",
         KeyPolicy::PerRun => "new in each run",
         KeyPolicy::PerIntent if trace.spec().key().is_hashed() => "new if reworded",
-        KeyPolicy::PerIntent | KeyPolicy::AfterFirst => return None,
+        KeyPolicy::PerIntent | KeyPolicy::AfterFirst | KeyPolicy::None => return None,
     };
-    Some(Flaw { step: harness::key_step(trace.spec()), words })
+    Some(Flaw { step: harness::key_step(trace.spec()), note })
 }
 
-/// The line because of which the service repeated an effect under one key, or kept a key without its effect.
+/// The line of the service that repeated an effect under one key, or saved a key without its effect.
 pub(super) fn of_service(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<service::Step>> {
     use service::Step::{Effect, FindKey, Save, SaveFirst};
     let contract = &trace.scenario().contract;
 
-    let Some(repeat) = Repeat::first_in(world) else {
-        // The service saved the key first, and crashed before the effect.
-        let is_lost = contract.recorded == KeyRecording::Before && world.report.is_some() && world.charged() == 0;
-        if is_lost && trace.service_actions(world.at).iter().any(|action| service_crashed_at(trace, action.at)) {
-            return Some(Flaw { step: SaveFirst, words: "its own commit" });
-        }
-        return None;
+    let Some(Repeat { original, duplicate }) = Repeat::first_in(world) else {
+        return has_lost_effect_in_crash(trace, world).then_some(Flaw { step: SaveFirst, note: "its own commit" });
     };
-    if !repeat.has_one_key() {
+    if !have_same_key(original, duplicate) {
         return None;
     }
 
     if contract.keys == Keys::Ignored {
-        return Some(Flaw { step: Effect, words: "ignores the key" });
+        return Some(Flaw { step: Effect, note: "ignores the key" });
     }
     // The repeat arrived while the first request was still running, so without a lock both passed the key check.
-    let overlapped = repeat.duplicate.at.since(repeat.original.at) < contract.processing;
+    let overlapped = duplicate.at.since(original.at) < contract.processing;
     if overlapped && !contract.locks_keys() {
-        return Some(Flaw { step: FindKey, words: "only checks" });
+        return Some(Flaw { step: FindKey, note: "only checks" });
     }
-    if contract.recorded == KeyRecording::After && service_crashed_at(trace, repeat.original.at) {
-        return Some(Flaw { step: Save, words: "a second commit" });
+    // The service crashed between the effect and saving its key, so the repeat looked new.
+    if contract.recorded == KeyRecording::After && service_crashed_at(trace, original.at) {
+        return Some(Flaw { step: Save, note: "a second commit" });
     }
     None
+}
+
+/// Whether a service that saves the key before the effect has crashed, and the agent has finished without an effect.
+fn has_lost_effect_in_crash(trace: &Trace, world: &Snapshot<'_>) -> bool {
+    let saves_key_first = trace.scenario().contract.recorded == KeyRecording::Before;
+    let has_finished_without_effect = world.report.is_some() && world.charged() == 0;
+    saves_key_first
+        && has_finished_without_effect
+        && trace.service_actions(world.at).iter().any(|action| service_crashed_at(trace, action.at))
 }
 
 fn service_crashed_at(trace: &Trace, at: Time) -> bool {

@@ -13,6 +13,9 @@
 //!   sleep(1s)
 //! return "unknown: escalate"
 //! ```
+//!
+//! Each line is generated with a [`Step`], which decides its position and its indentation. A `Reaction` is what the
+//! strategy does about the result of a call: retry, or report one of the three statuses.
 
 mod position;
 mod record;
@@ -32,39 +35,44 @@ use super::Statement;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
     /// The SDK's own retries: `sdk.max_retries = 2`.
-    Transport,
+    SdkRetries,
+    /// `op = pin("task-42", args)`, or another key that is made once.
     KeyBeforeLoop,
     Loop,
     /// The model changes the arguments of a retry: `if attempt >= 2: args = new_args()`.
-    Drift,
+    NewArgs,
     /// An earlier success is reused: `if args in succeeded: return "completed"`.
     Cache,
+    /// `key = new_key()`, or another key that is made for each attempt.
     KeyInLoop,
     /// The record refuses a call with another material argument.
-    Changed,
+    ArgsChanged,
     /// The call waits for another worker's attempt.
     InFlight,
+    /// `if op has succeeded: return "completed"`
     RecordCompleted,
+    /// `if op was always refused: return "failed"`
     RecordFailed,
     /// The record blocks a key that the service may have forgotten.
-    Expired,
+    KeyTooOld,
     Call,
     Complete,
     Fail,
     Escalate,
     Backoff,
+    /// `if lookup(args): return "completed"`
     Verify,
-    /// The record allows "failed" after a failed lookup.
-    UnverifiedWithoutEffect,
+    /// Only with a record: `if lookup failed, and nothing can have run: return "failed"`.
+    LookupFailedWithoutEffect,
     /// `if lookup failed: return ...`
-    Unverified,
-    /// The record allows "failed" after the last attempt.
+    LookupFailed,
+    /// Only with a record, and the first line after the loop: `if nothing can have run: return "failed"`.
     ExhaustedWithoutEffect,
     /// The `return` after the loop.
     Exhausted,
 }
 
-/// The most columns of a condition that has the long names of its responses.
+/// A condition that would be wider than this uses short names, such as `429` for `rate limited`.
 const CONDITION_COLUMNS: usize = 32;
 const TIMEOUT: Names = Names { explained: &[], long: "timeout", short: "timeout" };
 const LOOKUP_FAILED: Names = Names { explained: &[], long: "lookup failed", short: "lookup failed" };
@@ -77,7 +85,7 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<Step>> {
     let strategy = &run.settings().strategy;
     let mut lines = Vec::new();
     if let Some(transport) = &strategy.transport {
-        lines.push((Step::Transport, format!("sdk.max_retries = {}", transport.retries)));
+        lines.push((Step::SdkRetries, format!("sdk.max_retries = {}", transport.retries)));
     }
     if let Some(text) = key_line(run, task) {
         lines.push((key_step(run), text));
@@ -85,10 +93,10 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<Step>> {
 
     lines.push((Step::Loop, format!("for attempt in 1 to {}:", strategy.max_attempts)));
     if let Some(attempt) = first_changed_attempt(run) {
-        // A restart adds attempts.
+        // An agent that crashes and restarts can make more than `max_attempts` attempts in all.
         let is_reachable = attempt <= strategy.max_attempts.get() || strategy.crash.is_some();
         if is_reachable {
-            lines.push((Step::Drift, format!("if attempt >= {attempt}: args = new_args()")));
+            lines.push((Step::NewArgs, format!("if attempt >= {attempt}: args = new_args()")));
         }
     }
     match strategy.memo {
@@ -97,9 +105,10 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<Step>> {
         SuccessCache::ByArguments => lines.push((Step::Cache, "if args in succeeded: return \"completed\"".to_owned())),
     }
 
-    lines.push((Step::Call, call(run)));
-    lines.push((Step::Complete, exit(&results(strategy, &[Reaction::Completed]), Reaction::Completed)));
-    lines.push((Step::Backoff, sleep(strategy)));
+    lines.push((Step::Call, send_line(run)));
+    let successes = results_leading_to(strategy, &[Reaction::Completed]);
+    lines.push((Step::Complete, exit_line(&successes, Reaction::Completed)));
+    lines.push((Step::Backoff, sleep_line(strategy)));
     if let Some(query) = lookup_query(strategy.verify) {
         lines.push((Step::Verify, format!("if lookup({query}): return \"completed\"")));
     }
@@ -123,21 +132,24 @@ fn indented_statement(run: &RunSpec, step: Step, text: String) -> Statement<Step
 fn exits(strategy: &Strategy) -> Vec<(Step, String)> {
     let mut lines = Vec::new();
     for (step, reaction) in [(Step::Fail, Reaction::Fail), (Step::Escalate, Reaction::Escalate)] {
-        let results = results(strategy, &[reaction]);
+        let results = results_leading_to(strategy, &[reaction]);
         if !results.is_empty() {
-            lines.push((step, exit(&results, reaction)));
+            lines.push((step, exit_line(&results, reaction)));
         }
     }
     if let Some(reaction) = after_failed_lookup(strategy) {
-        lines.push((Step::Unverified, exit(&[LOOKUP_FAILED], reaction)));
+        lines.push((Step::LookupFailed, exit_line(&[LOOKUP_FAILED], reaction)));
     }
-    lines.push((Step::Exhausted, statement(after_last_attempt(strategy)).to_owned()));
+    lines.push((Step::Exhausted, code_for(after_last_attempt(strategy)).to_owned()));
     lines
 }
 
 /// How a failed lookup ends the task, if it does.
 fn after_failed_lookup(strategy: &Strategy) -> Option<Reaction> {
-    (strategy.verify != Verify::None && strategy.on_unverified != Reaction::Retry).then_some(strategy.on_unverified)
+    if strategy.verify == Verify::None || strategy.on_unverified == Reaction::Retry {
+        return None;
+    }
+    Some(strategy.on_unverified)
 }
 
 const fn after_last_attempt(strategy: &Strategy) -> Reaction {
@@ -151,10 +163,14 @@ const fn after_last_attempt(strategy: &Strategy) -> Reaction {
 /// The first attempt for which the model writes other arguments. A rewording does not count if the key is pinned,
 /// because the harness then sends the saved words.
 fn first_changed_attempt(run: &RunSpec) -> Option<u32> {
-    let drift = run.settings().strategy.drift.as_ref().filter(|drift| !drift.args.is_empty());
-    let sends_new_words = run.rewording().is_some() && run.key().pin().is_none();
-    // A rewording starts with the first retry. A `drift` is a strategy's setting that names its own attempt.
-    if sends_new_words { Some(2) } else { drift.map(|drift| drift.from_attempt.get()) }
+    const FIRST_RETRY: u32 = 2;
+    if run.rewording().is_some() && run.key().pin().is_none() {
+        return Some(FIRST_RETRY);
+    }
+
+    // A strategy's `drift` setting replaces some arguments from a given attempt on.
+    let drift = run.settings().strategy.drift.as_ref()?;
+    if drift.args.is_empty() { None } else { Some(drift.from_attempt.get()) }
 }
 
 /// The line that makes the key. `None` if the strategy sends no key.
@@ -176,12 +192,12 @@ fn key_line(run: &RunSpec, task: &Task) -> Option<String> {
 /// Whether the key is made before the loop or in it.
 pub(super) fn key_step(run: &RunSpec) -> Step {
     let strategy = &run.settings().strategy;
-    let is_made_again = matches!(strategy.key, KeyPolicy::PerAttempt | KeyPolicy::AfterFirst);
-    let follows_change = run.key().is_hashed() && first_changed_attempt(run).is_some();
-    if is_made_again || follows_change { Step::KeyInLoop } else { Step::KeyBeforeLoop }
+    let is_made_per_attempt = matches!(strategy.key, KeyPolicy::PerAttempt | KeyPolicy::AfterFirst);
+    let hashes_changing_args = run.key().is_hashed() && first_changed_attempt(run).is_some();
+    if is_made_per_attempt || hashes_changing_args { Step::KeyInLoop } else { Step::KeyBeforeLoop }
 }
 
-fn call(run: &RunSpec) -> String {
+fn send_line(run: &RunSpec) -> String {
     let Scenario { strategy, contract, .. } = &**run.settings();
     let arguments = match run.key().pin() {
         // The service takes no keys, and the harness knows that.
@@ -193,7 +209,7 @@ fn call(run: &RunSpec) -> String {
     format!("send({arguments})  # waits {}", strategy.timeout.human())
 }
 
-fn sleep(strategy: &Strategy) -> String {
+fn sleep_line(strategy: &Strategy) -> String {
     let mut arguments = vec![strategy.backoff.human()];
     if strategy.verify != Verify::None && strategy.verify_after > SimDuration::ZERO {
         arguments.push(format!("until {} after the call", strategy.verify_after.human()));
@@ -209,7 +225,10 @@ fn with_joined_units(text: &str) -> String {
     let mut joined = String::new();
     for word in text.split(' ') {
         let is_unit = ["ms", "s", "min", "h"].contains(&word.trim_end_matches(','));
-        joined.extend([if is_unit || joined.is_empty() { "" } else { " " }, word]);
+        if !joined.is_empty() && !is_unit {
+            joined.push(' ');
+        }
+        joined.push_str(word);
     }
     joined
 }
@@ -223,8 +242,8 @@ const fn lookup_query(verify: Verify) -> Option<&'static str> {
     }
 }
 
-/// The results of a call that lead to one of these reactions.
-fn results(strategy: &Strategy, reactions: &[Reaction]) -> Vec<Names> {
+/// The names of the results of a call, such as `timeout`, to which the strategy has one of these reactions.
+fn results_leading_to(strategy: &Strategy, reactions: &[Reaction]) -> Vec<Names> {
     let rules = [
         (SUCCESS, Reaction::Completed),
         (REFUSED, strategy.on_refused),
@@ -240,16 +259,19 @@ fn results(strategy: &Strategy, reactions: &[Reaction]) -> Vec<Names> {
 
 /// `timeout or server error`
 fn any_of(results: &[Names]) -> String {
-    let joined = |name: fn(&Names) -> &'static str| results.iter().map(name).collect::<Vec<_>>().join(" or ");
-    let condition = joined(|names| names.long);
-    if condition.len() <= CONDITION_COLUMNS { condition } else { joined(|names| names.short) }
+    let with_long_names = results.iter().map(|names| names.long).collect::<Vec<_>>().join(" or ");
+    if with_long_names.len() <= CONDITION_COLUMNS {
+        return with_long_names;
+    }
+    results.iter().map(|names| names.short).collect::<Vec<_>>().join(" or ")
 }
 
-fn exit(results: &[Names], reaction: Reaction) -> String {
-    format!("if {}: {}", any_of(results), statement(reaction))
+/// `if timeout or server error: return "failed"`
+fn exit_line(results: &[Names], reaction: Reaction) -> String {
+    format!("if {}: {}", any_of(results), code_for(reaction))
 }
 
-const fn statement(reaction: Reaction) -> &'static str {
+const fn code_for(reaction: Reaction) -> &'static str {
     match reaction {
         Reaction::Retry => "continue",
         Reaction::Fail => "return \"failed\"",

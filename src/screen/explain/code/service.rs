@@ -1,4 +1,17 @@
 //! A contract as the pseudocode of a request handler, and the line that the latest request has reached.
+//!
+//! For example, here is a service that honours keys, with the [`Step`] of each line:
+//!
+//! ```text
+//! seen = keys.claim(key)  # atomic                 FindKey
+//! if seen with other args: return 422              Mismatch
+//! if seen.running: return 409                      InProgress
+//! if seen.done: return seen.response  # replay     Replay
+//! in one transaction:                              Transaction
+//!   response = ledger.add(args)                    Effect
+//!   keys.save(key, response)                       Save
+//! return response                                  Respond
+//! ```
 
 use retryscope_core::model::contract::{
     InProgress, KeyRecording, Keys, Mismatch, Repeat, StoredOutcomes, UnfinishedKey,
@@ -10,16 +23,18 @@ use retryscope_core::trace::{EventKind, Refusal, Trace};
 use super::Statement;
 
 /// How many of the service's latest actions are read, which keeps the cost of a frame independent of the run's length.
-const HISTORY: usize = 16;
+const ACTIONS_SEARCHED: usize = 16;
 
 /// The role of a line, in the order of the listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
+    /// Refuses a request for having a key, or for having none.
     Validate,
     FindKey,
     Mismatch,
     InProgress,
     Replay,
+    /// Saves the key in a commit of its own, before the effect.
     SaveFirst,
     Transaction,
     Effect,
@@ -109,9 +124,11 @@ fn effect_and_key(contract: &Contract) -> Vec<Statement<Step>> {
 
 /// The line that decided the latest request, or that it is stopped at. `None` if it did not reach the handler.
 pub(super) fn current_step(trace: &Trace, now: Time) -> Option<Step> {
-    let actions = trace.service_actions(now).iter().rev().take(HISTORY);
-    let is_about_lookup = |event: &EventKind| matches!(event, any_event!(Read | ReadFailed));
-    let latest = actions.filter_map(|action| Some(action.event(trace)?.what)).find(|event| !is_about_lookup(event))?;
+    let actions = trace.service_actions(now).iter().rev().take(ACTIONS_SEARCHED);
+    let mut events = actions.filter_map(|action| Some(action.event(trace)?.what));
+    // Lookups do not run this handler. `any_event!(A | B)` matches those variants, whatever their fields.
+    let latest = events.find(|event| !matches!(event, any_event!(Read | ReadFailed)))?;
+
     match latest {
         EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(Step::Validate),
         EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(Step::Mismatch),
@@ -121,8 +138,8 @@ pub(super) fn current_step(trace: &Trace, now: Time) -> Option<Step> {
         | EventKind::Failed { replayed: true, .. } => Some(Step::Replay),
         EventKind::ServiceCrashed { .. } => {
             let contract = &trace.scenario().contract;
-            let is_after_effect = contract.stores_keys() && contract.recorded == KeyRecording::After;
-            Some(if is_after_effect { Step::Save } else { Step::Effect })
+            let saves_key_after_effect = contract.stores_keys() && contract.recorded == KeyRecording::After;
+            Some(if saves_key_after_effect { Step::Save } else { Step::Effect })
         }
         any_event!(Began | Committed | Failed) => Some(Step::Effect),
         any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)

@@ -7,6 +7,9 @@
 //! | 2 charges | If the agent restarts, there are 2 charges instead of 1. |
 //! | 1 charge too many | If the customer buys it again, 2 operations end with 3 charges. |
 //! | asks a person | If we never retry, the agent reports "unknown" after 1 charge. |
+//!
+//! Both come in several lengths, and the screen shows the first that fits. An [`Obstacle`] is the reason why a question
+//! has no changed run, as when the original run already has a restart.
 
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::names;
@@ -16,131 +19,6 @@ use retryscope_core::model::{Effect, Scenario};
 use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
 
 use crate::explain::wording;
-
-/// The end of a run, as far as an answer states it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Ending {
-    /// The number of effects of each operation.
-    counts: Vec<u32>,
-    /// The word for each agent's report, unless that is "completed".
-    other_reports: Vec<&'static str>,
-    has_several_agents: bool,
-    /// The worst outcome of any agent.
-    pub(crate) kind: OutcomeKind,
-    /// The reason why an outcome that looks right or honest is not final.
-    pub(crate) caveat: Option<Caveat>,
-}
-
-impl Ending {
-    pub(crate) fn new(scenario: &Scenario, tally: &Tally, kind: OutcomeKind, caveat: Option<Caveat>) -> Self {
-        let reports = tally.said(scenario);
-        let others = reports.iter().filter(|report| **report != Some(Report::Completed));
-        Self {
-            counts: tally.charged_each(scenario),
-            other_reports: others.map(|report| report.map_or("nothing", names::of_report)).collect(),
-            has_several_agents: reports.len() > 1,
-            kind,
-            caveat,
-        }
-    }
-
-    fn of(run: &Trace) -> Self {
-        Self::new(run.scenario(), &run.tally(), run.worst(), caveat::of_run(run))
-    }
-
-    fn total(&self) -> u32 {
-        self.counts.iter().sum()
-    }
-
-    /// The effects beyond the first of each operation.
-    fn duplicates(&self) -> u32 {
-        self.counts.iter().map(|count| count.saturating_sub(1)).sum()
-    }
-
-    /// The operations without an effect.
-    fn missing(&self) -> usize {
-        self.counts.iter().filter(|count| **count == 0).count()
-    }
-
-    /// The phrase, and a form of at most 10 columns for a phone or a long noun.
-    fn phrases(&self, effect: &Effect) -> [String; 2] {
-        let fixed = |phrases: [&str; 2]| phrases.map(str::to_owned);
-        if let Some(caveat) = self.caveat {
-            return fixed(match caveat {
-                Caveat::LateRequest(_) => ["not final yet", "not final"],
-                Caveat::OtherArguments(_) => ["not as intended", "unintended"],
-                Caveat::LeftOut => ["not fully shown", "incomplete"],
-            });
-        }
-
-        let total = self.total();
-        let duplicates = self.duplicates();
-        let missing = self.missing();
-        match (self.kind, self.counts.len()) {
-            (_, 1) if total == 2 => [effect.counted(total), "twice".to_owned()],
-            (_, 1) if total > 2 => [effect.counted(total), format!("{total} times")],
-            _ if duplicates > 0 => {
-                [format!("{} too many", effect.counted(duplicates)), format!("{duplicates} too many")]
-            }
-            (OutcomeKind::Right, 1) => [effect.counted(1), "once".to_owned()],
-            (OutcomeKind::Right, _) => [format!("{} each", effect.counted(1)), "once each".to_owned()],
-            (OutcomeKind::HonestUnknown, _) => fixed(["asks a person", "unknown"]),
-            (OutcomeKind::FalseFailure, _) => fixed(["a false failure", "misreports"]),
-            (OutcomeKind::HonestFailure, _) => fixed(["an honest failure", "it fails"]),
-            (OutcomeKind::FalseSuccess | OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate, _) => {
-                [format!("{} missing", effect.counted(missing)), format!("{missing} missing")]
-            }
-        }
-    }
-
-    /// The clause that follows the question in the headline, longest first.
-    fn clauses(&self, before: &Self, effect: &Effect) -> Vec<String> {
-        if let Some(caveat) = self.caveat {
-            return vec![match caveat {
-                Caveat::LateRequest(_) => "the outcome is not final".to_owned(),
-                Caveat::OtherArguments(_) => format!("the {} is not the intended one", effect.noun),
-                Caveat::LeftOut => "the run cannot be shown in full".to_owned(),
-            }];
-        }
-
-        if self.duplicates() > 0 && self.missing() > 0 {
-            let there_are = if self.duplicates() == 1 { "there is" } else { "there are" };
-            let extra = effect.counted(self.duplicates());
-            return vec![format!("{there_are} {extra} too many, and {} missing", self.missing())];
-        }
-
-        let count = effect.counted(self.total());
-        let operations = self.counts.len();
-        let is_same = (&self.counts, self.kind, None) == (&before.counts, before.kind, before.caveat)
-            && self.other_reports.first() == before.other_reports.first();
-        if let Some(report) = self.other_reports.first() {
-            let agent = if self.has_several_agents { "an agent" } else { "the agent" };
-            let reports = if is_same { "still reports" } else { "reports" };
-            let start = format!("{agent} {reports} \"{report}\"");
-            let whole = match (self.total(), operations) {
-                (0, _) => format!("{start}, and there is {count}"),
-                (_, 1) => format!("{start} after {count}"),
-                _ => format!("{start}, and {operations} operations end with {count}"),
-            };
-            return vec![whole, start];
-        }
-
-        let there_are = if self.total() > 1 { "there are" } else { "there is" };
-        let count_only = format!("{there_are} {count}");
-        let whole = match (&before.counts[..], operations) {
-            (_, 1) if is_same && self.total() > 0 => format!("{there_are} still {count}"),
-            ([earlier], 1) if *earlier != self.total() => format!("{count_only} instead of {earlier}"),
-            (_, 1) => format!("the agent reports \"completed\", and {count_only}"),
-            // A total would hide an operation without an effect.
-            _ if self.missing() > 0 => {
-                let verb = if self.missing() == 1 { "has" } else { "have" };
-                return vec![format!("{} of the {operations} operations {verb} no {}", self.missing(), effect.noun)];
-            }
-            _ => format!("{operations} operations end with {count}"),
-        };
-        vec![whole, count_only]
-    }
-}
 
 /// The phrase of a question's row, longest first.
 pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> Vec<String> {
@@ -172,9 +50,11 @@ pub(crate) fn headlines(question: Question, run: &Trace, answer: Result<&Ending,
         Err(Obstacle::TooLarge | Obstacle::Contradiction) => vec!["the run cannot be shown".to_owned()],
     };
 
-    let with_each_clause = |result: &String| question.clauses(task).map(|clause| format!("If {clause}, {result}."));
-    let alone = results.iter().map(|result| format!("{}.", capital(result)));
-    results.iter().flat_map(with_each_clause).chain(alone).collect()
+    // The question has a long and a short form too. If no combination fits, the headline leaves the question out.
+    let with_question =
+        results.iter().flat_map(|result| question.clauses(task).map(|premise| format!("If {premise}, {result}.")));
+    let without_question = results.iter().map(|result| format!("{}.", capital(result)));
+    with_question.chain(without_question).collect()
 }
 
 /// Whether a wrong run turns right only because of this fault's details, as when a longer timeout happens to outlast
@@ -182,4 +62,160 @@ pub(crate) fn headlines(question: Question, run: &Trace, answer: Result<&Ending,
 fn is_luck(question: Question, before: &Ending, after: &Ending) -> bool {
     let depends_on_fault = matches!(question, Question::LongerTimeout | Question::LostRequest);
     depends_on_fault && !before.kind.is_honest() && after.kind == OutcomeKind::Right && after.caveat.is_none()
+}
+
+/// The end of a run, as far as an answer states it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Ending {
+    /// The number of effects of each operation.
+    counts: Vec<u32>,
+    /// The report of each agent that did not report "completed", such as `unknown`.
+    unsuccessful_reports: Vec<&'static str>,
+    has_several_agents: bool,
+    /// The worst outcome of any agent.
+    pub(crate) kind: OutcomeKind,
+    /// The reason why an outcome that looks right or honest is not final.
+    pub(crate) caveat: Option<Caveat>,
+}
+
+impl Ending {
+    pub(crate) fn new(scenario: &Scenario, tally: &Tally, kind: OutcomeKind, caveat: Option<Caveat>) -> Self {
+        let reports = tally.said(scenario);
+        let others = reports.iter().filter(|report| **report != Some(Report::Completed));
+        Self {
+            counts: tally.charged_each(scenario),
+            unsuccessful_reports: others.map(|report| report.map_or("nothing", names::of_report)).collect(),
+            has_several_agents: reports.len() > 1,
+            kind,
+            caveat,
+        }
+    }
+
+    fn of(run: &Trace) -> Self {
+        Self::new(run.scenario(), &run.tally(), run.worst(), caveat::of_run(run))
+    }
+
+    fn total(&self) -> u32 {
+        self.counts.iter().sum()
+    }
+
+    /// The effects beyond the first of each operation.
+    fn duplicates(&self) -> u32 {
+        self.counts.iter().map(|count| count.saturating_sub(1)).sum()
+    }
+
+    /// The operations without an effect.
+    fn missing(&self) -> usize {
+        self.counts.iter().filter(|count| **count == 0).count()
+    }
+
+    /// The phrase, and a form of at most 10 columns for a phone or a long noun.
+    fn phrases(&self, effect: &Effect) -> [String; 2] {
+        if let Some(caveat) = self.caveat {
+            let phrases = match caveat {
+                Caveat::LateRequest(_) => ["not final yet", "not final"],
+                Caveat::OtherArguments(_) => ["not as intended", "unintended"],
+                Caveat::LeftOut => ["not fully shown", "incomplete"],
+            };
+            return phrases.map(str::to_owned);
+        }
+
+        let is_single_operation = self.counts.len() == 1;
+        let total = self.total();
+        if is_single_operation && total > 1 {
+            let times = if total == 2 { "twice".to_owned() } else { format!("{total} times") };
+            return [effect.counted(total), times];
+        }
+        let duplicates = self.duplicates();
+        if duplicates > 0 {
+            return [format!("{} too many", effect.counted(duplicates)), format!("{duplicates} too many")];
+        }
+
+        match self.kind {
+            OutcomeKind::Right if is_single_operation => [effect.counted(1), "once".to_owned()],
+            OutcomeKind::Right => [format!("{} each", effect.counted(1)), "once each".to_owned()],
+            OutcomeKind::HonestUnknown => ["asks a person", "unknown"].map(str::to_owned),
+            OutcomeKind::FalseFailure => ["a false failure", "misreports"].map(str::to_owned),
+            OutcomeKind::HonestFailure => ["an honest failure", "it fails"].map(str::to_owned),
+            // Duplicates were handled above, which leaves a false success.
+            OutcomeKind::FalseSuccess | OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate => {
+                let missing = self.missing();
+                [format!("{} missing", effect.counted(missing)), format!("{missing} missing")]
+            }
+        }
+    }
+
+    /// The clause that follows the question in the headline, longest first. `before` is the original run's ending.
+    fn clauses(&self, before: &Self, effect: &Effect) -> Vec<String> {
+        if let Some(caveat) = self.caveat {
+            return vec![match caveat {
+                Caveat::LateRequest(_) => "the outcome is not final".to_owned(),
+                Caveat::OtherArguments(_) => format!("the {} is not the intended one", effect.noun),
+                Caveat::LeftOut => "the run cannot be shown in full".to_owned(),
+            }];
+        }
+
+        if self.duplicates() > 0 && self.missing() > 0 {
+            let there_are = if self.duplicates() == 1 { "there is" } else { "there are" };
+            let extra = effect.counted(self.duplicates());
+            return vec![format!("{there_are} {extra} too many, and {} missing", self.missing())];
+        }
+
+        match self.unsuccessful_reports.first() {
+            Some(report) => self.clauses_about_report(report, before, effect),
+            None => self.clauses_about_count(before, effect),
+        }
+    }
+
+    /// Such as `the agent reports "unknown" after 1 charge`.
+    fn clauses_about_report(&self, report: &str, before: &Self, effect: &Effect) -> Vec<String> {
+        let agent = if self.has_several_agents { "an agent" } else { "the agent" };
+        let reports = if self.is_unchanged_from(before) { "still reports" } else { "reports" };
+        let short = format!("{agent} {reports} \"{report}\"");
+
+        let count = effect.counted(self.total());
+        let operations = self.counts.len();
+        let long = if self.total() == 0 {
+            format!("{short}, and there is {count}")
+        } else if operations == 1 {
+            format!("{short} after {count}")
+        } else {
+            format!("{short}, and {operations} operations end with {count}")
+        };
+        vec![long, short]
+    }
+
+    /// Such as `there are 2 charges instead of 1`, for a run in which every agent reports "completed".
+    fn clauses_about_count(&self, before: &Self, effect: &Effect) -> Vec<String> {
+        let operations = self.counts.len();
+        // A total would hide an operation without an effect.
+        if operations > 1 && self.missing() > 0 {
+            let verb = if self.missing() == 1 { "has" } else { "have" };
+            return vec![format!("{} of the {operations} operations {verb} no {}", self.missing(), effect.noun)];
+        }
+
+        let count = effect.counted(self.total());
+        let there_are = if self.total() > 1 { "there are" } else { "there is" };
+        let short = format!("{there_are} {count}");
+        let long = if operations != 1 {
+            format!("{operations} operations end with {count}")
+        } else if self.is_unchanged_from(before) && self.total() > 0 {
+            format!("{there_are} still {count}")
+        } else if let [total_before] = before.counts[..]
+            && total_before != self.total()
+        {
+            format!("{short} instead of {total_before}")
+        } else {
+            format!("the agent reports \"completed\", and {short}")
+        };
+        vec![long, short]
+    }
+
+    /// Whether the headline can say "still": the original run ended in the same way, and without a caveat.
+    fn is_unchanged_from(&self, before: &Self) -> bool {
+        before.caveat.is_none()
+            && self.counts == before.counts
+            && self.kind == before.kind
+            && self.unsuccessful_reports.first() == before.unsuccessful_reports.first()
+    }
 }

@@ -1,4 +1,9 @@
 //! The line of the harness's code that is executing at a given time.
+//!
+//! A [`Step`] names a line. While the agent works, its activity gives the line: during a backoff, it is `sleep(1s)`.
+//! Once it has reported, the line is the `return` that made the report. The trace does not say which one that was, so
+//! it is worked out from the agent's last action. For example, the last attempt timed out, and the strategy retries
+//! timeouts. The attempts must have run out, so the line is the `return` after the loop.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, RecordState, StepKind};
@@ -10,9 +15,6 @@ use retryscope_core::trace::{ActionSubject, EventKind, Refusal, Report, Response
 use super::{Step, after_last_attempt, record};
 
 /// The line that the first agent is executing, or returned from. `None` while it is not running.
-///
-/// There is one exception. Suppose that it has completed, and a second agent then skips its own operation because the
-/// cache holds a success with equal arguments. The current line is then the check of the cache.
 pub(in crate::explain::code) fn current_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
     match world.doing_of(AgentId::default()) {
         Activity::Nothing | Activity::Down { .. } => None,
@@ -21,79 +23,111 @@ pub(in crate::explain::code) fn current_step(trace: &Trace, world: &Snapshot<'_>
         Activity::LookingUp(_) => Some(Step::Verify),
         Activity::Reported => {
             let (at, report) = world.report_of(AgentId::default())?;
+            // A second agent may have skipped its operation, because the cache held the first agent's success with
+            // equal arguments. The check of the cache is then the line that matters.
             if report == Report::Completed && has_skipped_an_operation(trace, world) {
                 return Some(Step::Cache);
             }
-            answer_of_record(trace, at).or_else(|| return_step(trace, world, report))
+            step_of_unsent_call(trace, at).or_else(|| return_step(trace, world, report))
         }
     }
 }
 
 /// Whether an agent with this code has reported a cached success for an operation that never took effect.
 pub(in crate::explain::code) fn has_skipped_an_operation(trace: &Trace, world: &Snapshot<'_>) -> bool {
-    let is_skipped = |agent: AgentId| {
-        let Some((at, _)) = world.report_of(agent) else { return false };
-        let is_remembered =
-            trace.events_at(at).iter().any(|event| event.agent == agent && event.what == EventKind::Remembered);
-        // `Remembered` also occurs if a pinned key's record answers the call. Only that case has an `unsent_call`.
-        world.charged_for(agent) == 0 && is_remembered && steps::unsent_call(trace, agent, at).is_none()
-    };
-    trace.agents().any(|agent| is_skipped(agent) && *trace.strategy_of(agent) == trace.scenario().strategy)
+    trace.agents().any(|agent| {
+        let Some((reported_at, _)) = world.report_of(agent) else { return false };
+        let has_no_effect = world.charged_for(agent) == 0;
+        has_no_effect
+            && has_used_cache(trace, agent, reported_at)
+            && *trace.strategy_of(agent) == trace.scenario().strategy
+    })
+}
+
+fn has_used_cache(trace: &Trace, agent: AgentId, at: Time) -> bool {
+    let is_remembered =
+        trace.events_at(at).iter().any(|event| event.agent == agent && event.what == EventKind::Remembered);
+    // `Remembered` also occurs if a pinned key's record answers the call. Only that case has an `unsent_call`.
+    is_remembered && steps::unsent_call(trace, agent, at).is_none()
 }
 
 /// The line at which the record ended the first agent's last call at this instant, without sending it.
-fn answer_of_record(trace: &Trace, at: Time) -> Option<Step> {
+fn step_of_unsent_call(trace: &Trace, at: Time) -> Option<Step> {
     let run = trace.spec();
-    let is_of_person = |what| matches!(what, StepKind::PersonWaits(_) | StepKind::PersonDecides { .. });
-    match steps::at(trace, AgentId::default(), at).rfind(|step| !is_of_person(step.what))?.what {
-        StepKind::Refuses(_) => Some(record::stop_step(run, Step::Changed)),
-        StepKind::Blocks => Some(record::stop_step(run, Step::Expired)),
+    // `steps` lists what the simulated harness did, and not lines of code. A person's actions have no line.
+    let last_action = steps::at(trace, AgentId::default(), at)
+        .rfind(|action| !matches!(action.what, StepKind::PersonWaits(_) | StepKind::PersonDecides { .. }))?;
+    match last_action.what {
+        StepKind::Refuses(_) => Some(record::step_of_stopped_call(run, Step::ArgsChanged)),
+        StepKind::Blocks => Some(record::step_of_stopped_call(run, Step::KeyTooOld)),
         StepKind::Answers(RecordState::Completed) => Some(Step::RecordCompleted),
+        // The record holds a failure. A strategy that fails on a refusal has no separate line for that.
         StepKind::Answers(_) if run.settings().strategy.on_refused == Reaction::Fail => Some(Step::Fail),
         StepKind::Answers(_) => Some(Step::RecordFailed),
         _ => None,
     }
 }
 
-/// The line that returns `report`. A record can overrule the strategy: it may hold another agent's success, or an
-/// attempt that rules out "failed".
+/// The line that returned `report`.
 fn return_step(trace: &Trace, world: &Snapshot<'_>, report: Report) -> Option<Step> {
-    let (step, intended) = exit_of_strategy(trace, world)?;
+    let exit = exit_without_record(trace, world)?;
     if trace.spec().key().pin().is_none() {
-        return Some(step);
+        return Some(exit.step);
     }
 
-    Some(match (report, step) {
-        (Report::Completed, _) if intended != Reaction::Completed => Step::RecordCompleted,
+    // A pinned key's record can overrule the strategy.
+    Some(match (report, exit.step) {
+        // The strategy saw no success, but the record holds one, such as another agent's.
+        (Report::Completed, _) if exit.reaction != Reaction::Completed => Step::RecordCompleted,
+        // The strategy would report "failed", but the record holds an attempt that may have taken effect.
         (Report::UnknownEscalate, Step::Fail) => Step::Escalate,
-        (Report::Failed | Report::FailedBecause(_), Step::Unverified) => Step::UnverifiedWithoutEffect,
+        // With a record, "failed" comes from a line of its own, which checks that nothing can have run.
+        (Report::Failed | Report::FailedBecause(_), Step::LookupFailed) => Step::LookupFailedWithoutEffect,
         (Report::Failed | Report::FailedBecause(_), Step::Exhausted) => Step::ExhaustedWithoutEffect,
-        _ => step,
+        _ => exit.step,
     })
 }
 
-/// Where the strategy ends the task after the first agent's last action, and how.
-fn exit_of_strategy(trace: &Trace, world: &Snapshot<'_>) -> Option<(Step, Reaction)> {
-    let strategy = &trace.scenario().strategy;
-    let exhausted = (Step::Exhausted, after_last_attempt(strategy));
-    let unverified =
-        if strategy.on_unverified == Reaction::Retry { exhausted } else { (Step::Unverified, strategy.on_unverified) };
+/// A line that ends the task, and the status that it returns.
+#[derive(Clone, Copy)]
+struct Exit {
+    step: Step,
+    reaction: Reaction,
+}
 
-    trace.agent_actions(AgentId::default(), world.at).iter().rev().find_map(|act| match act.done {
-        ActionSubject::Attempt(index) => Some(match reaction_to(strategy, world.attempt(index).ended?.1) {
-            Reaction::Retry => exhausted,
-            Reaction::Fail => (Step::Fail, Reaction::Fail),
-            Reaction::Escalate => (Step::Escalate, Reaction::Escalate),
-            Reaction::Completed => (Step::Complete, Reaction::Completed),
-        }),
-        ActionSubject::Lookup(index) => Some(match world.lookup(index).ended?.1 {
-            LookupEnd::Found(Some(_)) => (Step::Verify, Reaction::Completed),
-            LookupEnd::Found(None) | LookupEnd::Abandoned => exhausted,
-            LookupEnd::TimedOut | LookupEnd::Failed => unverified,
-        }),
+/// The exit that the strategy alone would take after the first agent's last action.
+fn exit_without_record(trace: &Trace, world: &Snapshot<'_>) -> Option<Exit> {
+    let strategy = &trace.scenario().strategy;
+    // The agent has reported. So if its last action called for a retry, it had no attempts left.
+    let out_of_attempts = Exit { step: Step::Exhausted, reaction: after_last_attempt(strategy) };
+    let after_failed_lookup = match strategy.on_unverified {
+        Reaction::Retry => out_of_attempts,
+        reaction => Exit { step: Step::LookupFailed, reaction },
+    };
+
+    let mut latest_first = trace.agent_actions(AgentId::default(), world.at).iter().rev();
+    latest_first.find_map(|action| match action.done {
+        ActionSubject::Attempt(index) => {
+            let (_, end) = world.attempt(index).ended?;
+            let reaction = reaction_to(strategy, end);
+            Some(match reaction {
+                Reaction::Retry => out_of_attempts,
+                Reaction::Fail => Exit { step: Step::Fail, reaction },
+                Reaction::Escalate => Exit { step: Step::Escalate, reaction },
+                Reaction::Completed => Exit { step: Step::Complete, reaction },
+            })
+        }
+        ActionSubject::Lookup(index) => {
+            let (_, end) = world.lookup(index).ended?;
+            Some(match end {
+                LookupEnd::Found(Some(_)) => Exit { step: Step::Verify, reaction: Reaction::Completed },
+                LookupEnd::Found(None) | LookupEnd::Abandoned => out_of_attempts,
+                LookupEnd::TimedOut | LookupEnd::Failed => after_failed_lookup,
+            })
+        }
         ActionSubject::Other(index) => match trace.event(index)?.what {
-            EventKind::Remembered => Some((Step::Cache, Reaction::Completed)),
-            EventKind::NothingToRead { .. } => Some(unverified),
+            EventKind::Remembered => Some(Exit { step: Step::Cache, reaction: Reaction::Completed }),
+            EventKind::NothingToRead { .. } => Some(after_failed_lookup),
             _ => None,
         },
     })

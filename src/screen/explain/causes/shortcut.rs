@@ -1,0 +1,97 @@
+//! Finds an agent's *shortcut*: whatever answered its call in place of a new effect.
+//!
+//! That can be the record of a pinned key, the agent's cache of successes, a response that the service replayed, or a
+//! lookup. A shortcut usually prevents a duplicate. It can also lose an effect: if two invoices have the same hashed
+//! key, the service answers the second with the charge for the first.
+
+use retryscope_core::internal::spec::{HasSpec as _, KeySource};
+use retryscope_core::internal::steps;
+use retryscope_core::model::AgentId;
+use retryscope_core::trace::{ChargeId, Event, EventKind, MessageId, OutcomeKind};
+
+use super::{Cause, History, Place};
+use crate::explain::wording::agent_name;
+
+/// How many of the service's latest actions are searched, which keeps the cost independent of the run's length.
+const ACTIONS_SEARCHED: usize = 32;
+
+impl History<'_> {
+    /// `kind` is the agent's outcome. `None` if the agent had no shortcut.
+    pub(super) fn shortcut(self, agent: AgentId, kind: OutcomeKind) -> Option<Cause> {
+        let trace = self.trace;
+
+        // The record ended the call, so the harness sent nothing.
+        if let Some((reported_at, _)) = self.world.report_of(agent)
+            && let Some(step) = steps::unsent_call(trace, agent, reported_at)
+            && let Some(clause) = step.past_clause(trace)
+        {
+            return Some(Cause::new(step.at, Place::Step(*step), &clause));
+        }
+
+        // The agent found a success in its cache.
+        if let Some(event) = self.events_at_report(agent).find(|event| event.what == EventKind::Remembered) {
+            let name = agent_name(trace, agent);
+            let clause = format!("{name} took its call for a repeat of an earlier success, and sent nothing");
+            return Some(Cause::of_agent(event, &clause));
+        }
+
+        for action in trace.service_actions(self.world.at).iter().rev().take(ACTIONS_SEARCHED) {
+            if let Some(event) = action.event(trace)
+                && event.agent == agent
+                && let Some(cause) = self.shortcut_at_service(event, kind)
+            {
+                return Some(cause);
+            }
+        }
+        None
+    }
+
+    /// The shortcut that an event of the service gave its agent, if it is a replay or a lookup that found an effect.
+    fn shortcut_at_service(self, event: &Event, kind: OutcomeKind) -> Option<Cause> {
+        let trace = self.trace;
+        let agent = event.agent;
+        let noun = &trace.task_of(agent).effect().noun;
+        let is_for_own_task = |charge: ChargeId| trace.ledger()[charge.index()].task == Some(trace.task_id_of(agent));
+
+        let clause = match event.what {
+            EventKind::Replayed { charge: Some(charge), .. } if is_for_own_task(charge) => {
+                format!("the service recognised the key, so there is no second {noun}")
+            }
+            // This replay returned another operation's effect, or none. It is a cause only if the agent believed it.
+            EventKind::Replayed { request, charge, .. } if self.believed_response_to(agent, kind, request) => {
+                match charge {
+                    Some(charge) if *trace.spec().key_of(agent) == KeySource::Hashed => {
+                        format!(
+                            "equal arguments gave an equal hash, so the service returned {}",
+                            trace.effect_id(charge)
+                        )
+                    }
+                    Some(charge) => {
+                        format!("another task had used the key, so the service returned {}", trace.effect_id(charge))
+                    }
+                    None => format!("the service had saved the key without the {noun}, and returned a success"),
+                }
+            }
+            EventKind::Read { lookup, found: Some(charge), .. } if self.believed_response_to(agent, kind, lookup) => {
+                if is_for_own_task(charge) {
+                    format!("the lookup found {}, so a retry was not needed", trace.effect_id(charge))
+                } else {
+                    format!("the lookup found {}, which belongs to another task", trace.effect_id(charge))
+                }
+            }
+            _ => return None,
+        };
+        Some(Cause::new(event.at, Place::Service(event.what.message()?), &clause))
+    }
+
+    /// Whether the agent reported a success at the instant at which the response to a request or lookup reached it.
+    fn believed_response_to(self, agent: AgentId, kind: OutcomeKind, request: MessageId) -> bool {
+        if !matches!(kind, OutcomeKind::Right | OutcomeKind::FalseSuccess) {
+            return false;
+        }
+        self.events_at_report(agent).any(|event| match event.what {
+            EventKind::Arrived(id) => self.trace.message(id).answers() == Some(request),
+            _ => false,
+        })
+    }
+}

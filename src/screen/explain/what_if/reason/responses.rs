@@ -1,0 +1,181 @@
+//! The reasons for the What if questions about late, lost and failed responses, and how the agent reacts.
+//!
+//! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
+//! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as
+//! `retry_adds_effect` simulate the run once more to confirm a cause, so they come last in a condition.
+
+use retryscope_core::internal::names;
+use retryscope_core::internal::steps::StepKind;
+use retryscope_core::model::AgentId;
+use retryscope_core::trace::{EventKind, OutcomeKind, Refusal, Report, Response};
+
+use crate::explain::causes::initiator::Initiator;
+use crate::explain::what_if::facts::Facts;
+
+/// What if the service is slow?
+pub(super) fn slow_service(after: Facts<'_>) -> Option<String> {
+    let scenario = after.trace.scenario();
+    let processing = scenario.contract.processing.human();
+    let timeout = scenario.strategy.timeout.human();
+    let noun = after.noun();
+
+    let is_too_slow = scenario.contract.processing > scenario.strategy.timeout;
+    if after.is_duplicated_by_retry() && is_too_slow && after.retries_during_work() && after.retry_adds_effect() {
+        let lookup_finds_nothing = after.has_event(|event| matches!(event, EventKind::Read { found: None, .. }));
+        let lookup = if lookup_finds_nothing { ", and that a lookup cannot see" } else { "" };
+        return Some(format!(
+            "The service needs {processing} and the agent waits {timeout}, so it repeats work that is still running{lookup}."
+        ));
+    }
+
+    let has_conflict = after.has_received(|response| response == Response::Refused(Refusal::InProgress));
+    if has_conflict && after.outcome() == OutcomeKind::HonestUnknown && after.key_prevents_effect() {
+        return Some(format!(
+            "The service needs {processing}, and answers a retry in that time with 409 instead of a second {noun}, \
+             so a person decides."
+        ));
+    }
+    None
+}
+
+/// What if the service charges, then returns 500?
+pub(super) fn error_after_effect(after: Facts<'_>) -> Option<String> {
+    let noun = after.noun();
+    let has_received_error = after.has_received(|response| matches!(response, Response::Error { .. }));
+    let lookup_finds_effect = after.has_event(|event| matches!(event, EventKind::Read { found: Some(_), .. }));
+
+    // The ledger is empty, or holds only effects from before the run, which have no request.
+    if after.trace.ledger().iter().all(|effect| effect.request.is_none()) {
+        return Some(format!(
+            "No request takes effect in this run, so no 500 follows {}.",
+            after.trace.scenario().task.effect().one()
+        ));
+    }
+    if !has_received_error {
+        return Some(format!("The 500 never reaches the agent in time. {}", after.general_explanation()));
+    }
+    if after.has_replayed_error() && after.outcome() == OutcomeKind::HonestUnknown && after.key_prevents_effect() {
+        return Some(format!(
+            "This service stores the 500 under the key, and replays it. So there is no second {noun}, and a person decides."
+        ));
+    }
+    if lookup_finds_effect && after.outcome() == OutcomeKind::Right {
+        return Some(format!("A 500 does not mean that nothing happened, and the lookup finds the {noun}."));
+    }
+    if !lookup_finds_effect && after.is_duplicated_by_retry() && after.retry_adds_effect() {
+        let verb = after.verb();
+        return Some(format!(
+            "A 500 does not mean that nothing happened: the {noun} exists, and the retry {verb} another."
+        ));
+    }
+    None
+}
+
+/// What if we wait longer?
+pub(super) fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+    let ends_as_before = after.ends_like(before);
+    if !has_timeout_or_sdk_retry(before) {
+        if ends_as_before {
+            return Some("Nothing times out in this run, so the length of the timeout does not matter.".to_owned());
+        }
+        // Nothing timed out, but the timeout also sets how long a harness waits for another attempt in its record.
+        if after.has_harness_step(|step| matches!(step, StepKind::Waits(_))) {
+            return Some(format!(
+                "The harness now waits longer for an attempt in flight. {}",
+                after.general_explanation()
+            ));
+        }
+        return None;
+    }
+
+    let timeout = after.trace.scenario().strategy.timeout.human();
+    let delay = after.longest_delay().human();
+    if !has_timeout_or_sdk_retry(after) {
+        return Some(format!(
+            "Waiting {timeout} avoids the timeout only because this delay is {delay}. Another delay can be longer."
+        ));
+    }
+
+    // Even with the longer wait, an agent times out or its SDK retries.
+    if ends_as_before && let Some(lost) = after.trace.messages().find(|message| message.arrives_at().is_none()) {
+        return Some(format!(
+            "A lost {} never arrives, however long the agent waits.",
+            names::noun(lost.payload).short
+        ));
+    }
+    if after.has_timeout() && after.longest_delay() > after.trace.scenario().strategy.timeout {
+        return Some(format!("The delay of {delay} is still longer than the timeout of {timeout}."));
+    }
+    if ends_as_before {
+        return None;
+    }
+    Some(format!(
+        "That depends on the times of this run: another delay can outlast {timeout}. {}",
+        after.general_explanation()
+    ))
+}
+
+fn has_timeout_or_sdk_retry(run: Facts<'_>) -> bool {
+    run.has_timeout() || run.has_event(|event| matches!(event, EventKind::Resending { .. }))
+}
+
+/// What if we never retry?
+pub(super) fn no_retry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+    let noun = after.noun();
+    let is_alone = after.trace.agents().len() == 1;
+    if !before.has_retry() && after.ends_like(before) {
+        let copy =
+            if after.is_duplicated_by_copy() && is_alone { ", and it is the network that repeats it" } else { "" };
+        return Some(format!("The agent sends only one request anyway{copy}."));
+    }
+    if after.outcome() != OutcomeKind::HonestUnknown || after.has_retry() {
+        return None;
+    }
+
+    if before.has_duplicate() {
+        return Some(format!(
+            "Without a retry there is no second {noun}, but the agent cannot know the outcome, so a person has to check."
+        ));
+    }
+    if before.outcome() != OutcomeKind::HonestUnknown {
+        return Some("Without a retry, the agent cannot learn the outcome, so a person has to check.".to_owned());
+    }
+    None
+}
+
+/// What if no response ever comes?
+pub(super) fn no_responses(after: Facts<'_>) -> Option<String> {
+    let noun = after.noun();
+    let report = after.trace.tally().reports[AgentId::default().index()];
+    let retries_and_gives_up = report == Some(Report::Failed) && after.has_request_by(Initiator::Agent);
+    if retries_and_gives_up && after.is_duplicated_by_retry() && after.retry_adds_effect() {
+        return Some(
+            "The requests take effect, but the agent takes silence for failure and keeps retrying.".to_owned(),
+        );
+    }
+    if after.outcome() == OutcomeKind::HonestUnknown && after.effect_count() == 1 && after.key_prevents_effect() {
+        return Some(format!(
+            "The key prevents a second {noun}, but no response proves the first, so a person decides."
+        ));
+    }
+    None
+}
+
+/// What if the request is lost instead?
+pub(super) fn lost_request(after: Facts<'_>) -> Option<String> {
+    let succeeds_on_attempt_2 = after.outcome() == OutcomeKind::Right && after.attempts_that_took_effect() == [2];
+    if !succeeds_on_attempt_2 || !after.retry_adds_effect() {
+        return None;
+    }
+    let retry = format!("Request 1 never arrives, so the retry {} the only {}.", after.verb(), after.noun());
+
+    // Add a warning if the service could not have recognised the retry, had request 1 arrived.
+    let retry_has_new_key = after.has_key_per_attempt() || (after.has_hashed_key() && after.model_rewords());
+    Some(if after.has_no_key() && after.looks_up_before_retry() {
+        format!("{retry} But to the lookup, a late request looks the same.")
+    } else if after.has_no_key() || retry_has_new_key {
+        format!("{retry} That is luck: a lost response looks the same.")
+    } else {
+        retry
+    })
+}
