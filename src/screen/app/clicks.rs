@@ -15,9 +15,9 @@ impl App {
     pub(crate) fn is_clickable(&self) -> bool {
         match self.layer() {
             Layer::Place(View::Page) => self.slide().is_none(),
-            Layer::Place(View::Advice) => !self.shows_advice(),
+            Layer::Place(View::Advice) => !self.shows_advice_result(),
             // A host may want to copy the room's address.
-            Layer::Place(View::Levels) => self.audience().is_none(),
+            Layer::Place(View::Levels) => !self.is_hosting_seats(),
             Layer::Place(view) => !matches!(view, View::Incidents | View::Why | View::Search | View::Editor),
             layer => matches!(layer, Layer::Modal(Modal::Menu { .. })),
         }
@@ -28,9 +28,9 @@ impl App {
         if self.layer() == Layer::Place(View::Game) { self.challenges().game() } else { None }
     }
 
-    /// Handles a left click on a cell.
+    /// Handles a left click on a cell of the terminal.
     pub(crate) fn click_at(&mut self, position: Position) {
-        let size = self.evidence.size.unwrap_or_default();
+        let size = self.terminal_size();
         let (_, annotations) = draw::annotated(self, (size.width, size.height));
         if let Some(click) = annotations.target_at(position) {
             self.click(click);
@@ -38,7 +38,7 @@ impl App {
     }
 
     pub(super) fn click(&mut self, click: Click) {
-        self.adopt_screen();
+        self.follow_public_screen_field();
         let command = match click {
             Click::Action(action) => self.resolve(Some(action)),
             Click::Seek(at) => Command::Seek(at),
@@ -47,11 +47,11 @@ impl App {
         self.submit(command, Source::Click);
     }
 
-    /// Opens a cell of the summary, or switches to an option of a selector.
+    /// Handles a click that names a run: on a cell of the summary, or on a strategy or a fault of the run screen.
     pub(super) fn open_clicked_run(&mut self, cell: Cell) {
-        if self.picture() != View::Summary {
-            // Picking a run shows that the Esc from the lesson was no accident, so PgDn stops leading back.
-            if self.page_keys_resume() {
+        if self.drawn_view() != View::Summary {
+            // After Esc on a lesson page, PgDn leads back, in case Esc was an accident. Picking a run ends that.
+            if self.place.origin.is_escape_from_page() {
                 self.place.origin = Origin::Ordinary;
             }
             return self.switch_run(cell);
@@ -59,9 +59,10 @@ impl App {
 
         self.finish_playback();
         // Only the lesson's last summary lets the user select a run. From an earlier one, go to a summary that does.
-        if self.lesson().is_some() && !self.is_on_final_pane() {
+        if self.is_on_page() && !self.is_on_selectable_summary() {
             self.act(Action::Summary);
         }
+        // Move the summary's cursor to the cell, and press Enter.
         self.place.grid.choice = cell;
         self.act(Action::Open);
     }

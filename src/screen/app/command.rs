@@ -1,17 +1,16 @@
 //! Resolves an input to the command that it will perform.
 //!
-//! An action can stand for another one. Space turns a finished page, and Enter in the menu opens the selected screen.
-//! All of that is settled here, before the gate decides, so that the gate's rules apply to every way of doing a thing.
+//! One action can mean another. Space turns a finished page, and Enter in the menu opens the selected screen. That is
+//! settled first, so that the next step, the *gate*, can refuse or question a command however it was given.
 //!
-//! A *cover* is an overlay or a list that hides the top place, such as the help or the menu.
-//!
-//! A *place* is an open screen. Places form a stack, in which the first screen has *depth* 0. The *gate* is the next
-//! step, which refuses a command or asks for confirmation. A *prepared answer* is an advanced chapter that the speaker
-//! opens if the audience asks its question.
+//! - A *place* is an open screen. Places form a stack, in which the first screen has *depth* 0.
+//! - A *cover* is an overlay or a list that hides the top place, such as the help or the menu.
+//! - The *join screen* is the overlay with the address that the audience's phones open.
+//! - A *prepared answer* is an advanced chapter of the lesson, which the speaker opens if the audience asks for it.
 
 use retryscope_core::model::Time;
 
-use super::{App, Layer, Modal, Origin, View};
+use super::{App, Escape, Layer, Modal, Origin, View};
 use crate::keys::step::StepDirection;
 use crate::keys::{Action, ControlFlow};
 use crate::lesson::state::PageKind;
@@ -21,8 +20,9 @@ use crate::screens::{audience_questions, details, menu};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Command {
-    /// Any key stops autoplay, and closes the blank screen and the join screen. This does nothing else.
-    Nothing,
+    /// Does only what every key does: stops autoplay, and closes the blank screen or the join screen.
+    AnyKey,
+    /// Removes a prompt, a message or the presenter's notes.
     DismissNotice,
     /// An action that stays within the help, the details or a list.
     InCover(Action),
@@ -56,7 +56,7 @@ impl Command {
 impl App {
     /// `action` is `None` for an unbound key. A cover that passes the action on is closed here.
     pub(super) fn resolve(&mut self, action: Option<Action>) -> Command {
-        let Some(action) = action else { return Command::Nothing };
+        let Some(action) = action else { return Command::AnyKey };
         // Quitting, interrupting and suspending work under any cover, and during autoplay (`is_kiosk`).
         if action.control_flow() != ControlFlow::Continue {
             return Command::Act(action);
@@ -65,18 +65,18 @@ impl App {
             return Command::DismissNotice;
         }
         if self.is_kiosk() {
-            return Command::Nothing;
+            return Command::AnyKey;
         }
 
         match self.layer() {
-            // The join screen, which shows the room's address, has up to three keys of its own. Any other closes it.
+            // The join screen has keys for the menu, for another address, and for starting a resumed workshop afresh.
             Layer::Join if action == Action::Menu && self.workshop.is_some() => {
                 self.overlay = None;
                 Command::Act(action)
             }
             Layer::Join if action == Action::Join && self.has_address_choice() => Command::Act(action),
-            Layer::Join if action == Action::Replay && self.has_just_resumed() => Command::StartAfresh,
-            Layer::Blank | Layer::Join => Command::Nothing,
+            Layer::Join if action == Action::Replay && self.has_workshop_just_resumed() => Command::StartAfresh,
+            Layer::Blank | Layer::Join => Command::AnyKey,
             Layer::Place(_) => self.resolve_in_place(self.action_on_page(action)),
             cover => self.resolve_in_cover(cover, action),
         }
@@ -86,16 +86,18 @@ impl App {
         if action == Action::FirstPage && self.home_restarts() { Command::Restart } else { Command::Act(action) }
     }
 
-    /// Whether Home means "restart". Usually the first press jumps to the first page, and only the second means that.
-    /// If an audience votes, that jump would close the vote on a question, or reopen it from a quiz's results. There
-    /// the first press means "restart" too, and the gate asks.
+    /// Whether Home means "restart". Usually the first press jumps to the first page, and only the second restarts.
     fn home_restarts(&self) -> bool {
-        let Some(lesson) = self.lesson() else { return false };
-        let guarded_page = if lesson.is_quiz() { PageKind::Results } else { PageKind::Question };
-        self.is_asking_about(Command::Restart) || (lesson.room && lesson.page().kind == guarded_page)
+        let Some(lesson) = self.lesson_if_on_page() else { return false };
+        let is_second_press = self.is_awaiting_confirmation_of(Command::Restart);
+
+        // If the jump would disturb an audience's vote, the first press means "restart" too, so that the gate asks.
+        let would_close_vote = !lesson.is_quiz() && lesson.page().kind == PageKind::Question;
+        let would_reopen_vote = lesson.is_quiz() && lesson.page().kind == PageKind::Results;
+        is_second_press || (self.has_voting_audience() && (would_close_vote || would_reopen_vote))
     }
 
-    /// Asks the cover what it would do. It acts on a copy of its selection.
+    /// Asks the cover what it would do with the action. `cover` is a copy, so the real selection does not move yet.
     fn resolve_in_cover(&mut self, cover: Layer, action: Action) -> Command {
         let reply = match cover {
             Layer::Details { mut first_paragraph } => {
@@ -104,8 +106,8 @@ impl App {
             Layer::Modal(Modal::Menu { mut selected }) => {
                 menu::actions::act(&mut selected, action, &self.menu_contents())
             }
-            Layer::Modal(Modal::Questions { mut selected }) => {
-                audience_questions::actions::act(&mut selected, action, &self.talk.lesson)
+            Layer::Modal(Modal::PreparedAnswers { mut selected }) => {
+                audience_questions::actions::act(&mut selected, action, &self.lesson_or_quiz)
             }
             _ => Reply::Handled,
         };
@@ -124,36 +126,36 @@ impl App {
     /// The depth of the highest place that stays open after the command. With the stack `Page, Run, Why`, it is 1 for
     /// Esc, and 0 for "back to the lesson". The gate asks first if a place above it holds edits or answers.
     pub(super) fn depth_after(&self, command: Command) -> usize {
-        let top = self.depth();
-        let below_quiz = self.depth_below(|origin| matches!(origin, Origin::Quiz { .. }));
-        let below_answer = self.depth_below(|origin| matches!(origin, Origin::Answer { .. }));
-
-        let chapter = match command {
-            Command::BackToPage => return self.depth_down_to(View::Page, top),
-            Command::Choose(Target::Chapter(chapter) | Target::Answer(chapter)) => Some(chapter),
-            Command::Choose(Target::AllAnswers) => Some(self.main_lesson().advanced_chapters().start),
-            _ => None,
-        };
-        if let Some(chapter) = chapter {
-            // A prepared answer opens over the current place. Any other chapter returns to the lesson's page.
-            let depth = below_quiz.min(below_answer);
-            let is_prepared_answer = self.main_lesson().advanced_chapters().contains(&chapter);
-            return if is_prepared_answer { depth } else { self.depth_down_to(View::Page, depth) };
+        match command {
+            Command::Act(action) | Command::Choose(Target::Screen(action)) => self.depth_after_action(action),
+            Command::Choose(Target::Chapter(chapter) | Target::Answer(chapter)) => self.depth_after_opening(chapter),
+            Command::Choose(Target::AllAnswers) => {
+                self.depth_after_opening(self.main_lesson().advanced_chapters().start)
+            }
+            Command::BackToPage => self.depth_down_to(View::Page, self.depth()),
+            _ => self.depth(),
         }
+    }
 
-        let Some(action) = command.action() else { return top };
-        let is_on_answer = matches!(self.place.origin, Origin::Answer { .. });
+    fn depth_after_action(&self, action: Action) -> usize {
+        let top = self.depth();
+        let below_quiz = self.depth_below(Origin::is_quiz);
         match action {
-            Action::Close if matches!(self.next_escape(), Some(super::Escape::Back(_))) => top.saturating_sub(1),
+            Action::Close if matches!(self.next_escape(), Some(Escape::Back(_))) => top.saturating_sub(1),
+
+            // These return to the lesson.
             Action::Lesson => self.depth_down_to(View::Page, below_quiz),
             Action::PageBack | Action::PageForward if self.view() == View::Summary => {
                 self.depth_down_to(View::Page, below_quiz)
             }
-            Action::FirstPage | Action::Chapter(StepDirection::Back) if is_on_answer => {
-                self.depth_down_to(View::Page, below_answer)
+            Action::FirstPage | Action::Chapter(StepDirection::Back) if self.place.origin.is_prepared_answer() => {
+                self.depth_down_to(View::Page, self.depth_below(Origin::is_prepared_answer))
             }
+
+            // Only one quiz can be open at a time.
             Action::Quiz | Action::QuizBefore | Action::QuizAfter => below_quiz,
-            Action::Challenges if self.talk.lesson.workshop_quiz.is_some() => {
+            // Going to the levels closes a workshop's quiz.
+            Action::Challenges if self.lesson_or_quiz.workshop_quiz.is_some() => {
                 self.depth_down_to(View::Levels, below_quiz)
             }
             Action::Challenges => self.depth_down_to(View::Levels, top),
@@ -161,7 +163,15 @@ impl App {
         }
     }
 
-    /// The depth just below the lowest place with such an origin. If there is none, it is the depth of the top place.
+    /// Opening a chapter first closes any quiz or prepared answer. A prepared answer then opens over the remaining
+    /// places, and any other chapter returns to the lesson's page.
+    fn depth_after_opening(&self, chapter: usize) -> usize {
+        let depth = self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer());
+        let is_prepared_answer = self.main_lesson().advanced_chapters().contains(&chapter);
+        if is_prepared_answer { depth } else { self.depth_down_to(View::Page, depth) }
+    }
+
+    /// The depth just below the lowest place that was opened in this way. If there is none, it is the top depth.
     pub(super) fn depth_below(&self, is_wanted: fn(&Origin) -> bool) -> usize {
         match self.places().position(|place| is_wanted(&place.origin)) {
             Some(depth) => depth - 1,

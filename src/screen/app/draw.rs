@@ -21,10 +21,10 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
 }
 
 /// Draws into a buffer, and also returns the frame's clickable areas and its text for a screen reader.
-pub(super) fn annotated(app: &App, size: (u16, u16)) -> (Picture, Annotations) {
-    let area = Rect::new(0, 0, size.0, size.1);
+pub(super) fn annotated(app: &App, (width, height): (u16, u16)) -> (Picture, Annotations) {
+    let area = Rect::new(0, 0, width, height);
     let view = ViewInput { annotations: Some(RefCell::default()), ..app.view_input(area) };
-    let picture = Picture::painted(size, |frame| _ = draw_in_normal_size(frame, app, &view));
+    let picture = Picture::painted((width, height), |frame| _ = draw_in_normal_size(frame, app, &view));
     (picture, view.annotations.unwrap_or_default().into_inner())
 }
 
@@ -46,13 +46,17 @@ fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App, view: &ViewInput<'_>) -
     if appearance.background() != Style::new() {
         frame.buffer_mut().set_style(area, appearance.background());
     }
-    let is_too_small = area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1;
+
+    let (min_width, min_height) = SIZE_MIN;
+    let is_too_small = area.width < min_width || area.height < min_height;
     if is_too_small && app.layer() != Layer::Blank {
         too_small(frame, area, appearance);
     } else {
         app.draw_layer(frame, area, app.layer(), view);
     }
     replace_non_ascii(frame, appearance);
+
+    // The view has marked the cells of its headline. This removes the marks, and returns their area.
     double::take_marked(frame.buffer_mut())
 }
 
@@ -65,6 +69,7 @@ impl Picture {
 
 /// The caption and its style, for an exported page that displays it as HTML.
 pub fn caption_text(app: &App) -> (StyleRole, String) {
-    let (role, lines) = caption::lines(&Scene::of(&app.view_input(Rect::ZERO), app.trace()), usize::MAX, 1);
+    let unlimited_columns = usize::MAX;
+    let (role, lines) = caption::lines(&Scene::of(&app.view_input(Rect::ZERO), app.trace()), unlimited_columns, 1);
     (role, lines.join(" "))
 }

@@ -16,13 +16,15 @@
 //! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns
 //!   by rule 5.
 //! - A clicker has no Esc, so its keys lead back to the page from most screens: [`App::clicker_command`].
+//!
+//! A *place* is an open screen, and a *page* is a page of the lesson. A *clicker* is a presenter's remote control,
+//! which sends `PgDn` and `PgUp`, or arrows.
 
 use crossterm::event::KeyCode;
 use retryscope_core::model::Time;
 
 use super::command::Command;
 use super::{App, Layer, Modal, Opener, Origin, Place, View};
-use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::StepDirection;
 use crate::screens::advice::state::AdviceState;
@@ -43,23 +45,30 @@ pub(super) enum Escape {
 }
 
 impl App {
-    /// Whether Esc has a prompt, a message or the notes to dismiss.
+    /// Whether Esc has a prompt, a message or the notes to dismiss (rule 2).
     pub(super) fn has_notice(&self) -> bool {
-        if self.is_seat() || self.is_asking_about(Command::Act(Action::Close)) {
+        // After "Press Esc again", Esc confirms the prompt.
+        if self.is_seat() || self.is_awaiting_confirmation_of(Command::Act(Action::Close)) {
             return false;
         }
+        if self.is_asking_to_quit() || self.is_awaiting_confirmation_of(Command::StartAfresh) {
+            return true;
+        }
+        // One press closes the menu or undoes a jump, and removes any message as well.
+        if self.is_covered() || self.talk.before_jump.is_some() {
+            return false;
+        }
+
         let shows_notes = self.notes && matches!(self.view(), View::Page | View::Run | View::Summary);
-        // A message about a list or a jump goes with that list or jump.
-        let is_about_list_or_jump = self.is_covered() || self.talk.before_jump.is_some();
-        self.is_asking_about(Command::Act(Action::Quit))
-            || self.is_asking_about(Command::StartAfresh)
-            || (!is_about_list_or_jump && (self.told.is_some() || shows_notes))
+        self.message().is_some() || shows_notes
     }
 
     /// Removes the prompt or the message or, if there is none, the notes.
     pub(super) fn dismiss_notice(&mut self) {
         self.prompt = None;
-        if self.told.take().is_none() {
+        if self.message().is_some() {
+            self.clear_message();
+        } else {
             self.notes = false;
         }
     }
@@ -72,8 +81,8 @@ impl App {
         match (self.view(), self.place_below()) {
             (View::Page, _) if self.talk.before_jump.is_some() => Some(Escape::UndoJump),
             (View::Search, _) if self.evidence.task().is_running() => Some(Escape::StopSearch),
-            (View::Game | View::Fix, _) if self.challenges().grading.runs().is_some() => Some(Escape::StopGrading),
-            (View::Advice, _) if self.shows_advice() => Some(Escape::PreviousAdvicePage),
+            (View::Game | View::Fix, _) if self.is_grading_submission() => Some(Escape::StopGrading),
+            (View::Advice, _) if self.shows_advice_result() => Some(Escape::PreviousAdvicePage),
             (_, Some(below)) => Some(Escape::Back(below.view())),
             (View::Page, None) => Some(Escape::ExplorePage),
             // A caller of the library has written `App::screen`. That counts as opened over the first screen.
@@ -91,9 +100,7 @@ impl App {
             Some(Escape::PreviousAdvicePage) => self.analysis.advising.iter_mut().for_each(AdviceState::go_back),
             Some(Escape::Back(_)) if self.is_on_workshop_quiz() => {
                 self.pop();
-                self.told = Some(StatusMessage::Elsewhere(
-                    "The quiz keeps its votes. The menu (m) leads back to it.".to_owned(),
-                ));
+                self.show_hint("The quiz keeps its votes. The menu (m) leads back to it.");
             }
             Some(Escape::Back(_)) => self.pop(),
             Some(Escape::ExplorePage) => self.explore_page(),
@@ -105,16 +112,16 @@ impl App {
     pub(super) fn escape_help(&self) -> Option<&'static str> {
         Some(match self.next_escape()? {
             Escape::CloseList(Modal::Menu { .. }) => "close the menu",
-            Escape::CloseList(Modal::Questions { .. }) => "close the list",
+            Escape::CloseList(Modal::PreparedAnswers { .. }) => "close the list",
             Escape::UndoJump => "undo the jump",
             Escape::StopSearch | Escape::StopGrading => "stop the search",
             Escape::PreviousAdvicePage => "go back one page",
-            Escape::ExplorePage if self.is_on_final_pane() => "explore the selected run",
-            Escape::ExplorePage if self.picture() == View::Summary => "explore: open any run",
+            Escape::ExplorePage if self.is_on_selectable_summary() => "explore the selected run",
+            Escape::ExplorePage if self.drawn_view() == View::Summary => "explore: open any run",
             Escape::ExplorePage => "explore this run yourself",
             Escape::BackToFindings => "go back to the findings",
-            Escape::Back(_) if matches!(self.place.origin, Origin::Question) => "take the question back",
-            Escape::Back(_) if matches!(self.place.origin, Origin::Quiz { .. }) => "leave the quiz",
+            Escape::Back(_) if matches!(self.place.origin, Origin::WhatIfQuestion) => "take the question back",
+            Escape::Back(_) if self.place.origin.is_quiz() => "leave the quiz",
             Escape::Back(View::Page) if !self.is_over_summary() => "go back to the lesson",
             Escape::Back(View::Page | View::Summary) => "go back to the summary",
             Escape::Back(View::Run) => "go back to the run",
@@ -130,31 +137,35 @@ impl App {
         })
     }
 
-    /// Whether the place below is a summary, or the lesson's page that shows one.
+    /// Whether the place below is the summary screen, or the lesson's last page with a summary.
     pub(super) fn is_over_summary(&self) -> bool {
-        let below = self.place_below().map(Place::view);
-        below == Some(View::Summary) || (below == Some(View::Page) && self.talk.lesson.offers_next_steps())
+        match self.place_below().map(Place::view) {
+            Some(View::Summary) => true,
+            Some(View::Page) => self.lesson_or_quiz.offers_next_steps(),
+            _ => false,
+        }
     }
 
     /// The command with which a clicker's key leads back to the page. `None` if the key has its usual `action`.
     pub(super) fn clicker_command(&self, key: KeyCode, action: Option<Action>) -> Option<Command> {
+        // Over a lesson page, PgUp closes the help, the details or the menu, once it cannot go further back in them.
         if self.is_covered() {
             let has_no_earlier_page = match self.layer() {
                 Layer::Help { page: 0 } | Layer::Details { first_paragraph: 0 } => true,
-                Layer::Modal(Modal::Menu { .. }) => !self.is_on_chapters(),
+                Layer::Modal(Modal::Menu { .. }) => !self.is_menu_on_chapters(),
                 _ => false,
             };
-            let closes = key == KeyCode::PageUp && self.lesson().is_some() && has_no_earlier_page;
+            let closes = key == KeyCode::PageUp && self.is_on_page() && has_no_earlier_page;
             return closes.then_some(Command::InCover(Action::Close));
         }
 
         let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
-        // This step would open the summary, which gives the ending away.
+        // A step past the end of the run would open the summary, which gives the talk's ending away.
         let steps_past_end = action == Some(Action::Tick(StepDirection::Forward)) && self.at() >= self.end_of_run();
-        let leads_back = if self.page_keys_resume() {
+        let leads_back = if self.place.origin.is_escape_from_page() {
             is_page_key || (steps_past_end && self.is_mid_talk())
         } else {
-            self.covers_page() && (is_page_key || self.is_arrow_at_edge(key))
+            self.page_keys_fall_through_to_lesson() && (is_page_key || self.is_arrow_at_edge(key))
         };
         leads_back.then_some(Command::BackToPage)
     }
@@ -167,19 +178,20 @@ impl App {
             (View::WhatIf, KeyCode::Left) => self.at() == Time::ZERO,
             (View::WhatIf, KeyCode::Right) => self.at() >= self.end_on_screen(),
             (View::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
+            // On Why, `→` has a use only if there is a second duplicate.
             (View::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),
             (View::Incidents | View::Levels, KeyCode::Left | KeyCode::Right) => true,
             _ => false,
         }
     }
 
-    /// Whether the page keys lead back to a lesson page below this screen. They do if Why was opened from the page.
-    /// They do not if a run was opened in between, because a run uses those keys itself.
-    pub(super) fn covers_page(&self) -> bool {
+    /// Whether `PgDn` and `PgUp` fall through this screen to a lesson page below, and return to it. They do with the
+    /// stack `Page, Why`. They do not with `Page, Run, Why`, because a run uses those keys itself.
+    pub(super) fn page_keys_fall_through_to_lesson(&self) -> bool {
         use View::{Advice, Incidents, Levels, Page, Search, WhatIf, Why};
 
         let has_own_page_keys = |view: &View| !matches!(view, WhatIf | Why | Search | Advice | Incidents | Levels);
-        let owner = self.places().map(Place::view).rfind(has_own_page_keys);
-        self.modal.is_none() && self.view() != Page && owner == Some(Page)
+        let view_with_page_keys = self.places().map(Place::view).rfind(has_own_page_keys);
+        self.modal.is_none() && self.view() != Page && view_with_page_keys == Some(Page)
     }
 }

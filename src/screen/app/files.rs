@@ -11,7 +11,7 @@ use crate::screens::reply::SaveRequest;
 impl App {
     /// Whether saving the scenario file reloads it. Lessons and challenges have their own runs.
     pub fn follows_file(&self) -> bool {
-        self.lesson().is_none() && self.challenges().open.is_none()
+        !self.is_on_page() && self.challenges().open.is_none()
     }
 
     /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
@@ -25,38 +25,43 @@ impl App {
             Ok(spec) => spec,
             Err(error) => {
                 self.file_is_wrong = true;
-                self.told = Some(StatusMessage::Problem(format!("Not shown: {error}")));
+                self.show_problem(format!("Not shown: {error}"));
                 return;
             }
         };
 
-        self.adopt_screen();
+        self.follow_public_screen_field();
         let at = self.place.at;
-        let by = self.analysis.compare.as_ref().map(|compare| compare.by);
-        self.told = None;
+        let compared_by = self.analysis.compare.as_ref().map(|compare| compare.by);
+        self.clear_message();
+
         // If the editor holds the run on screen, the reload becomes one more edit, which `u` can undo.
-        let edited = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.place.grid.open_spec());
-        if let Some(edit) = edited {
+        let edit_of_run = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.place.grid.open_spec());
+        if let Some(edit) = edit_of_run {
             edit.replace_spec(spec.clone());
             self.place.grid.reopen(spec);
             self.show_edited();
             // Report the error even if the editor is closed.
-            let refused = self.edit().and_then(|edit| edit.refused.clone());
-            self.told = refused.map(|why| StatusMessage::Problem(format!("Not shown: {why}")));
+            match self.edit().and_then(|edit| edit.refused.as_ref()) {
+                Some(reason) => self.show_problem(format!("Not shown: {reason}")),
+                None => self.clear_message(),
+            }
         } else {
             self.open_grid(Grid::sharing(&spec));
         }
-        self.file_is_wrong = matches!(self.told, Some(StatusMessage::Problem(_)));
+        // Both branches show a problem if the run has too many events.
+        self.file_is_wrong = matches!(self.message(), Some(StatusMessage::Problem(_)));
 
-        self.step(at.min(self.trace().end()));
+        self.pause_at(at.min(self.trace().end()));
         if self.follows_file() {
-            self.keep_current_run(0, Origin::Ordinary);
+            // The screens below show the old scenario, so Esc must lead to the new run instead.
+            self.put_current_run_below_top(0, Origin::Ordinary);
         }
 
-        match (self.view(), by) {
+        match (self.view(), compared_by) {
             (View::Editor, _) if self.file_is_wrong => {}
-            (View::Editor, _) => self.notify("Reloaded the saved file. Press u to undo."),
-            (View::Compare, Some(by)) => self.compare(by),
+            (View::Editor, _) => self.show_news("Reloaded the saved file. Press u to undo."),
+            (View::Compare, Some(by)) => self.prepare_comparison(by),
             _ => self.prepare(),
         }
         self.update_tasks();
@@ -64,15 +69,15 @@ impl App {
 
     /// Takes the pending request to write a file.
     pub fn take_save(&mut self) -> Option<SaveRequest> {
-        self.save.take()
+        self.save_request.take()
     }
 
-    /// Shows the result of writing a file.
+    /// Shows the result of writing a file. An empty confirmation is not shown.
     pub fn show_save_result(&mut self, result: Result<String, String>) {
         match result {
             Ok(message) if message.is_empty() => {}
-            Ok(message) => self.told = Some(StatusMessage::News(message)),
-            Err(problem) => self.told = Some(StatusMessage::Problem(problem)),
+            Ok(message) => self.show_news(message),
+            Err(problem) => self.show_problem(problem),
         }
     }
 }

@@ -2,28 +2,29 @@
 //!
 //! The first row that applies decides:
 //!
-//! | The command | Verdict |
+//! | The command | Decision |
 //! |---|---|
 //! | would confirm a prompt, but may come from a held key | ignored, and the prompt says why |
 //! | comes from a held key or a burst, and would rush past a question or the end of a run | ignored |
-//! | is not for presenting, and the lesson is locked | disabled |
+//! | is not for presenting, and the lesson is locked | treated as an unbound key |
 //! | is unavailable (see `refusal`) | refused, with the reason |
 //! | risks an answer, votes or edits (see `risk`) | asks first, and runs if the next input is the same command |
 //! | is anything else | runs |
 //!
-//! For example, Esc at a room's question asks, and a second Esc leaves the question. A clicker's start button sends F5
-//! and Esc in turn, so it never gives the same command twice.
+//! For example, while an audience votes on a question, Esc shows a prompt, and a second Esc leaves the question. A
+//! clicker's start button sends F5 and Esc in turn, so it never confirms a prompt by accident.
 //!
-//! A *room* is an audience that votes. A *clicker* is a presenter's remote control. A speaker *locks* the lesson with
-//! Ctrl-L, so that only the keys for presenting work.
+//! A *clicker* is a presenter's remote control. A speaker *locks* the lesson with Ctrl-L, so that only the keys for
+//! presenting work.
 
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent};
 
+use super::App;
 use super::command::Command;
+use super::message::hint;
 use super::risk::Risk;
-use super::{App, Origin};
 use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection::{Back, Forward};
 use crate::keys::{self, Action, Context};
@@ -76,49 +77,52 @@ pub(super) enum Confirmation {
     NotHeld,
     /// Only a press after the key has been released for long enough to read the prompt.
     AfterPause,
-    /// The same, after a press that came too soon. The prompt has said so.
+    /// Like `AfterPause`, but the prompt already says that a press came too soon.
     AfterReminder,
 }
 
 #[derive(Debug)]
-pub(super) enum Verdict {
+pub(super) enum Decision {
     Run,
     /// Nothing changes, not even the message on screen.
     Ignore,
     /// The prompt stays, and says that this press came too soon to confirm it.
-    Remind,
-    /// The input counts as an unbound key.
-    Disable,
+    SayTooSoon,
+    TreatAsUnboundKey,
     Refuse(StatusMessage),
     Ask(Prompt, StatusMessage),
 }
 
 impl App {
-    pub(super) fn verdict(&self, command: Command, source: Source) -> Verdict {
-        if self.rushes(command, source) {
-            return if self.is_asking_about(command) { Verdict::Remind } else { Verdict::Ignore };
+    pub(super) fn decide(&self, command: Command, source: Source) -> Decision {
+        if self.is_repeated_too_soon(command, source) {
+            return if self.is_awaiting_confirmation_of(command) { Decision::SayTooSoon } else { Decision::Ignore };
         }
         if self.is_locked() && !self.works_while_locked(command) {
-            return Verdict::Disable;
+            return Decision::TreatAsUnboundKey;
         }
         if let Some(reason) = self.reason_to_refuse(command) {
-            return Verdict::Refuse(reason);
+            return Decision::Refuse(reason);
         }
 
         let risk = self.risk(command);
-        let leaves_rooms_quiz = self.is_on_workshop_quiz() && command.action() == Some(Action::Lesson);
+        let leaves_workshop_quiz = self.is_on_workshop_quiz() && command.action() == Some(Action::Lesson);
         // F5 and `l` both mean "back to the lesson", but F5 may be a stray press of a clicker's start button.
-        if source.is_f5() && (risk.is_some() || leaves_rooms_quiz) {
-            return Verdict::Refuse(StatusMessage::Elsewhere("Press l to go back to the lesson.".to_owned()));
+        if source.is_f5() && (risk.is_some() || leaves_workshop_quiz) {
+            return Decision::Refuse(hint("Press l to go back to the lesson."));
         }
         match risk {
-            Some(risk) if !self.is_asking_about(command) => self.prompt_for(command, risk, source),
-            _ => Verdict::Run,
+            Some(risk) if !self.is_awaiting_confirmation_of(command) => self.prompt_for(command, risk, source),
+            _ => Decision::Run,
         }
     }
 
-    pub(super) fn is_asking_about(&self, command: Command) -> bool {
+    pub(super) fn is_awaiting_confirmation_of(&self, command: Command) -> bool {
         self.prompt.is_some_and(|prompt| prompt.command == command)
+    }
+
+    pub(super) fn is_asking_to_quit(&self) -> bool {
+        self.is_awaiting_confirmation_of(Command::Act(Action::Quit))
     }
 
     /// Adds the reason for an ignored press to the prompt, once.
@@ -127,33 +131,38 @@ impl App {
         if prompt.confirmation == Confirmation::AfterReminder {
             return;
         }
-        // The key may be held down, and then its later and quicker repeats are no double press.
+        // From now on, only a pause confirms. Otherwise the fast repeats of a held key would pass for a double press.
         prompt.confirmation = Confirmation::AfterReminder;
 
-        match &mut self.told {
-            Some(question) => *question = StatusMessage::Elsewhere(format!("{TOO_SOON} {}", question.text())),
-            None => self.told = Some(StatusMessage::Elsewhere(TOO_SOON.to_owned())),
-        }
+        let reminder = match self.message() {
+            Some(question) => format!("{TOO_SOON} {}", question.text()),
+            None => TOO_SOON.to_owned(),
+        };
+        self.show_hint(reminder);
     }
 
-    /// Whether the input repeats a key so soon that its owner cannot have seen what it would pass.
-    fn rushes(&self, command: Command, source: Source) -> bool {
+    /// Whether the input repeats a key so soon that the user cannot have read the prompt or the page that it would
+    /// skip.
+    fn is_repeated_too_soon(&self, command: Command, source: Source) -> bool {
         if !source.repeats_within(RELEASED_AFTER) {
             return false;
         }
         if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
             return match prompt.confirmation {
                 Confirmation::AnyPress => false,
+                // An interval of 300 ms is a double press, but one of 500 ms may be the first repeat of a held key.
                 Confirmation::NotHeld => !source.repeats_within(DOUBLE_PRESS_WITHIN),
                 Confirmation::AfterPause | Confirmation::AfterReminder => true,
             };
         }
 
-        // A step past the end of a run opens another screen, so a held key has to stop at that end.
         let is_held = source.repeats_within(HELD_WITHIN);
         match command {
-            Command::Act(Action::PageForward | Action::Chapter(Forward)) => self.holds_page(),
-            Command::Act(Action::PageBack | Action::Chapter(Back)) => self.holds_page() && self.talk.lesson.room,
+            Command::Act(Action::PageForward | Action::Chapter(Forward)) => self.must_not_rush_past_page(),
+            Command::Act(Action::PageBack | Action::Chapter(Back)) => {
+                self.must_not_rush_past_page() && self.has_voting_audience()
+            }
+            // A step past the end of a run opens another screen, so a held key has to stop at that end.
             Command::Act(Action::Tick(Forward) | Action::Event(Forward)) => {
                 is_held && self.context() == Context::Run && self.at() >= self.end_of_run()
             }
@@ -163,20 +172,18 @@ impl App {
     }
 
     /// Whether the page shows a question that is about to be answered, or the results of a workshop's quiz.
-    fn holds_page(&self) -> bool {
-        let is_waiting = self.awaits_answers() || (self.is_on_workshop_quiz() && self.talk.lesson.is_quiz());
+    fn must_not_rush_past_page(&self) -> bool {
+        let is_waiting = self.awaits_answers() || (self.is_on_workshop_quiz() && self.lesson_or_quiz.is_quiz());
         is_waiting && !self.is_page_unfinished()
     }
 
     fn works_while_locked(&self, command: Command) -> bool {
         match command {
             // Esc can still undo a jump or close a prepared answer.
-            Command::Act(Action::Close) => {
-                self.talk.before_jump.is_some() || matches!(self.place.origin, Origin::Answer { .. })
-            }
+            Command::Act(Action::Close) => self.talk.before_jump.is_some() || self.place.origin.is_prepared_answer(),
             Command::Act(action) | Command::InCover(action) => action.works_while_locked(),
             Command::Restart | Command::OpenRun(_) => false,
-            Command::Nothing
+            Command::AnyKey
             | Command::DismissNotice
             | Command::Choose(_)
             | Command::BackToPage
@@ -186,7 +193,7 @@ impl App {
         }
     }
 
-    fn prompt_for(&self, command: Command, risk: Risk, source: Source) -> Verdict {
+    fn prompt_for(&self, command: Command, risk: Risk, source: Source) -> Decision {
         let key = match source {
             // A seat's buttons send keys, whose names a phone does not show.
             Source::Key { key, .. } if !self.is_seat() => keys::display_name(&key, self.appearance().ascii),
@@ -194,6 +201,6 @@ impl App {
         };
         let again = key.map_or_else(|| "Do it again".to_owned(), |key| format!("Press {key} again"));
         let prompt = Prompt { command, confirmation: self.confirmation_for(risk) };
-        Verdict::Ask(prompt, StatusMessage::Elsewhere(risk.question(&again)))
+        Decision::Ask(prompt, hint(risk.question(&again)))
     }
 }

@@ -44,24 +44,24 @@ impl App {
         self.overlay.is_some() || self.modal.is_some()
     }
 
-    /// The context of the top layer.
+    /// The context of the top layer. The help, the blank screen and the join screen take that of the layer below them.
     pub(crate) fn context(&self) -> Context {
         self.context_of(self.layer())
     }
 
     /// The context in which the next key is looked up.
-    pub(super) fn context_of_keys(&self) -> Context {
+    pub(super) fn context_for_input(&self) -> Context {
         match self.layer() {
             Layer::Help { .. } => Context::Help,
             Layer::Join => Context::Lesson,
-            _ => self.context_of_bindings(),
+            _ => self.context_for_hints(),
         }
     }
 
-    /// The context whose keys the key bar and the help list. The opening page has more keys than other pages.
-    pub(super) fn context_of_bindings(&self) -> Context {
+    /// The context whose keys the key bar and the help list. The lesson's title page has more keys than other pages.
+    pub(super) fn context_for_hints(&self) -> Context {
         match self.context() {
-            Context::Lesson if self.is_on_opening_page() && !self.is_locked() => Context::Opening,
+            Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::Opening,
             context => context,
         }
     }

@@ -23,9 +23,9 @@ const FAULT_MESSAGE_DURATION: SimDuration = SimDuration::secs(2);
 impl App {
     /// Follows a live run, which continues the open one.
     pub fn go_live(&mut self, feed: Box<dyn Feed>) {
-        // No run has this number, so the first one is copied in full.
+        // The lab numbers its runs. None has the number `u32::MAX`, so the lab's current run counts as new.
         self.live = Some(Live { feed, run: u32::MAX, now: Time::ZERO, follows: true, armed: None });
-        self.follow();
+        self.catch_up_with_lab();
     }
 
     /// Whether Esc leaves the run for the findings of an import.
@@ -36,6 +36,11 @@ impl App {
     /// Whether the open run was observed rather than simulated.
     pub const fn is_observed(&self) -> bool {
         self.place.grid.shows_seen
+    }
+
+    /// Whether there is an observed run, even if the user has switched to a simulated one.
+    pub(super) const fn has_observed_run(&self) -> bool {
+        self.place.grid.seen.is_some()
     }
 
     /// The caption of a live run that has no events yet.
@@ -49,7 +54,7 @@ impl App {
 
     /// Copies the lab's new events into the observed run, `grid.seen`. The clock moves to the present, unless the user
     /// has frozen the view of this run.
-    pub(super) fn follow(&mut self) {
+    pub(super) fn catch_up_with_lab(&mut self) {
         let (Some(live), Some(observed)) = (&mut self.live, &mut self.place.grid.seen) else { return };
 
         let trace = Arc::make_mut(observed);
@@ -57,38 +62,44 @@ impl App {
         let previous_run = live.run;
         let now = live.feed.catch_up(trace, &mut live.run);
         let is_new_run = live.run != previous_run;
-        if is_new_run {
-            live.armed = live.armed.map(|(fault, _)| (fault, Time::ZERO));
-        }
-        if trace.event_count() > events_before && live.armed.is_none_or(|(_, at)| now >= at + FAULT_MESSAGE_DURATION) {
-            self.told.take_if(|message| matches!(message, StatusMessage::News(_)));
-        }
 
-        live.now = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());
-        let present = (is_new_run || live.follows).then_some(live.now);
+        // A `News` message hides the caption, so a new event removes it, unless a fault was armed a moment ago.
+        if is_new_run && let Some((_, armed_at)) = &mut live.armed {
+            *armed_at = Time::ZERO;
+        }
+        let is_news_outdated = trace.event_count() > events_before
+            && live.armed.is_none_or(|(_, armed_at)| now >= armed_at + FAULT_MESSAGE_DURATION);
+
+        let present = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());
+        live.now = present;
+        let moves_clock = is_new_run || live.follows;
+
+        if is_news_outdated && matches!(self.message(), Some(StatusMessage::News(_))) {
+            self.clear_message();
+        }
         if is_new_run {
-            // Any open analysis is about the previous run.
+            // Any screen that the user has opened, such as Why, is about the previous run.
             self.unwind_to(0);
         }
-        if let Some(present) = present {
+        if moves_clock {
             self.place.at = present;
         }
     }
 
     pub(super) fn back_to_observed(&mut self) {
         self.player.pause();
-        self.place.grid.shows_seen = self.place.grid.seen.is_some();
+        self.place.grid.shows_seen = self.has_observed_run();
         self.set_clock(self.place.at);
     }
 
     /// Applies an action to an observed run. Returns whether it was handled.
     pub(super) fn act_on_observed(&mut self, action: Action) -> bool {
         // The key that resets the contract also leads from a simulated run back to the observed one.
-        if self.picture() == View::Run && action == Action::ResetContract && self.place.grid.seen.is_some() {
+        if self.drawn_view() == View::Run && action == Action::ResetContract && self.has_observed_run() {
             self.back_to_observed();
             return true;
         }
-        self.lesson().is_none() && self.is_observed() && self.act_live(action)
+        !self.is_on_page() && self.is_observed() && self.act_live(action)
     }
 
     fn act_live(&mut self, action: Action) -> bool {
@@ -97,17 +108,17 @@ impl App {
             Action::Play => {
                 live.follows = !live.follows;
                 if live.follows {
-                    self.follow();
+                    self.catch_up_with_lab();
                 }
             }
             Action::End => live.follows = true,
-            Action::Fault(direction) => self.arm(direction),
+            Action::Fault(direction) => self.arm_next_fault(direction),
             Action::ResetLedger => {
                 live.feed.begin_anew();
                 live.follows = true;
-                self.follow();
+                self.catch_up_with_lab();
             }
-            // Moving the clock stops following the run.
+            // Moving the clock stops following the run. The usual handler then moves it.
             Action::Tick(_) | Action::Event(_) | Action::Start | Action::Open => {
                 live.follows = false;
                 return false;
@@ -117,16 +128,19 @@ impl App {
         true
     }
 
-    fn arm(&mut self, direction: StepDirection) {
+    fn arm_next_fault(&mut self, direction: StepDirection) {
         let Some(live) = &mut self.live else { return };
-        // A plan without call faults cannot be injected into the next call.
+        // Offer the faults that affect a call, and "none", which has the default plan.
         let is_injectable = |fault: &Fault| !fault.plan.calls.is_empty() || fault.plan == FaultPlan::default();
         let faults: Vec<Fault> = Fault::all().into_iter().filter(is_injectable).collect();
-        let next = wrapping_step(live.armed.map_or(0, |(armed, _)| armed), faults.len(), direction);
+
+        let current = live.armed.map_or(0, |(index, _)| index);
+        let next = wrapping_step(current, faults.len(), direction);
         live.armed = Some((next, live.now));
         let fault = &faults[next];
         live.feed.arm(fault);
+
         let hint = if live.feed.runs_client() { " r runs the client again." } else { "" };
-        self.notify(&format!("The next call gets the fault {}: {}.{hint}", fault.name, fault.plan.describe()));
+        self.show_news(format!("The next call gets the fault {}: {}.{hint}", fault.name, fault.plan.describe()));
     }
 }

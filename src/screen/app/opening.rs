@@ -21,32 +21,32 @@ use crate::screens::why::state::Why;
 
 impl App {
     /// The run that the top place is about: the selected one in a table or a list, and the played one in a game.
-    pub(super) fn subject(&self) -> &Trace {
-        let selected = match self.picture() {
-            View::Game => self.open_game().map(Game::trace),
+    pub(super) fn subject_run(&self) -> &Trace {
+        let selected = match self.drawn_view() {
+            View::Game => self.current_game().map(Game::trace),
             View::Incidents => self.analysis.cases.chosen(),
             _ => self.selected_cell().and_then(|cell| self.grid().run(cell)).map(|run| &**run),
         };
         selected.unwrap_or_else(|| self.trace())
     }
 
-    /// The cell under the cursor, on the screens that have one. The *final pane* is the lesson's last summary.
+    /// The cell under the cursor, on the screens that have one.
     fn selected_cell(&self) -> Option<Cell> {
         match self.view() {
             View::Summary => Some(self.grid().choice),
-            View::Page if self.is_on_final_pane() => Some(self.grid().choice),
-            View::Compare => self.beside().and_then(|runs| runs.rows[runs.row].cell),
+            View::Page if self.is_on_selectable_summary() => Some(self.grid().choice),
+            View::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
             _ => None,
         }
     }
 
     /// A place that shows the subject in another view.
     fn place_about_subject(&self, view: View) -> Place {
-        if self.open_game().is_some_and(|game| !game.is_over()) {
+        if self.current_game().is_some_and(|game| !game.is_over()) {
             // An unfinished game has no run to show yet.
             return Place::new(view, self.place_below().unwrap_or(&self.place).grid.clone(), Time::ZERO);
         }
-        let subject = self.subject();
+        let subject = self.subject_run();
         // A game or an incident keeps its run outside the place's grid, so that run needs a grid of its own.
         if matches!(self.view(), View::Game | View::Incidents) {
             return Place::new(view, Grid::sharing(subject.spec()), subject.end());
@@ -61,16 +61,18 @@ impl App {
     }
 
     /// Opens a view of the subject. If that place is open already, the stack unwinds to it, unless that discards edits.
-    pub(super) fn open(&mut self, view: View) {
+    /// The list of levels is never opened twice, so going there does discard them, after a confirmation.
+    pub(super) fn open_view(&mut self, view: View) {
         let place = match view {
             View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.at()),
             _ => self.place_about_subject(view),
         };
 
-        // These keep their own selection or answers, whichever of their runs is open.
-        let is_unique = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
-        let is_same =
-            |open: &Place| open.view() == view && (is_unique || open.grid.open_spec() == place.grid.open_spec());
+        // Why can be open twice, about two runs. These screens have one state for the whole app, whatever the run.
+        let is_same_for_any_run = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
+        let is_same = |open: &Place| {
+            open.view() == view && (is_same_for_any_run || open.grid.open_spec() == place.grid.open_spec())
+        };
         let open_depth = self.places().rposition(is_same);
         if let Some(depth) = open_depth
             && (view == View::Levels || !self.has_edits_above(depth))
@@ -83,38 +85,38 @@ impl App {
     }
 
     /// Opens a view, or closes it if it is on top.
-    pub(super) fn toggle(&mut self, view: View) {
-        if self.view() == view { self.pop() } else { self.open(view) }
+    pub(super) fn toggle_view(&mut self, view: View) {
+        if self.view() == view { self.pop() } else { self.open_view(view) }
     }
 
-    /// Makes the state of the top place from its run.
+    /// Computes the state that the top place's screen needs for its run, such as the causes that Why lists.
     pub(super) fn prepare(&mut self) {
         match self.view() {
             View::Why => {
-                // Before the first duplicate, the whole run is explained.
+                // Why explains the run up to the clock. If there is no duplicate by then, it explains the whole run.
                 let is_duplicate = Snapshot::at(self.trace(), self.at()).is_duplicate();
                 let at = if is_duplicate { self.at() } else { self.end_of_run() };
                 self.analysis.why = Some(Why::new(self.trace(), at));
             }
             View::WhatIf => self.prepare_what_if(),
-            View::Compare => self.compare(CompareBy::Strategies),
+            View::Compare => self.prepare_comparison(CompareBy::Strategies),
             View::Editor => self.prepare_editor(),
             View::Advice => self.prepare_advice(),
-            // Once a room has seats, everyone plays the same challenges.
+            // The levels are retold about the user's task, but not in a room with seats, where all play the same ones.
             View::Levels if matches!(self.role, Role::Alone) => {
-                let task = self.own_task();
+                let task = self.task_for_exercises();
                 self.analysis.challenges.adopt_task(&task);
             }
             _ => {}
         }
         // At its start, a run shows no difference between two strategies or settings.
         if matches!(self.view(), View::Compare | View::Editor) && self.at() == Time::ZERO {
-            self.step(self.end_on_screen());
+            self.pause_at(self.end_on_screen());
         }
     }
 
     /// Compares the runs in the current row or column. A clock at the end moves to the end of those runs.
-    pub(super) fn compare(&mut self, by: CompareBy) {
+    pub(super) fn prepare_comparison(&mut self, by: CompareBy) {
         let was_at_end = self.at() >= self.end_of_run();
         self.analysis.compare = Some(Compare::new(self.grid(), self.grid().chosen, by));
         self.fit_clock(was_at_end);
@@ -123,16 +125,17 @@ impl App {
     fn prepare_what_if(&mut self) {
         let task = &self.grid().base.task;
         // The lesson's reworded retry changes arguments of its own tool, so it cannot be used for another tool.
-        let is_lessons_task = self.talk.lesson.begun && task.tool == self.talk.lesson.beat().scenario.task.tool;
-        let rewording = self.talk.lesson.rewording().filter(|words| is_lessons_task && words.suits(task));
+        let is_lessons_task = self.lesson_or_quiz.begun && task.tool == self.lesson_or_quiz.beat().scenario.task.tool;
+        let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.suits(task));
         self.place.questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
         self.analysis.what_if = None;
-        self.step(self.end_on_screen());
+        self.pause_at(self.end_on_screen());
     }
 
     /// The editor keeps its state if the run has not changed.
     pub(super) fn prepare_editor(&mut self) {
         if self.edit().is_none_or(|edit| edit.spec() != self.spec()) {
+            // The empty JSON pointer makes the whole scenario editable.
             self.analysis.edit = Some(Edit::of(self.spec(), ""));
         }
     }
@@ -140,51 +143,55 @@ impl App {
     /// Advice keeps its answers if the run has not changed.
     fn prepare_advice(&mut self) {
         let run = self.spec().clone();
-        let is_same_run = self.screens.advised.as_ref() == Some(&run);
+        let is_same_run = self.screens.advice_run.as_ref() == Some(&run);
         if !self.advising().is_some_and(|advising| is_same_run || advising.is_about_run(&run)) {
             self.analysis.advising = Some(AdviceState::of(&run));
         }
-        self.screens.advised = Some(run);
+        self.screens.advice_run = Some(run);
     }
 
-    /// Opens a run from a list, at its start.
+    /// Opens a run from a list, at its start. The current grid is kept if it has that run, and the user has not
+    /// switched the service's contract.
     pub(super) fn open_run(&mut self, view: View, run: &RunSpec) {
         self.push(Place::new(view, self.grid().clone(), Time::ZERO));
         match self.grid().cell_of(run) {
-            Some(cell) if self.grid().has_own_contract() => self.choose(cell),
+            Some(cell) if self.grid().has_own_contract() => self.select_run(cell),
             _ => self.open_grid(Grid::sharing(run)),
         }
-        self.step(Time::ZERO);
+        self.pause_at(Time::ZERO);
     }
 
     /// Opens the run that is selected in Compare or the summary. From a summary it restarts, unless it was left midway.
     pub(super) fn open_selected_run(&mut self) {
         let is_other_run = self.grid().choice != self.grid().chosen;
-        let restarts = self.picture() == View::Summary && (is_other_run || self.at() >= self.end_of_run());
+        let restarts = self.drawn_view() == View::Summary && (is_other_run || self.at() >= self.end_of_run());
+        // A cell has no run if its simulation has exceeded the event limit.
         if self.selected_cell().is_some_and(|cell| self.grid().run(cell).is_none()) {
             return self.report_too_many_events();
         }
         self.push(self.place_about_subject(View::Run));
         if restarts {
-            self.step(Time::ZERO);
+            self.pause_at(Time::ZERO);
         }
     }
 
-    /// Opens the run or the summary of the page, outside the lesson.
+    /// Opens the run or the summary of the lesson page as a screen of its own. If the page's summary has a cursor, this
+    /// opens the selected run.
     pub(super) fn explore_page(&mut self) {
-        let is_table = self.picture() == View::Summary && !self.is_on_final_pane();
+        let opens_summary = self.drawn_view() == View::Summary && !self.is_on_selectable_summary();
         // These pages show the end of a run, where there is nothing left to step through.
-        let restarts = self.talk.lesson.is_title_page() || self.is_on_final_pane();
-        let place = self.place_about_subject(if is_table { View::Summary } else { View::Run });
-        self.push(place.opened_by(Origin::LeftPage));
+        let restarts = self.lesson_or_quiz.is_title_page() || self.is_on_selectable_summary();
+        let place = self.place_about_subject(if opens_summary { View::Summary } else { View::Run });
+        self.push(place.opened_by(Origin::EscapeFromPage));
         if restarts {
-            self.step(Time::ZERO);
+            self.pause_at(Time::ZERO);
         }
     }
 
     /// Opens the summary, with the current run selected. During a talk, it always has the talk's own runs.
     pub(super) fn open_summary(&mut self, origin: Origin) {
-        let is_talk = self.is_talk() || self.lesson().is_some();
+        let is_talk = self.started_with_lesson() || self.is_on_page();
+        // The grid of the talk's summary is built around this run.
         let talk_run = if is_talk { self.main_lesson().summary_run() } else { None };
         let current =
             if self.view() == View::Game { self.place_about_subject(View::Summary).grid } else { self.grid().clone() };
@@ -219,7 +226,7 @@ impl App {
                 return Some(depth);
             }
         }
-        if self.talk.lesson.is_on_final_summary() { self.depth_of(View::Page) } else { None }
+        if self.lesson_or_quiz.is_on_final_summary() { self.depth_of(View::Page) } else { None }
     }
 
     /// Makes the summary of these strategies and faults the first screen.
@@ -238,19 +245,21 @@ impl App {
     pub(super) fn start_at(&mut self, view: View) {
         let root = Place::new(view, self.grid().clone(), self.at());
         self.unwind_to(0);
-        self.replace(root);
+        self.replace_top(root);
     }
 
     /// Opens the selected challenge, with any unfinished work on it.
     pub(super) fn open_challenge(&mut self) {
         let challenges = &mut *self.analysis.challenges;
         let start = challenges.chosen_spec().start();
-        let open_part = challenges.chosen().open_part();
+        let editable_part = challenges.chosen().open_part();
         let draft = challenges.take_draft();
+
         self.open_run(self.view_of_challenge(), &start);
         self.set_clock(self.trace().end());
-        self.analysis.edit = Some(Edit::of(&start, open_part));
+        self.analysis.edit = Some(Edit::of(&start, editable_part));
         self.analysis.challenges.start(&self.spawner);
+
         if draft.is_some() {
             self.analysis.edit = draft;
             self.show_edited();
@@ -275,14 +284,14 @@ impl App {
 
     pub(super) fn open_modal(&mut self, modal: Modal) {
         // Both lists name chapters of the lesson, which depend on its task.
-        self.adapt_lesson();
+        self.adapt_lesson_to_task();
         self.pause_for_overlay();
         self.modal = Some(modal);
     }
 
     fn pause_for_overlay(&mut self) {
         // A page plays on once it is uncovered.
-        if self.lesson().is_none() {
+        if !self.is_on_page() {
             self.player.pause();
         }
     }

@@ -1,13 +1,17 @@
 //! The stack of places, which is the only record of where the user is.
 //!
-//! A *place* is a view with its runs and its clock. Opening a screen pushes a place, and closing it pops that place and
-//! restores the one below. The command chooses the root, which is never popped. For example, a speaker who asks a
-//! question of What if on a page, and then opens Why, has the stack `Page, Run, Why`.
+//! A *place* is an open screen: a [`View`], which names the kind of screen, with its runs and its clock. Opening a
+//! screen pushes a place, and closing it restores the place below. The command line chooses the root, which is never
+//! popped. For example, a speaker who leaves a lesson page for its run, and then opens Why, has the stack
+//! `Page, Run, Why`.
 //!
-//! Only [`App::push`], [`App::pop`], [`App::replace`] and [`App::unwind_to`] change the stack.
+//! Only [`App::push`], [`App::pop`], [`App::replace_top`] and [`App::unwind_to`] change the stack.
 //!
-//! A `View` names a kind of screen. `Screen` is its coarser twin in the library's API. A *released* field is a `pub`
-//! field of `App`, which a program that uses the library may read and write.
+//! A program that uses the library may read and write the `pub` fields of `App`, which has two consequences:
+//!
+//! - Some state of the top place is in those fields, such as `analysis.why`. `push` saves it, and `pop` restores it.
+//! - The field `screen` mirrors the top place as a [`Screen`], a coarser form of `View`. If the program writes another
+//!   value, drawing follows that value at once, and the stack follows at the next input.
 
 use std::mem;
 
@@ -27,7 +31,7 @@ use crate::screens::run::state::RunState;
 use crate::screens::what_if::state::QuestionList;
 use crate::screens::why::state::Why;
 
-/// Questions and fixes can follow each other without end. Beyond this depth, the oldest of them is forgotten.
+/// Each question of What if opens another run, so the stack could grow without end. Beyond this, it drops a place.
 const DEPTH_MAX: usize = 30;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,30 +60,45 @@ pub(super) enum View {
 #[derive(Debug)]
 pub(super) enum Origin {
     Ordinary,
-    /// By Esc on a page. That may have been an accident, so a clicker leads back until the user starts to explore.
-    LeftPage,
-    /// By a question of What if.
-    Question,
+    /// By Esc on a page. That may have been an accident, so `PgDn` and `PgUp` lead back until the user explores.
+    EscapeFromPage,
+    /// By a question of What if, which Esc takes back.
+    WhatIfQuestion,
     /// By an edit, which is lost if the place closes.
     Edit,
     /// To be watched, such as the run with a fix.
     Replay,
     /// By a step past the end of a run.
     EndOfRun,
-    /// A prepared answer. Afterwards, the lesson returns to the page with this index.
-    Answer {
-        page: usize,
+    /// As an advanced chapter of the lesson, which answers a question from the audience.
+    PreparedAnswer {
+        return_page: usize,
     },
-    /// A quiz from the menu, which has taken the place of this lesson.
+    /// As a quiz from the menu. The quiz replaces the lesson in `App::lesson_or_quiz` until this place closes.
     Quiz {
-        lesson: Box<LessonState>,
+        suspended_lesson: Box<LessonState>,
     },
+}
+
+impl Origin {
+    pub(super) const fn is_escape_from_page(&self) -> bool {
+        matches!(self, Self::EscapeFromPage)
+    }
+
+    pub(super) const fn is_prepared_answer(&self) -> bool {
+        matches!(self, Self::PreparedAnswer { .. })
+    }
+
+    pub(super) const fn is_quiz(&self) -> bool {
+        matches!(self, Self::Quiz { .. })
+    }
 }
 
 #[derive(Debug)]
 pub(super) struct Place {
     view: View,
     pub(super) origin: Origin,
+    /// A run for each strategy and fault, one of which is the current run.
     pub(super) grid: Grid,
     /// The time on the clock. Keys set it, and a playhead moves it.
     pub(super) at: Time,
@@ -87,10 +106,9 @@ pub(super) struct Place {
     /// How far a page has played.
     pub(super) progress: Progress,
     pub(super) run: RunState,
-    /// The questions of What if. If `analysis.what_if` is set, its message is shown instead.
+    /// The questions of What if. If `analysis.what_if` is set, that screen lists the faults of one message instead.
     pub(super) questions: Option<QuestionList>,
-    /// Whether the user has moved the selection of the summary.
-    pub(super) is_selecting: bool,
+    pub(super) has_moved_summary_cursor: bool,
 }
 
 impl Place {
@@ -104,7 +122,7 @@ impl Place {
             progress: Progress::Skipped,
             run: RunState::default(),
             questions: None,
-            is_selecting: false,
+            has_moved_summary_cursor: false,
         }
     }
 
@@ -119,13 +137,13 @@ impl Place {
 
 /// The places below the top one, root first.
 #[derive(Debug, Default)]
-pub(super) struct Stack(Vec<Entry>);
+pub(super) struct Stack(Vec<CoveredPlace>);
 
-/// A covered place, with the part of its state that is in released fields of [`App`] while it is on top.
+/// A covered place, with the part of its state that is in `pub` fields of [`App`] while it is on top.
 #[derive(Debug)]
-struct Entry {
+struct CoveredPlace {
     place: Place,
-    future: bool,
+    shows_future: bool,
     why: Option<Why>,
     what_if: Option<WhatIf>,
     compare: Option<Compare>,
@@ -159,15 +177,16 @@ impl App {
 
     pub(super) fn push(&mut self, mut place: Place) {
         let is_challenge = matches!(self.place.view, View::Game | View::Fix);
-        let future = self.future;
+        let shows_future = self.future;
         if self.place.view == View::Page {
-            // The events that a page hides stay hidden.
+            // If the page hides the future events of its run, so does a screen that is opened from it.
             self.future = self.shows_future();
         }
+        // `seen` is the run recorded from a real client, if there is one. Every place can show it.
         place.grid.seen.clone_from(&self.place.grid.seen);
-        self.stack.0.push(Entry {
+        self.stack.0.push(CoveredPlace {
             place: mem::replace(&mut self.place, place),
-            future,
+            shows_future,
             why: self.analysis.why.take(),
             what_if: self.analysis.what_if.clone(),
             compare: self.analysis.compare.clone(),
@@ -175,7 +194,7 @@ impl App {
         });
 
         if self.depth() > DEPTH_MAX {
-            // Pages and challenges stay, and so does the root.
+            // Drop the oldest place that is not the root, a page or a part of the game.
             let oldest = (1..=self.depth()).find(|depth| {
                 !matches!(self.place_at(*depth).view, View::Page | View::Levels | View::Game | View::Fix)
             });
@@ -183,14 +202,17 @@ impl App {
                 self.stack.0.remove(depth);
             }
         }
-        self.enter_top();
+        self.on_top_place_changed();
     }
 
     /// Closes the top place, unless it is the root.
     pub(super) fn pop(&mut self) {
-        let Some(Entry { place, future, why, what_if, compare, challenge_edit }) = self.stack.0.pop() else { return };
-        self.replace(place);
-        self.future = future;
+        let Some(CoveredPlace { place, shows_future, why, what_if, compare, challenge_edit }) = self.stack.0.pop()
+        else {
+            return;
+        };
+        self.replace_top(place);
+        self.future = shows_future;
         self.analysis.why = why;
         self.analysis.what_if = what_if;
         self.analysis.compare = compare;
@@ -202,19 +224,19 @@ impl App {
     }
 
     /// Closes the top place, and opens another at the same depth.
-    pub(super) fn replace(&mut self, place: Place) {
+    pub(super) fn replace_top(&mut self, place: Place) {
         let closed = mem::replace(&mut self.place, place);
-        // `seen` is the run recorded from a real client. Only the top place gets its new events, so hand it on.
+        // Only the top place gets the new events of a recorded run, so hand that run on.
         self.place.grid.seen = closed.grid.seen;
         match closed.origin {
-            Origin::Answer { page } => self.talk.lesson.open_page(page),
-            Origin::Quiz { lesson } => {
-                let quiz = mem::replace(&mut self.talk.lesson, *lesson);
-                self.keep_quiz(quiz);
+            Origin::PreparedAnswer { return_page } => self.lesson_or_quiz.open_page(return_page),
+            Origin::Quiz { suspended_lesson } => {
+                let quiz = mem::replace(&mut self.lesson_or_quiz, *suspended_lesson);
+                self.keep_closed_quiz(quiz);
             }
             Origin::Ordinary
-            | Origin::LeftPage
-            | Origin::Question
+            | Origin::EscapeFromPage
+            | Origin::WhatIfQuestion
             | Origin::Edit
             | Origin::Replay
             | Origin::EndOfRun => {}
@@ -222,7 +244,7 @@ impl App {
         if matches!(closed.view, View::Game | View::Fix) {
             self.close_challenge();
         }
-        self.enter_top();
+        self.on_top_place_changed();
     }
 
     /// Closes every place above this depth.
@@ -232,20 +254,20 @@ impl App {
         }
     }
 
-    fn enter_top(&mut self) {
+    fn on_top_place_changed(&mut self) {
         self.player.pause();
-        self.talk.skim_window = None;
-        self.mirror_screen();
+        self.talk.skim_time_left = None;
+        self.update_public_screen_field();
     }
 
-    /// Writes the released field `screen`. Nothing else in this crate does.
-    pub(super) fn mirror_screen(&mut self) {
+    /// Writes the `pub` field `screen`. Nothing else in this crate does.
+    pub(super) fn update_public_screen_field(&mut self) {
         self.screen = self.screen_of_place();
     }
 
     fn screen_of_place(&self) -> Screen {
         match self.place.view {
-            View::Page => match self.talk.lesson.beat().screen {
+            View::Page => match self.lesson_or_quiz.beat().screen {
                 PageScreen::Run => Screen::Run,
                 PageScreen::Summary => Screen::Summary,
                 PageScreen::CompareStrategies | PageScreen::CompareFaults => Screen::Compare,
@@ -265,12 +287,12 @@ impl App {
 
     /// The view that gets the keys.
     pub(super) fn view(&self) -> View {
-        if self.place.view == View::Page { View::Page } else { self.picture() }
+        if self.place.view == View::Page { View::Page } else { self.drawn_view() }
     }
 
     /// The view that is drawn. A page is drawn as a run, a summary or a comparison. If a program has written another
     /// value to `screen`, this follows it.
-    pub(super) fn picture(&self) -> View {
+    pub(super) fn drawn_view(&self) -> View {
         if self.place.view != View::Page && self.screen == self.screen_of_place() {
             return self.place.view;
         }
@@ -293,8 +315,8 @@ impl App {
         if self.challenges().chosen().kind == Kind::Mend { View::Fix } else { View::Game }
     }
 
-    /// Makes a place of the value that a program has written to `screen`. The runs and the clock stay.
-    pub(super) fn adopt_screen(&mut self) {
+    /// If a program has written another value to `screen`, makes that screen the top place, keeping runs and clock.
+    pub(super) fn follow_public_screen_field(&mut self) {
         let view = self.view();
         if view == self.place.view {
             return;
@@ -304,10 +326,11 @@ impl App {
         let why = self.analysis.why.take();
         let player = self.player;
         match self.depth_of(view) {
+            // The places of the game stay as they are. Replacing that of a challenge would close the challenge.
             Some(depth) if matches!(view, View::Levels | View::Game | View::Fix) => self.unwind_to(depth),
             Some(depth) => {
                 self.unwind_to(depth);
-                self.replace(place);
+                self.replace_top(place);
             }
             None => self.push(place),
         }

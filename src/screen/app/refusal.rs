@@ -5,16 +5,16 @@
 //! | Method | Says | There |
 //! |---|---|---|
 //! | `view()` | Which screen is open | `View::Page` |
-//! | `picture()` | As which screen it is drawn | `View::Run` |
+//! | `drawn_view()` | As which screen it is drawn | `View::Run` |
 //! | `context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
 //!
-//! `lesson()` is `Some` only while a page is the open screen. `talk.lesson` is the same lesson, wherever the user is.
-//! A *seat* is the app that one participant uses in a browser. `live` is `Some` while the app shows the lab's run.
+//! `live` is `Some` while the app follows a real client in the lab.
 //!
 //! The *prepared answers* are the lesson's advanced chapters, which a speaker opens if the audience asks a question.
 //! `Action::Answers` lists them. A *planned stop* is a point at which a page pauses its run and waits for the speaker.
 
 use super::command::Command;
+use super::message::hint;
 use super::{Analysis, App, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action::{
@@ -31,32 +31,31 @@ use crate::screens::why::actions as why;
 impl App {
     /// The message to show instead of running a command, if it is unavailable.
     pub(super) fn reason_to_refuse(&self, command: Command) -> Option<StatusMessage> {
-        let in_footer = |reason: &str| StatusMessage::Elsewhere(reason.to_owned());
         let action = match command {
             // The action stays inside the help, the details or a list, so the screen below has no say.
-            Command::InCover(action) => return self.refusal_of_seat(action).map(in_footer),
+            Command::InCover(action) => return self.refusal_of_seat(action).map(hint),
             Command::Restart | Command::Act(Action::FirstPage) if self.is_on_unsaved_quiz() => {
                 // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
-                return Some(in_footer("To start this quiz again, first save it with Ctrl-S."));
+                return Some(hint("To start this quiz again, first save it with Ctrl-S."));
             }
-            Command::OpenRun(_) if self.is_watching_replay() => return Some(in_footer("This run can only be played.")),
+            Command::OpenRun(_) if self.is_watching_replay() => return Some(hint("This run can only be played.")),
             _ => command.action()?,
         };
 
         if let Some(reason) = self.refusal_of_seat(action) {
-            return Some(in_footer(reason));
+            return Some(hint(reason));
         }
         if let Some(reason) = self.refusal(action) {
-            // `News` replaces the caption of a run. A lesson page, the help or a list keeps its own text.
-            let has_own_caption = self.lesson().is_some() || self.is_covered();
-            return Some(if has_own_caption { in_footer(reason) } else { StatusMessage::News(reason.to_owned()) });
+            // `News` replaces the caption of a run, and a hint replaces the footer. A page or a list keeps its text.
+            let has_own_caption = self.is_on_page() || self.is_covered();
+            return Some(if has_own_caption { hint(reason) } else { StatusMessage::News(reason.to_owned()) });
         }
 
         // A digit must name an item: `5` is refused if there are four strategies.
         let Nth(index) = action else { return None };
         let count = self.selectable_count();
         if count == 0 {
-            return Some(in_footer("There is nothing to select here."));
+            return Some(hint("There is nothing to select here."));
         }
         (index >= count).then(|| StatusMessage::unlisted(index, count))
     }
@@ -71,12 +70,12 @@ impl App {
         {
             return Some(reason);
         }
-        if let Some(reason) = self.missing_subject(action) {
+        if let Some(reason) = self.refusal_without_run(action) {
             return Some(reason);
         }
 
         match action {
-            Action::Answers if self.talk.lesson.advanced_chapters().is_empty() => {
+            Action::Answers if self.lesson_or_quiz.advanced_chapters().is_empty() => {
                 Some("This lesson has no prepared questions.")
             }
             // The keys act on the list of prepared answers, so the rules for the page below it do not apply.
@@ -87,11 +86,12 @@ impl App {
             Action::Quiz if self.has_phone_voting() => {
                 Some("This room has no other quiz. retryscope --room has both quizzes.")
             }
+            // In the menu, this key saves the results of a workshop's quizzes.
             Action::Export if self.context() == Context::Menu => self.reason_not_to_save(),
             Action::Export if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
-            // The quiz keeps its place and its votes.
+            // The host may leave a workshop's quiz at any time, because it keeps its page and its votes.
             Menu | Challenges if self.is_on_workshop_quiz() => None,
-            WhatIf if self.picture() != View::WhatIf && self.would_reveal_answer() => {
+            WhatIf if self.drawn_view() != View::WhatIf && self.would_reveal_answer() => {
                 Some("What if would give the answer away. It opens after the answer.")
             }
             Why if self.opens_answer_of_lesson(Why) => {
@@ -100,7 +100,7 @@ impl App {
             Compare if self.opens_answer_of_lesson(Compare) => {
                 Some("Compare would give the answer away. It opens after the answer.")
             }
-            _ => match self.lesson() {
+            _ => match self.lesson_if_on_page() {
                 Some(lesson) => self.refusal_on_page(lesson, action),
                 None => self.refusal_outside_lesson(action),
             },
@@ -114,7 +114,7 @@ impl App {
             Close if self.depth() > 0 || self.talk.before_jump.is_some() => None,
             // These move within the page's run, so they also work on the first and the last page.
             PageForward if self.is_page_unfinished() => None,
-            PageBack if self.returns_to_planned_stop() => None,
+            PageBack if self.back_key_rewinds_to_stop() => None,
 
             Action::Replay if !self.can_page_play() => Some("This page has no run to play."),
             Action::Tick(_) if self.slide().is_some() => Some("This page has no clock."),
@@ -123,8 +123,7 @@ impl App {
                 Some("This is the last chapter.")
             }
             PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
-            // `room` means that an audience votes, instead of a single user.
-            Count | Hand(_) if !lesson.room => Some("Press v to start counting hands."),
+            Count | Hand(_) if !self.has_voting_audience() => Some("Press v to start counting hands."),
             Nth(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
 
             // These screens would give the answer away.
@@ -155,17 +154,18 @@ impl App {
     }
 
     fn refusal_outside_lesson(&self, action: Action) -> Option<&'static str> {
-        let picture = self.picture();
+        let drawn_view = self.drawn_view();
         match action {
-            PageBack | PageForward if picture == View::Summary => {
-                if self.talk.lesson.begun {
+            // On the summary, the page keys return to the lesson.
+            PageBack | PageForward if drawn_view == View::Summary => {
+                if self.lesson_or_quiz.begun {
                     None
                 } else {
                     Some("The lesson has not started. Press l to open it.")
                 }
             }
             // On the summary, this key lists the prepared answers.
-            Chapter(StepDirection::Forward) if picture == View::Summary => self.refusal(Action::Answers),
+            Chapter(StepDirection::Forward) if drawn_view == View::Summary => self.refusal(Action::Answers),
             Chapter(_) | Action::FirstPage | Kiosk | Action::Lock => {
                 Some("That key works in the lesson. Press l to open it.")
             }
@@ -175,7 +175,7 @@ impl App {
                 Some("This map has only one outcome. X and Y vary other settings.")
             }
             Finer(_) if self.appearance().is_plain() => Some("The finer map needs colours and Unicode."),
-            Notes | Big if !matches!(picture, View::Run | View::Summary) => {
+            Notes | Big if !matches!(drawn_view, View::Run | View::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary.")
             }
             Open if self.context() == Context::Why => self.reason_not_to_play_fix(),
@@ -191,9 +191,9 @@ impl App {
     }
 
     /// The reason if the action opens a screen about the current run, and there is none that it may show.
-    fn missing_subject(&self, action: Action) -> Option<&'static str> {
+    fn refusal_without_run(&self, action: Action) -> Option<&'static str> {
         let shows_outcome = matches!(action, Why | WhatIf | Compare | Edit | Explore | ExploreTab(_));
-        if shows_outcome && self.open_game().is_some_and(|game| !game.is_over()) {
+        if shows_outcome && self.current_game().is_some_and(|game| !game.is_over()) {
             return Some("That screen would show how this game ends. It opens after the game.");
         }
         // The program started with the list of challenges, so there is no run below it.
@@ -218,7 +218,7 @@ impl App {
         let item_count = match self.context() {
             Context::Why => why::choices(why.as_ref()?, action),
             Context::WhatIf => what_if.as_ref()?.listed(),
-            Context::Search | Context::Map if action == Open => usize::from(self.evidence_scenario().is_some()),
+            Context::Search | Context::Map if action == Open && self.evidence_scenario().is_none() => 0,
             _ => return None,
         };
         match (item_count, action) {
@@ -250,18 +250,18 @@ impl App {
 
     /// Whether the action opens a screen with the answer to the lesson's open question. A quiz has its own rule.
     fn opens_answer_of_lesson(&self, action: Action) -> bool {
-        !self.is_on_screen_of(action) && !self.talk.lesson.is_quiz() && self.would_reveal_answer()
+        !self.is_on_screen_of(action) && !self.lesson_or_quiz.is_quiz() && self.would_reveal_answer()
     }
 
     /// Whether What if, Why or Compare would show how the run of the lesson's open question ends.
     fn would_reveal_answer(&self) -> bool {
-        let lesson = &self.talk.lesson;
-        if self.lesson().is_some() {
+        let lesson = &self.lesson_or_quiz;
+        if self.is_on_page() {
             return lesson.has_open_question() || lesson.is_quiz();
         }
         // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays
         // hidden until they reach the end of that run.
-        let shows_run_of_question = self.picture() != View::Summary && *self.spec() == lesson.beat_run();
+        let shows_run_of_question = self.drawn_view() != View::Summary && *self.spec() == lesson.beat_run();
         let is_over_page = self.depth_of(View::Page).is_some();
         is_over_page && lesson.has_open_question() && shows_run_of_question && self.place.at < self.end_of_run()
     }

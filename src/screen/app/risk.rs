@@ -1,7 +1,7 @@
 //! What a command could give away or discard. The gate asks before it runs such a command.
 //!
 //! For example, Esc on an edited run shows "Press Esc again to leave and discard your edits." A *place* is an entry in
-//! the stack of open screens. `lesson.room` means that an audience votes, instead of a single user.
+//! the stack of open screens. The *gate* is the step that every command passes before it runs.
 
 use super::command::Command;
 use super::gate::Confirmation;
@@ -24,8 +24,8 @@ pub(super) enum Risk {
     DiscardsEdits,
     DiscardsWorkshop,
     ClearsAnswers,
-    /// Autoplay restarts the lesson after its last page.
-    Loops,
+    /// Autoplay restarts the lesson after its last page, which clears the votes.
+    AutoplayClearsVotes,
     /// It quits, and this is the warning.
     Quits(&'static str),
 }
@@ -41,7 +41,7 @@ impl Risk {
             Self::DiscardsEdits => format!("{again} to leave and discard your edits."),
             Self::DiscardsWorkshop => format!("{again} to discard all votes and solved levels. Esc keeps them."),
             Self::ClearsAnswers => format!("{again} to clear all answers."),
-            Self::Loops => format!("Autoplay clears the votes at the end. {again} to start it."),
+            Self::AutoplayClearsVotes => format!("Autoplay clears the votes at the end. {again} to start it."),
             Self::Quits(warning) => warning.to_owned(),
         }
     }
@@ -56,40 +56,43 @@ impl App {
             _ => {}
         }
 
+        // The command closes every place above this depth.
         let depth = self.depth_after(command);
         if self.has_edits_above(depth) {
             return Some(Risk::DiscardsEdits);
         }
-        if self.places().skip(depth + 1).any(|place| matches!(place.origin, Origin::Quiz { .. })) {
+        if self.places().skip(depth + 1).any(|place| place.origin.is_quiz()) {
             return self.risk_of_closing_quiz(command);
         }
 
-        let lesson = self.lesson()?;
-        if command.action() == Some(Action::Kiosk) && lesson.room && lesson.has_answers() {
-            return Some(Risk::Loops);
+        let lesson = self.lesson_if_on_page()?;
+        if command.action() == Some(Action::Kiosk) && self.has_voting_audience() && lesson.has_answers() {
+            return Some(Risk::AutoplayClearsVotes);
         }
-        let hides_answer = lesson.is_quiz() || (lesson.room && lesson.has_open_question());
+        let hides_answer = lesson.is_quiz() || (self.has_voting_audience() && lesson.has_open_question());
         if hides_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
     }
 
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
-        let quiz = &self.talk.lesson;
+        let quiz = &self.lesson_or_quiz;
         if quiz.workshop_quiz.is_none() {
-            // `is_quiz` holds only while the answers are hidden, so this is the end of their review.
-            let is_finished = !quiz.is_quiz() && quiz.is_at_end();
-            return (quiz.has_answers() && !is_finished).then_some(Risk::DiscardsQuiz);
+            // A quiz shows its questions, its results, and then each answer. `is_quiz` is false in that last phase.
+            let has_shown_every_answer = !quiz.is_quiz() && quiz.is_at_end();
+            return (quiz.has_answers() && !has_shown_every_answer).then_some(Risk::DiscardsQuiz);
         }
 
-        // A choice from the menu is no stray key. Esc may come from a clicker, which has no way back.
-        let may_be_stray = match command {
+        // A workshop's quiz keeps its votes, so ask only if leaving may be an accident. A choice from the menu is
+        // deliberate. Esc may come from a presenter's remote control, which has no key that reopens the quiz.
+        let may_be_accident = match command {
             Command::Choose(_) => false,
             Command::Act(Action::Close) => true,
             _ => quiz.has_open_question(),
         };
-        may_be_stray.then_some(Risk::LeavesQuiz)
+        may_be_accident.then_some(Risk::LeavesQuiz)
     }
 
-    /// A command counts as a way to the answer unless it is known not to be one, so that a new key is safe.
+    /// Every action is assumed to reveal the answer unless it is listed as safe, so that a newly added action asks
+    /// first.
     fn risk_to_hidden_answer(&self, lesson: &LessonState, command: Command) -> Option<Risk> {
         let action = match command {
             Command::Act(action) | Command::Choose(Target::Screen(action)) => action,
@@ -99,8 +102,10 @@ impl App {
 
         let is_on_results = lesson.page().kind == PageKind::Results;
         let is_safe = match action {
-            Action::PageBack | Action::Chapter(Back) if is_on_results && lesson.room => return Some(Risk::ReopensVote),
-            // A quiz only covers the question, and leads back to it.
+            Action::PageBack | Action::Chapter(Back) if is_on_results && self.has_voting_audience() => {
+                return Some(Risk::ReopensVote);
+            }
+            // Turning the page is the intended way on. A quiz opens over the question, and returns to it afterwards.
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
             // These stay among the questions of a quiz.
             Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_quiz(),
@@ -112,12 +117,14 @@ impl App {
         (!is_safe).then_some(Risk::ShowsAnswer)
     }
 
+    /// Which second press confirms the prompt. The more there is to lose, the more deliberate the press must be.
     pub(super) fn confirmation_for(&self, risk: Risk) -> Confirmation {
-        let has_room = self.talk.lesson.room;
         match risk {
-            Risk::ShowsAnswer | Risk::LeavesQuiz | Risk::ReopensVote if has_room => Confirmation::AfterPause,
+            Risk::ShowsAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {
+                Confirmation::AfterPause
+            }
             Risk::DiscardsQuiz | Risk::DiscardsEdits => Confirmation::NotHeld,
-            _ if has_room || self.has_edits() => Confirmation::NotHeld,
+            _ if self.has_voting_audience() || self.has_edits() => Confirmation::NotHeld,
             _ => Confirmation::AnyPress,
         }
     }
@@ -133,7 +140,7 @@ impl App {
         } else if self.is_mid_talk() {
             Some("Press q again to quit and lose your place in the lesson.")
         } else {
-            self.is_taking_questions().then_some("Press q again to quit.")
+            self.is_presenting().then_some("Press q again to quit.")
         }
     }
 

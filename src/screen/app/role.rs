@@ -5,7 +5,6 @@
 use retryscope_core::model::Text;
 
 use super::{App, Layer, Origin, View};
-use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::screens::challenges::audience::Audience;
 use crate::screens::menu::contents::Contents;
@@ -13,7 +12,7 @@ use crate::screens::menu::contents::Contents;
 #[derive(Debug)]
 pub(super) enum Role {
     Alone,
-    /// Its list of challenges counts the seats.
+    /// The `Audience` has the progress of all seats, which the list of levels shows.
     Host(Audience),
     Seat,
 }
@@ -32,17 +31,21 @@ impl App {
         }
     }
 
-    pub(super) const fn audience(&self) -> Option<&Audience> {
+    pub(super) const fn seated_audience(&self) -> Option<&Audience> {
         if let Role::Host(audience) = &self.role { Some(audience) } else { None }
+    }
+
+    pub(super) const fn is_hosting_seats(&self) -> bool {
+        matches!(self.role, Role::Host(_))
     }
 
     pub(super) fn refresh_audience(&mut self) {
         let is_on_levels = self.layer() == Layer::Place(View::Levels);
         let Role::Host(audience) = &mut self.role else { return };
         audience.refresh();
-        // The message waits until it interrupts no talk.
+        // An error waits until the host is on the list of levels, so that it does not interrupt the talk.
         if is_on_levels && let Some(error) = audience.take_error() {
-            self.told = Some(StatusMessage::Problem(format!("A seat has ended with an error: {}", Text::new(&error))));
+            self.show_problem(format!("A seat has ended with an error: {}", Text::new(&error)));
         }
     }
 
@@ -55,13 +58,19 @@ impl App {
         self.is_seat() && matches!(self.place.origin, Origin::Replay)
     }
 
-    /// The reason if the app is a seat, which may not do this.
+    /// The reason for refusing the action, if the app is a seat and a seat may not do it.
     pub(super) fn refusal_of_seat(&self, action: Action) -> Option<&'static str> {
-        // Elsewhere, the page keys lead to the lesson.
-        let has_pages = matches!(self.layer(), Layer::Place(View::Game | View::Fix) | Layer::Help { .. });
-        let is_page_turn = matches!(action, Action::PageForward | Action::PageBack) && !has_pages;
-        (self.is_seat() && (!action.works_in_seat() || is_page_turn))
-            .then_some("That works only in the installed program.")
+        if !self.is_seat() {
+            return None;
+        }
+        // A level and the help use the page keys themselves. Elsewhere, those lead to the lesson, which a seat lacks.
+        let uses_page_keys = matches!(self.layer(), Layer::Place(View::Game | View::Fix) | Layer::Help { .. });
+        let leads_to_lesson = matches!(action, Action::PageForward | Action::PageBack) && !uses_page_keys;
+        if action.works_in_seat() && !leads_to_lesson {
+            None
+        } else {
+            Some("That works only in the installed program.")
+        }
     }
 
     pub(super) fn menu_contents(&self) -> Contents<'_> {

@@ -30,8 +30,8 @@ pub(super) enum Modal {
     Menu {
         selected: usize,
     },
-    /// The list of the advanced chapters.
-    Questions {
+    /// The list of the lesson's advanced chapters, which answer questions from the audience.
+    PreparedAnswers {
         selected: usize,
     },
 }
@@ -41,9 +41,9 @@ pub(super) enum Modal {
 #[derive(Debug, Default)]
 pub(super) struct ScreenStates {
     /// The run for which Advice was last opened.
-    pub(super) advised: Option<RunSpec>,
+    pub(super) advice_run: Option<RunSpec>,
     /// The run of which the map varies the settings.
-    pub(super) mapped: Option<RunSpec>,
+    pub(super) map_run: Option<RunSpec>,
 }
 
 const fn view_opened_by(action: Action) -> Option<View> {
@@ -66,12 +66,12 @@ impl App {
     /// Opens the screen that an action names, if it names one.
     pub(super) fn open_screen(&mut self, action: Action) {
         match action {
-            Action::Menu => self.open_modal(Modal::Menu { selected: self.first_row_of_menu() }),
-            Action::Answers => self.open_modal(Modal::Questions { selected: 0 }),
+            Action::Menu => self.open_modal(Modal::Menu { selected: self.initial_menu_row() }),
+            Action::Answers => self.open_modal(Modal::PreparedAnswers { selected: 0 }),
             Action::Summary if self.view() == View::Summary => self.pop(),
             Action::Summary => self.open_summary(Origin::Ordinary),
             Action::ExploreTab(tab) => {
-                self.open(View::Search);
+                self.open_view(View::Search);
                 self.evidence.turn_to(tab);
             }
             Action::Lesson => self.return_to_lesson(),
@@ -79,18 +79,18 @@ impl App {
             Action::Quiz => self.open_quiz(),
             Action::QuizBefore => self.open_workshop_quiz(WorkshopQuiz::Before),
             Action::QuizAfter => self.open_workshop_quiz(WorkshopQuiz::After),
-            Action::Challenges if self.talk.lesson.workshop_quiz.is_some() => {
+            Action::Challenges if self.lesson_or_quiz.workshop_quiz.is_some() => {
                 self.close_quiz();
-                self.open(View::Levels);
+                self.open_view(View::Levels);
             }
             Action::Details => self.open_overlay(Overlay::Details(0)),
             Action::Blank => self.open_overlay(Overlay::Blank),
             Action::Join if self.has_phone_voting() => self.show_join_screen(),
-            Action::Join => self.notify("No room is open: retryscope --room opens one."),
+            Action::Join => self.show_news("No room is open: retryscope --room opens one."),
             Action::Help => self.open_overlay(Overlay::Help(0)),
             _ => {
                 if let Some(view) = view_opened_by(action) {
-                    self.toggle(view);
+                    self.toggle_view(view);
                 }
             }
         }
@@ -99,7 +99,7 @@ impl App {
     /// Whether the screen that `action` opens is already open.
     pub(crate) fn is_on_screen_of(&self, action: Action) -> bool {
         match (self.view(), action) {
-            (View::Page, Action::Summary) => self.talk.lesson.is_on_final_summary(),
+            (View::Page, Action::Summary) => self.lesson_or_quiz.is_on_final_summary(),
             (View::Page, Action::Lesson) => !self.is_in_menu_quiz(),
             (view, _) => view_opened_by(action) == Some(view),
         }
@@ -112,15 +112,15 @@ impl App {
             Layer::Help { .. } | Layer::Blank | Layer::Join => self.context_of(self.layer_below_overlay()),
             Layer::Details { .. } => Context::Details,
             Layer::Modal(Modal::Menu { .. }) => Context::Menu,
-            Layer::Modal(Modal::Questions { .. }) => Context::PreparedAnswers,
+            Layer::Modal(Modal::PreparedAnswers { .. }) => Context::PreparedAnswers,
             Layer::Place(view) => self.context_of_view(view),
         }
     }
 
     fn context_of_view(&self, view: View) -> Context {
         match view {
-            View::Page if self.is_on_final_pane() => Context::Summary,
-            View::Page if self.talk.lesson.page().kind == PageKind::Question => Context::Question,
+            View::Page if self.is_on_selectable_summary() => Context::Summary,
+            View::Page if self.lesson_or_quiz.page().kind == PageKind::Question => Context::Question,
             View::Page => Context::Lesson,
             View::Summary => Context::Summary,
             View::Run if self.live.is_some() => Context::Live,
@@ -142,10 +142,10 @@ impl App {
     /// The number of items that the digit keys select from.
     pub fn selectable_count(&self) -> usize {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
-        let listed = match self.context_of_bindings() {
-            Context::Question => Some(self.talk.lesson.poll().hands.len()),
+        let listed = match self.context_for_hints() {
+            Context::Question => Some(self.lesson_or_quiz.poll().hands.len()),
             Context::Run | Context::Summary | Context::Opening => Some(self.place.grid.strategies.len()),
-            Context::PreparedAnswers => Some(self.talk.lesson.advanced_chapters().len()),
+            Context::PreparedAnswers => Some(self.lesson_or_quiz.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),
             Context::WhatIf => {
@@ -162,7 +162,8 @@ impl App {
         listed.unwrap_or(0)
     }
 
-    /// Gives an action to a layer. One whose state is missing ignores it.
+    /// Gives an action to a layer. A screen ignores the action if its state is missing, which happens if a caller of
+    /// the library has set `App::screen` without it.
     pub(super) fn reply_of(&mut self, layer: Layer, action: Action) -> Reply {
         match layer {
             Layer::Blank | Layer::Join => Reply::Close,
@@ -179,22 +180,24 @@ impl App {
             Layer::Modal(mut modal) => {
                 let reply = match &mut modal {
                     Modal::Menu { selected } => menu::actions::act(selected, action, &self.menu_contents()),
-                    Modal::Questions { selected } => {
-                        audience_questions::actions::act(selected, action, &self.talk.lesson)
+                    Modal::PreparedAnswers { selected } => {
+                        audience_questions::actions::act(selected, action, &self.lesson_or_quiz)
                     }
                 };
                 self.modal = Some(modal);
                 reply
             }
             // The lesson controls the other screens, so the app handles its actions.
-            Layer::Place(View::Page) if self.is_on_final_pane() => Reply::handled_if(self.act_on_final_pane(action)),
+            Layer::Place(View::Page) if self.is_on_selectable_summary() => {
+                Reply::handled_if(self.act_on_selectable_summary(action))
+            }
             Layer::Place(view) => self.reply_of_view(view, action).unwrap_or(Reply::Ignored),
         }
     }
 
     /// Gives an action to a screen. Returns `None` if its state is missing.
     fn reply_of_view(&mut self, view: View, action: Action) -> Option<Reply> {
-        let asked_at = self.place_below().unwrap_or(&self.place).at;
+        let time_below = self.place_below().unwrap_or(&self.place).at;
         let Analysis { cases, why, what_if, compare, edit, challenges, advising, .. } = &mut self.analysis;
 
         let reply = match view {
@@ -207,7 +210,7 @@ impl App {
             View::Incidents => incidents::actions::act(cases, action),
             View::Why => why::actions::act(why.as_mut()?, action, self.place.grid.open()),
             View::WhatIf => {
-                what_if::actions::act(self.place.questions.as_mut(), what_if, action, &self.place.grid, asked_at)
+                what_if::actions::act(self.place.questions.as_mut(), what_if, action, &self.place.grid, time_below)
             }
             View::Compare => compare::actions::act(compare.as_mut()?, action, &self.place.grid),
             View::Search => search_map::actions::act(&mut self.evidence, action, self.place.grid.open_spec()),
@@ -225,21 +228,21 @@ impl App {
         frame: &mut Frame<'_>,
         area: Rect,
         layer: Layer,
-        view: &ViewInput<'_>,
+        input: &ViewInput<'_>,
     ) -> Option<()> {
         match layer {
             Layer::Blank => {}
             Layer::Join => {
-                let room = JoinInput {
+                let join_input = JoinInput {
                     phones: self.analysis.phones.as_ref()?,
-                    workshop: self.workshop.as_ref().map(|workshop| &workshop.notice),
-                    prompt: if self.prompt.is_some() { self.told.as_ref() } else { None },
+                    workshop: self.workshop.as_ref().map(|workshop| &workshop.join_notice),
+                    prompt: if self.prompt.is_some() { self.message() } else { None },
                 };
-                join::view::draw(frame, area, room, view.appearance);
+                join::view::draw(frame, area, join_input, input.appearance);
             }
             Layer::Help { page } => help::view::draw(frame, area, page, &self.help_input()),
             Layer::Details { first_paragraph } => {
-                details::view::draw(frame, area, &self.details_input(), first_paragraph, view);
+                details::view::draw(frame, area, &self.details_input(), first_paragraph, input);
             }
             Layer::Modal(Modal::Menu { selected }) => {
                 let is_available = &|action| self.refusal(action).is_none();
@@ -247,39 +250,40 @@ impl App {
                     frame,
                     area,
                     selected,
-                    &MenuInput { view, contents: self.menu_contents(), is_available },
+                    &MenuInput { view: input, contents: self.menu_contents(), is_available },
                 );
             }
-            Layer::Modal(Modal::Questions { selected }) => {
-                audience_questions::view::draw(frame, area, &self.talk.lesson, selected, view);
+            Layer::Modal(Modal::PreparedAnswers { selected }) => {
+                audience_questions::view::draw(frame, area, &self.lesson_or_quiz, selected, input);
             }
-            Layer::Place(place) => self.draw_view(frame, area, place, view)?,
+            Layer::Place(view) => self.draw_view(frame, area, view, input)?,
         }
         Some(())
     }
 
-    fn draw_view(&self, frame: &mut Frame<'_>, area: Rect, drawn: View, view: &ViewInput<'_>) -> Option<()> {
+    fn draw_view(&self, frame: &mut Frame<'_>, area: Rect, view: View, input: &ViewInput<'_>) -> Option<()> {
         let Analysis { cases, why, what_if, compare, edit, challenges, advising, .. } = &self.analysis;
-        match drawn {
-            View::Page => self.draw_view(frame, area, self.picture(), view)?,
-            View::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(view))),
-            View::Summary => summary::view::draw(frame, area, &self.page_input(view)),
-            View::Incidents => incidents::view::draw(frame, area, cases, view),
-            View::Why => why::view::draw(frame, area, why.as_ref()?, view),
+        match view {
+            // A lesson page is drawn as a run, a summary or a comparison.
+            View::Page => self.draw_view(frame, area, self.drawn_view(), input)?,
+            View::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(input))),
+            View::Summary => summary::view::draw(frame, area, &self.page_input(input)),
+            View::Incidents => incidents::view::draw(frame, area, cases, input),
+            View::Why => why::view::draw(frame, area, why.as_ref()?, input),
             View::WhatIf => {
-                what_if::view::draw(frame, area, self.place.questions.as_ref(), what_if.as_ref(), view);
+                what_if::view::draw(frame, area, self.place.questions.as_ref(), what_if.as_ref(), input);
             }
-            View::Compare => compare::view::draw(frame, area, compare.as_ref()?, &self.page_input(view)),
-            View::Search => search_map::view::draw(frame, area, &self.evidence, view),
-            View::Editor => editor::view::draw(frame, area, edit.as_ref()?, view),
+            View::Compare => compare::view::draw(frame, area, compare.as_ref()?, &self.page_input(input)),
+            View::Search => search_map::view::draw(frame, area, &self.evidence, input),
+            View::Editor => editor::view::draw(frame, area, edit.as_ref()?, input),
             View::Game | View::Fix => {
-                open::draw(frame, area, &ChallengeInput { view, challenges, edit: edit.as_ref()? });
+                open::draw(frame, area, &ChallengeInput { view: input, challenges, edit: edit.as_ref()? });
             }
-            View::Levels => match self.audience() {
-                Some(audience) => challenges::view::board::draw(frame, area, challenges, audience, view),
-                None => challenges::view::draw(frame, area, challenges, view),
+            View::Levels => match self.seated_audience() {
+                Some(audience) => challenges::view::board::draw(frame, area, challenges, audience, input),
+                None => challenges::view::draw(frame, area, challenges, input),
             },
-            View::Advice => advice::view::draw(frame, area, advising.as_ref()?, view),
+            View::Advice => advice::view::draw(frame, area, advising.as_ref()?, input),
         }
         Some(())
     }

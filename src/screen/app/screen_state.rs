@@ -25,6 +25,7 @@ pub struct Analysis {
     /// The Incidents screen.
     pub cases: LazyCell<Cases>,
     pub why: Option<Why>,
+    /// Set while What if lists the faults of a single message, instead of its questions.
     pub what_if: Option<WhatIf>,
     pub compare: Option<Compare>,
     pub edit: Option<Edit>,
@@ -44,7 +45,7 @@ impl App {
         &self.analysis.challenges
     }
 
-    /// Whether the top place is a challenge.
+    /// Whether the open screen is a level of the game.
     pub(crate) fn is_challenged(&self) -> bool {
         matches!(self.view(), View::Game | View::Fix)
     }
@@ -54,8 +55,8 @@ impl App {
     }
 
     /// Whether the advice screen shows a page after its questions.
-    pub(crate) fn shows_advice(&self) -> bool {
-        self.picture() == View::Advice && self.advising().is_some_and(|advising| advising.page() != Page::Questions)
+    pub(crate) fn shows_advice_result(&self) -> bool {
+        self.drawn_view() == View::Advice && self.advising().is_some_and(|advising| advising.page() != Page::Questions)
     }
 
     /// The questions of What if, unless the user has switched that screen to the faults of a single message.
@@ -63,8 +64,8 @@ impl App {
         if self.analysis.what_if.is_some() { None } else { self.place.questions.as_ref() }
     }
 
-    /// Whether the menu's selection is a chapter of the lesson.
-    pub(crate) fn is_on_chapters(&self) -> bool {
+    /// Whether the menu's selection is a chapter of the lesson. The chapters are numbered after the screens.
+    pub(crate) fn is_menu_on_chapters(&self) -> bool {
         matches!(self.modal, Some(Modal::Menu { selected }) if selected >= self.menu_contents().screens())
     }
 
@@ -79,10 +80,12 @@ impl App {
 
     /// Whether the current screen can show and hide code.
     pub(crate) fn has_code(&self) -> bool {
-        let is_covered = (self.slide().is_some() && !self.is_on_recipe())
-            || self.is_on_plain_page()
+        // Of the lesson's slides, only that of the recipe has code.
+        let is_slide_without_code = self.slide().is_some() && !self.is_on_recipe();
+        let is_run_hidden = is_slide_without_code
+            || self.is_on_text_only_page()
             || matches!(self.context(), Context::Details | Context::Menu);
-        self.picture() == View::Run && !self.is_observed() && !is_covered
+        self.drawn_view() == View::Run && !self.is_observed() && !is_run_hidden
     }
 
     pub(crate) fn shows_code(&self) -> bool {
@@ -96,6 +99,6 @@ impl App {
 
     /// The code that goes with the current page or run, at the current time. `None` if there is none to show.
     pub fn code(&self) -> Option<CodeView> {
-        self.place.run.code(self.lesson(), &self.place.grid, &Snapshot::at(self.trace(), self.place.at))
+        self.place.run.code(self.lesson_if_on_page(), &self.place.grid, &Snapshot::at(self.trace(), self.place.at))
     }
 }

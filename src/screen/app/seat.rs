@@ -17,7 +17,7 @@ use retryscope_core::trace::Trace;
 
 use super::{App, Layer, Role, View, draw};
 use crate::frame::annotations::{Annotations, Announcement};
-use crate::frame::input::{Click, StatusMessage};
+use crate::frame::input::Click;
 use crate::frame::window::SIZE_MIN;
 use crate::keys::{self, Action};
 use crate::lesson::state::LessonState;
@@ -40,7 +40,7 @@ const LIST_ROWS: u16 = 24;
 const ANIMATION_FRAME: Duration = Duration::from_millis(125);
 const SEARCH_FRAME: Duration = Duration::from_millis(400);
 
-/// An app needs a lesson, and the built-in one has the speaker's notes.
+/// An app needs a lesson. A seat must not get the built-in one, which contains the speaker's notes.
 const BLANK_LESSON: &str = r#"{"title": "A seat", "about": "A seat has no lesson.", "chapters": [{"title": "A seat",
     "beats": [{"run": {"strategy": "naive-retry", "fault": "none"}, "say": ["A seat has no lesson."]}]}]}"#;
 
@@ -55,6 +55,7 @@ pub struct SeatTemplate {
 impl SeatTemplate {
     /// Takes the challenges of a list, without its progress.
     pub fn new(challenges: &Challenges) -> Self {
+        // An app also needs a run to start with, although a seat opens a challenge at once.
         let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[1].clone());
         Self {
             catalogue: challenges.catalogue(),
@@ -71,7 +72,7 @@ pub enum SeatInput {
     Key(String),
     /// The column and the row of a cell.
     Tap(u16, u16),
-    /// The row of a fix's setting, which gets its next value.
+    /// The row of a setting, in a level that fixes a strategy. The setting gets its next value.
     Setting(usize),
 }
 
@@ -81,6 +82,7 @@ pub struct SeatFrame {
     /// The areas of the picture that are items of a list.
     pub targets: Vec<Rect>,
     pub buttons: Vec<SeatButton>,
+    /// The text for a screen reader.
     pub announcement: Announcement,
 }
 
@@ -105,6 +107,7 @@ impl Seat {
         app.role = Role::Seat;
 
         let mut challenges = Challenges::of_catalogue(catalogue, Progress::default());
+        // A seat does not save its progress to a file.
         challenges.is_kept = false;
         challenges.adopt_standing(standing);
         app.show_challenges(challenges);
@@ -119,7 +122,11 @@ impl Seat {
 
     pub fn input(&mut self, input: &SeatInput) {
         match *input {
-            SeatInput::Key(ref name) => _ = keys::with_name(name).map(|key| self.app.key(key)),
+            SeatInput::Key(ref name) => {
+                if let Some(key) = keys::with_name(name) {
+                    self.app.key(key);
+                }
+            }
             SeatInput::Setting(row) => _ = self.app.apply(Some(Action::NextValue(row))),
             SeatInput::Tap(column, row) => {
                 if let Some(click) = self.annotations.target_at(Position::new(column, row)) {
@@ -127,8 +134,10 @@ impl Seat {
                 }
             }
         }
-        // An earlier seat may have had the same submission graded.
+
+        // Seats share their grades, so the grade is ready at once if another seat has made the same submission.
         self.app.collect_grades();
+        // The screen may have changed, so taps hit nothing until the next frame is drawn.
         self.annotations.targets.clear();
         self.limit_history();
     }
@@ -145,7 +154,7 @@ impl Seat {
     /// Whether `↑` and `↓` move through a list or a text, and change nothing else.
     pub fn shows_list(&self) -> bool {
         match self.app.layer() {
-            Layer::Place(View::Advice) => !self.app.shows_advice(),
+            Layer::Place(View::Advice) => !self.app.shows_advice_result(),
             Layer::Place(view) => matches!(view, View::Levels | View::WhatIf | View::Fix),
             layer => matches!(layer, Layer::Modal(_) | Layer::Details { .. }),
         }
@@ -163,11 +172,11 @@ impl Seat {
         self.app.wake().map(|wake| wake.max(soonest))
     }
 
-    /// Stops the searches that the user has started, because they have had their time.
+    /// Stops the searches that the user has started, once they have reached their time limit.
     pub fn stop_searches(&mut self) {
         let grading = &mut self.app.analysis.challenges.grading;
         // The search for a level's par is never stopped: it depends only on the host's file, and all seats share its
-        // result. The user's searches wait behind it, so they have not had their time yet.
+        // result. The user's searches wait behind it, so they are not stopped either.
         if grading.is_searching_for_par() {
             return;
         }
@@ -177,20 +186,21 @@ impl Seat {
         let was_advising = self.app.analysis.advising.as_mut().is_some_and(|advising| advising.told.stop());
         if was_grading || was_advising {
             let message = "The search was stopped, because it took too long on the computer that all seats share.";
-            self.app.told = Some(StatusMessage::Problem(message.to_owned()));
+            self.app.show_problem(message);
         }
     }
 
-    /// The rows with which the screen is drawn. The page fits any number into the same area, so fewer are taller.
+    /// How many of the available rows to draw. The browser stretches them over the same area, so fewer rows are taller.
     fn rows_for(&self, columns: u16, rows: u16) -> u16 {
         if columns >= PHONE_BELOW {
             return rows;
         }
         // On a phone that is upright, a list has rows to spare, and a finger needs them taller.
+        let (_, fewest_rows) = SIZE_MIN;
         rows.min(match self.app.layer() {
-            Layer::Modal(_) => SIZE_MIN.1,
+            Layer::Modal(_) => fewest_rows,
             Layer::Place(View::Levels) => LIST_ROWS,
-            Layer::Place(View::Advice) if !self.app.shows_advice() => LIST_ROWS,
+            Layer::Place(View::Advice) if !self.app.shows_advice_result() => LIST_ROWS,
             _ => rows,
         })
     }
@@ -202,26 +212,28 @@ impl Seat {
         self.annotations = annotations;
 
         let mut announcement = std::mem::take(&mut self.annotations.announcement);
-        if let Some(message) = &self.app.told {
+        if let Some(message) = self.app.message() {
             message.text().clone_into(&mut announcement.prompt);
         }
         // A screen reader would repeat the progress of a search at every frame.
-        if self.app.is_challenged() && !self.app.is_covered() && self.app.challenges().grading.runs().is_some() {
+        if self.app.is_challenged() && !self.app.is_covered() && self.app.is_grading_submission() {
             "Grading.".clone_into(&mut announcement.prompt);
         }
+
         let items = self.annotations.targets.iter().filter(|(_, click)| matches!(click, Click::Action(_)));
         let targets = items.map(|(area, _)| *area).collect();
-        SeatFrame { picture, targets, buttons: buttons::of(&self.app), announcement }
+        SeatFrame { picture, targets, buttons: buttons::for_screen(&self.app), announcement }
     }
 
     /// The advice as plain text, if it is on screen and its search has ended.
     pub fn advice_text(&self) -> Option<String> {
-        if self.app.layer() != Layer::Place(View::Advice) || !self.app.shows_advice() {
+        if self.app.layer() != Layer::Place(View::Advice) || !self.app.shows_advice_result() {
             return None;
         }
         advice::text::of(self.app.advising()?)
     }
 
+    /// The open challenge and the result of each challenge, for the host.
     pub fn standing(&self) -> Standing {
         let challenges = self.app.challenges();
         Standing {

@@ -8,7 +8,6 @@ use retryscope_core::sim::TooManyEvents;
 
 use super::{App, Origin, Place, View};
 use crate::explain::wording;
-use crate::frame::input::StatusMessage;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::{Cell, Grid, Sets};
 use crate::screens::reply::SaveRequest;
@@ -16,11 +15,12 @@ use crate::screens::run::state::{CodeSubject, RunState};
 
 impl App {
     /// Switches to a cell's run, keeping the clock.
-    pub(super) fn choose(&mut self, cell: Cell) {
+    pub(super) fn select_run(&mut self, cell: Cell) {
         self.player.pause();
         if self.place.grid.run(cell).is_none() {
             return self.report_too_many_events();
         }
+        // The code pane follows what the user changes: the harness for a strategy, and the service for a contract.
         if cell.strategy != self.place.grid.chosen.strategy {
             self.place.run.code = CodeSubject::Harness;
         }
@@ -30,31 +30,32 @@ impl App {
     /// Switches to a cell's run at its start. It plays if the previous run was playing.
     pub(super) fn switch_run(&mut self, cell: Cell) {
         let was_playing = self.player.playing;
-        self.choose(cell);
-        // `choose` has refused a run with too many events.
+        self.select_run(cell);
+        // The switch fails if the run has too many events.
         if self.grid().chosen != cell {
             return;
         }
-        self.step(Time::ZERO);
+        self.pause_at(Time::ZERO);
         if was_playing {
             self.play_on();
         }
     }
 
     pub(super) fn report_too_many_events(&mut self) {
-        self.told = Some(StatusMessage::Problem(format!("This run cannot be shown: {TooManyEvents}.")));
+        self.show_problem(format!("This run cannot be shown: {TooManyEvents}."));
     }
 
+    /// Replaces the grid, and resets the clock and the state of the run screen.
     pub(super) fn open_grid(&mut self, grid: Grid) {
         self.place.run = RunState::default();
-        match self.replace_run(grid) {
+        match self.replace_grid(grid) {
             Ok(()) => self.place.at = Time::ZERO,
             Err(TooManyEvents) => self.report_too_many_events(),
         }
     }
 
     /// Replaces the grid, keeping the clock and any recorded run.
-    pub(super) fn replace_run(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
+    pub(super) fn replace_grid(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
         if !grid.shows_seen {
             grid.run(grid.chosen).ok_or(TooManyEvents)?;
         }
@@ -64,71 +65,84 @@ impl App {
         Ok(())
     }
 
-    pub(super) fn turn_contract(&mut self, way: StepDirection) {
+    pub(super) fn cycle_contract(&mut self, way: StepDirection) {
         let contracts = self.place.grid.contracts();
-        self.show_under(contracts[wrapping_step(self.place.grid.contract_index(), contracts.len(), way)].clone());
+        let next = wrapping_step(self.place.grid.contract_index(), contracts.len(), way);
+        self.switch_contract(contracts[next].clone());
     }
 
     /// Switches every run to another contract, keeping the clock.
-    pub(super) fn show_under(&mut self, contract: Contract) {
-        if let Err(error) = self.replace_run(self.place.grid.with(contract, self.place.grid.sets.clone())) {
-            self.told = Some(StatusMessage::Problem(format!("This contract cannot be shown: {error}.")));
+    pub(super) fn switch_contract(&mut self, contract: Contract) {
+        if let Err(error) = self.replace_grid(self.place.grid.with(contract, self.place.grid.sets.clone())) {
+            self.show_problem(format!("This contract cannot be shown: {error}."));
             return;
         }
         self.place.run.code = CodeSubject::Service;
         self.player.pause();
+
         let number = self.place.grid.contract_index() + 1;
         let count = self.place.grid.contracts().len();
         let contract = &self.place.grid.base.contract;
         // The summary describes the contract itself.
-        if self.picture() != View::Summary {
+        if self.drawn_view() != View::Summary {
             let promise = self.trace().scenario().task.effect().reword(&contract.brief());
-            self.notify(&format!("Service {number} of {count}, {}: {promise}", wording::service(contract)));
+            self.show_news(format!("Service {number} of {count}, {}: {promise}", wording::service(contract)));
         }
     }
 
+    /// Switches the grid to other sets of strategies and faults, such as every preset instead of the usual four.
     pub(super) fn show_sets(&mut self, sets: Sets) {
         // This cannot fail: every set includes the current run.
-        _ = self.replace_run(self.place.grid.with(self.place.grid.base.contract.clone(), sets));
+        _ = self.replace_grid(self.place.grid.with(self.place.grid.base.contract.clone(), sets));
     }
 
     /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
     pub(super) fn show_edited(&mut self) {
         let Some(spec) = self.edit().map(|edit| edit.spec().clone()) else { return };
         let was_at_end = self.place.at >= self.end_of_run();
-        if let (Err(error), Some(edit)) = (self.replace_run(self.place.grid.with_edit(&spec)), &mut self.analysis.edit)
-        {
-            edit.undo();
-            edit.refused = Some(format!("{error}."));
-        } else if self.is_challenged() {
-            if self.analysis.challenges.grade_run(self.place.grid.open()) {
-                self.save = Some(SaveRequest::Progress);
+        if let Err(error) = self.replace_grid(self.place.grid.with_edit(&spec)) {
+            if let Some(edit) = &mut self.analysis.edit {
+                edit.undo();
+                edit.refused = Some(format!("{error}."));
+            }
+            return;
+        }
+
+        // In a level of the game, every edit is graded.
+        if self.is_challenged() {
+            let has_new_progress = self.analysis.challenges.grade_run(self.place.grid.open());
+            if has_new_progress {
+                self.save_request = Some(SaveRequest::Progress);
             }
             self.set_clock(self.trace().end());
-        } else {
-            if was_at_end {
-                self.set_clock(self.end_of_run());
-            }
-            let is_about_run_below =
-                |view| matches!(view, View::Editor | View::Why | View::WhatIf | View::Search | View::Advice);
-            let depth = self.places().rposition(|place| !is_about_run_below(place.view()));
-            self.keep_current_run(depth.unwrap_or(0), Origin::Edit);
+            return;
         }
+
+        if was_at_end {
+            self.set_clock(self.end_of_run());
+        }
+        // These screens are about the run from before the edit. Find the place from which they were opened.
+        let source_depth = self.places().rposition(|place| {
+            !matches!(place.view(), View::Editor | View::Why | View::WhatIf | View::Search | View::Advice)
+        });
+        self.put_current_run_below_top(source_depth.unwrap_or(0), Origin::Edit);
     }
 
     /// Makes Esc lead to the current run, which has been edited or reloaded. The places between `depth` and the top
     /// close. With `depth` 0, the stack `Run, Why, Editor` becomes `edited Run, Editor`, and `Summary, Editor` becomes
     /// `Summary, edited Run, Editor`.
-    pub(super) fn keep_current_run(&mut self, depth: usize, origin: Origin) {
+    pub(super) fn put_current_run_below_top(&mut self, depth: usize, origin: Origin) {
         if self.depth() == 0 {
             return;
         }
-        let [run, top] = [View::Run, self.view()].map(|view| Place::new(view, self.grid().clone(), self.at()));
-        let run = run.opened_by(origin);
+        let run = Place::new(View::Run, self.grid().clone(), self.at()).opened_by(origin);
+        let top = Place::new(self.view(), self.grid().clone(), self.at());
+
+        // Closing places can reset the editor's state, so set that aside meanwhile.
         let edit = self.analysis.edit.take();
         self.unwind_to(depth);
         if self.view() == View::Run {
-            self.replace(run);
+            self.replace_top(run);
         } else {
             self.push(run);
         }

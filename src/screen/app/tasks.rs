@@ -14,9 +14,10 @@ use crate::screens::reply::SaveRequest;
 impl App {
     /// Starts the background tasks that the current screen needs and cancels the others.
     pub(super) fn update_tasks(&mut self) {
-        if self.picture() != View::Why {
+        if self.drawn_view() != View::Why {
             self.analysis.why = None;
         }
+
         let is_advising = self.view() == View::Advice;
         if let Some(advising) = &mut self.analysis.advising {
             if is_advising {
@@ -25,8 +26,9 @@ impl App {
                 advising.told.leave();
             }
         }
-        if self.picture() == View::Search && self.lesson().is_none() {
-            self.evidence.show(self.place.grid.open_spec(), &mut self.screens.mapped, self.look, &self.spawner);
+
+        if self.drawn_view() == View::Search && !self.is_on_page() {
+            self.evidence.show(self.place.grid.open_spec(), &mut self.screens.map_run, self.look, &self.spawner);
         } else {
             self.evidence.leave();
         }
@@ -46,6 +48,11 @@ impl App {
         self.is_challenged() && self.challenges().grading.is_running()
     }
 
+    /// Whether a search is grading the player's submission. `is_grading` also counts the search for a level's par.
+    pub(super) fn is_grading_submission(&self) -> bool {
+        self.challenges().grading.runs().is_some()
+    }
+
     /// Records the results of the challenge's searches that have ended.
     pub(super) fn collect_grades(&mut self) {
         while self.is_grading()
@@ -61,21 +68,23 @@ impl App {
                 self.show_failure(failure);
             }
             // Record the grade last, because showing the counterexample clears it.
-            if self.analysis.challenges.record_grade(Some(grade)) {
-                self.save = Some(SaveRequest::Progress);
+            let has_new_progress = self.analysis.challenges.record_grade(Some(grade));
+            if has_new_progress {
+                self.save_request = Some(SaveRequest::Progress);
             }
         }
     }
 
-    /// Shows a run that breaks the fix. The editor does not get it, or its crash would become a part of the next fix.
+    /// Shows a counterexample: a run in which the player's fixed strategy still fails. The run is not copied to the
+    /// editor, because a crash in it would then become a part of the player's next submission.
     fn show_failure(&mut self, failure: Failure) {
-        if self.replace_run(self.place.grid.with_edit(failure.spec())).is_ok() {
-            self.step(self.trace().end());
+        if self.replace_grid(self.place.grid.with_edit(failure.spec())).is_ok() {
+            self.pause_at(self.trace().end());
             self.analysis.challenges.failure = Some(failure);
         }
     }
 
-    /// All background tasks.
+    /// The tasks of Search, Map and Advice. Grading is polled separately, by `collect_grades`.
     pub(super) fn tasks(&mut self) -> impl Iterator<Item = &mut dyn AnyTask> {
         let Analysis { advising, .. } = &mut self.analysis;
         let advising = advising.iter_mut().map(|advising| &mut advising.told as &mut dyn AnyTask);

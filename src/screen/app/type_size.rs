@@ -1,4 +1,8 @@
 //! The size of the type in which a verdict and a headline are shown.
+//!
+//! A verdict is enlarged by drawing its letters with block characters. A headline is enlarged by the terminal itself,
+//! if that supports lines in double size. `App::big` is the user's choice for both, and `None` until the user makes
+//! one.
 
 use ratatui::layout::{Position, Rect, Size};
 
@@ -27,8 +31,7 @@ impl App {
 
     pub(crate) const fn type_size(&self, screen: Size) -> TypeSize {
         match self.big {
-            Some(true) if fits(screen, HUGE_FROM) => TypeSize::Huge,
-            Some(true) => TypeSize::Large,
+            Some(true) => largest_type(screen),
             // A recorded run has no rows to spare, and ASCII lacks the block characters that form large letters.
             None if fits(screen, LARGE_FROM) && !self.is_observed() && !self.appearance().ascii => TypeSize::Large,
             None | Some(false) => TypeSize::Normal,
@@ -44,6 +47,7 @@ impl App {
         self.line_sizes == LineSizes::NormalAndDouble && self.big != Some(false)
     }
 
+    /// Draws a frame off screen to find out, because the answer depends on the length of the headline.
     fn shows_double_headline(&self, screen: Size) -> bool {
         let mut upper_row = None;
         Picture::painted((screen.width, screen.height), |frame| {
@@ -54,7 +58,7 @@ impl App {
 
     /// Selects the largest type or, if that or a headline in double size is on screen already, normal type.
     pub(super) fn toggle_type_size(&mut self) {
-        let screen = self.evidence.size.unwrap_or_default();
+        let screen = self.terminal_size();
         if self.shows_double_headline(screen) {
             self.big = Some(false);
             return;
@@ -63,12 +67,16 @@ impl App {
         let area = Rect::from((Position::ORIGIN, screen));
         let view = self.view_input(area);
         // A verdict in a bar, rather than a banner, is in normal type whatever the terminal's size.
-        let shows_bar = self.picture() == View::Run && run::view::shows_bar(&self.run_input(&self.page_input(&view)));
-        let before = if shows_bar { TypeSize::Normal } else { self.type_size(screen) };
-        // Try the largest type, and keep it only if it differs from the size that was on screen.
-        self.big = Some(true);
-        self.big = Some(self.type_size(screen) != before);
+        let shows_bar =
+            self.drawn_view() == View::Run && run::view::shows_bar(&self.run_input(&self.page_input(&view)));
+        let current_size = if shows_bar { TypeSize::Normal } else { self.type_size(screen) };
+        let can_grow = current_size != largest_type(screen);
+        self.big = Some(can_grow);
     }
+}
+
+const fn largest_type(screen: Size) -> TypeSize {
+    if fits(screen, HUGE_FROM) { TypeSize::Huge } else { TypeSize::Large }
 }
 
 const fn fits(screen: Size, least: Size) -> bool {

@@ -1,33 +1,33 @@
-//! The host's side of a workshop. Its quizzes keep their page and their votes while the host is elsewhere.
+//! The host's side of a workshop: keeps the workshop's server in step with the projector.
 //!
-//! A workshop is a quiz, the lesson, the levels and a second quiz, in one room. After every action, the server gets a
-//! [`Broadcast`], which tells the phones what to show, and a [`Checkpoint`], from which the workshop can resume.
+//! A workshop has four parts: a quiz, the lesson, the game's levels and a second quiz. The audience follows on phones.
+//! After every action, the app builds two values, and sends each to the server if it has changed:
+//!
+//! - A [`Broadcast`] tells the phones what to show. If the host turns to a question, its activity becomes `Vote`.
+//! - A [`Checkpoint`] says where the host is, so that the workshop can resume there after a restart.
 
+mod quizzes;
 mod resume;
 
 use std::fmt::Debug;
 use std::ops::Range;
 
-use crossterm::event::KeyEvent;
-use retryscope_core::lesson::{Talk, quizzes};
-
-use super::command::Command;
 use super::{App, Place, View};
-use crate::frame::input::StatusMessage;
+use crate::keys::Action;
 use crate::keys::menu::WORKSHOP_ENTRIES;
-use crate::keys::{self, Action, Context};
 use crate::lesson::state::{LessonState, PageKind};
-use crate::lesson::voting::{quiz_rounds, right_votes};
-use crate::lesson::workshop::{Activity, Broadcast, Checkpoint, EarlierQuiz, JoinNotice, Moment, Still, WorkshopQuiz};
+use crate::lesson::voting;
+use crate::lesson::workshop::{
+    Activity, Broadcast, Checkpoint, EarlierQuiz, JoinNotice, Moment, Part, RightVote, Still, WorkshopQuiz,
+};
 use crate::screens::challenges::audience::Audience;
 use crate::screens::challenges::state::Challenges;
-use crate::screens::reply::SaveRequest;
 
 /// The server of a workshop.
 pub trait WorkshopServer: Debug {
     fn publish(&mut self, broadcast: Broadcast);
 
-    /// Receives the host's place after every change. It must not wait for a disk.
+    /// Receives the host's position after every change. It must not wait for a disk.
     fn remember(&mut self, _checkpoint: Checkpoint) {}
 
     /// A message for the host, such as that the workshop cannot be saved. Each is returned once.
@@ -35,7 +35,7 @@ pub trait WorkshopServer: Debug {
         None
     }
 
-    /// Clears the votes of these rounds.
+    /// Clears the votes of these voting rounds.
     fn forget_rounds(&mut self, rounds: Range<u32>);
 
     /// Forgets every device with its votes, and closes the seats.
@@ -48,37 +48,27 @@ pub trait WorkshopServer: Debug {
 #[derive(Debug)]
 pub(super) struct Workshop {
     pub(super) server: Box<dyn WorkshopServer>,
-    /// The quizzes that have been opened, and are not open now.
+    /// The quizzes that have been opened, and are not open now. The index is a [`WorkshopQuiz`].
     closed_quizzes: [Option<LessonState>; 2],
-    published: Broadcast,
-    remembered: Checkpoint,
-    /// The second quiz is compared with it if this run has no first quiz.
+    last_broadcast: Broadcast,
+    last_checkpoint: Checkpoint,
+    /// The results of a first quiz that an earlier session has saved. If this session skips the first quiz, the second
+    /// quiz is compared with these.
     pub(super) earlier_quiz: Option<EarlierQuiz>,
-    /// What the join screen says about resuming, until it is first closed.
-    pub(super) notice: JoinNotice,
-}
-
-fn new_quiz(which: WorkshopQuiz) -> LessonState {
-    let form = Talk::from_json(quizzes()[which as usize]).expect("the built-in quiz is valid");
-    LessonState::of_workshop(form, which)
-}
-
-impl Workshop {
-    pub(super) fn mark_closed_quizzes_saved(&mut self) {
-        self.closed_quizzes.iter_mut().flatten().for_each(LessonState::mark_saved);
-    }
+    /// A note about resuming, on the screen that shows the address for the phones. It lasts until that screen closes.
+    pub(super) join_notice: JoinNotice,
 }
 
 impl App {
-    /// Adds the quizzes and the levels to a lesson whose room is open.
+    /// Makes a workshop of a lesson that phones can already join.
     pub(crate) fn host_workshop(&mut self, server: Box<dyn WorkshopServer>) {
         self.workshop = Some(Box::new(Workshop {
             server,
             closed_quizzes: [None, None],
-            published: Broadcast::default(),
-            remembered: Checkpoint::default(),
+            last_broadcast: Broadcast::default(),
+            last_checkpoint: Checkpoint::default(),
             earlier_quiz: None,
-            notice: JoinNotice::default(),
+            join_notice: JoinNotice::default(),
         }));
         self.sync_phones();
     }
@@ -91,169 +81,151 @@ impl App {
 
     pub(crate) fn set_join_notice(&mut self, notice: JoinNotice) {
         if let Some(workshop) = &mut self.workshop {
-            workshop.notice = notice;
+            workshop.join_notice = notice;
         }
         self.sync_phones();
     }
 
-    /// Opens a quiz where the host left it.
-    pub(super) fn open_workshop_quiz(&mut self, which: WorkshopQuiz) {
-        self.close_quiz();
-        let Some(workshop) = &mut self.workshop else { return };
-        let quiz = workshop.closed_quizzes[which as usize].take().unwrap_or_else(|| new_quiz(which));
-        self.push_quiz(quiz);
-    }
-
-    /// Keeps a quiz whose place has been closed, if it belongs to the workshop.
-    pub(super) fn keep_quiz(&mut self, mut quiz: LessonState) {
-        let (Some(workshop), Some(which)) = (&mut self.workshop, quiz.workshop_quiz) else { return };
-        if let Some(phones) = &mut self.analysis.phones {
-            // This closes its question, and counts the last votes.
-            let is_shown = false;
-            phones.sync(&mut quiz, is_shown);
-        }
-        workshop.closed_quizzes[which as usize] = Some(quiz);
-    }
-
-    /// A quiz of the workshop, if it has ever been opened.
-    pub(super) fn workshop_quiz(&self, which: WorkshopQuiz) -> Option<&LessonState> {
-        if self.talk.lesson.workshop_quiz == Some(which) {
-            return Some(&self.talk.lesson);
-        }
-        self.workshop.as_ref()?.closed_quizzes[which as usize].as_ref()
-    }
-
-    pub(super) fn is_on_workshop_quiz(&self) -> bool {
-        self.lesson().is_some_and(|lesson| lesson.workshop_quiz.is_some())
-    }
-
-    /// The row on which the menu opens. In a workshop, that is the open part, or at the very start the first quiz.
-    pub(super) fn first_row_of_menu(&self) -> usize {
-        if self.workshop.is_none() {
-            return 0;
-        }
-
-        let is_at_start = self.workshop_quiz(WorkshopQuiz::Before).is_none() && !self.is_talk_timer_running();
-        let part = match (self.talk.lesson.workshop_quiz, self.activity()) {
-            (Some(WorkshopQuiz::After), _) => Action::QuizAfter,
-            (None, Activity::Levels) => Action::Challenges,
-            (None, _) if !is_at_start => Action::Lesson,
-            _ => Action::QuizBefore,
-        };
-        WORKSHOP_ENTRIES.iter().position(|entry| entry.action == part).unwrap_or(0)
-    }
-
-    /// The quizzes that have answers which no file holds.
-    pub(crate) fn unsaved_quizzes(&self) -> Vec<(WorkshopQuiz, &LessonState)> {
-        let opened = WorkshopQuiz::BOTH.into_iter().filter_map(|which| Some((which, self.workshop_quiz(which)?)));
-        opened.filter(|(_, quiz)| quiz.has_unsaved_results()).collect()
-    }
-
-    /// The menu's key for saving the results also works in a quiz, and while the program asks whether to quit.
-    pub(super) fn saves_results(&self, key: &KeyEvent) -> bool {
-        let is_asking = self.is_asking_about(Command::Act(Action::Quit));
-        let is_offered = is_asking || self.is_on_workshop_quiz() || self.context() == Context::Menu;
-        self.workshop.is_some() && is_offered && keys::action(Context::Menu, key) == Some(Action::Export)
-    }
-
-    pub(super) fn save_results(&mut self) {
-        self.overlay = None;
-        match self.reason_not_to_save() {
-            Some(reason) => self.told = Some(StatusMessage::Elsewhere(reason.to_owned())),
-            None => self.save = Some(SaveRequest::Quiz),
-        }
-    }
-
-    pub(super) fn reason_not_to_save(&self) -> Option<&'static str> {
-        self.unsaved_quizzes().is_empty().then_some("There are no new results of a room's quiz to save.")
-    }
-
+    /// Sends any changes to the server, and shows any problem that the server reports.
     pub(super) fn sync_workshop(&mut self) {
         if self.workshop.is_none() {
             return;
         }
-        self.publish_broadcast();
+        self.send_broadcast_if_changed();
+        self.send_checkpoint_if_changed();
 
-        let checkpoint = self.checkpoint();
-        // A message must not replace a prompt, or hide behind an overlay.
-        let can_tell = self.told.is_none() && self.overlay.is_none();
-        let Some(workshop) = &mut self.workshop else { return };
-        if workshop.remembered != checkpoint {
-            workshop.remembered.clone_from(&checkpoint);
-            workshop.server.remember(checkpoint);
+        // A problem waits, so that it neither replaces a message such as "Press q again", nor hides behind an overlay.
+        if self.message().is_some() || self.overlay.is_some() {
+            return;
         }
-        if can_tell {
-            workshop.notice = JoinNotice::default();
-            self.told = workshop.server.take_problem().map(StatusMessage::Elsewhere);
+        let Some(workshop) = &mut self.workshop else { return };
+        // The join screen is an overlay, so the host has closed it by now.
+        workshop.join_notice = JoinNotice::default();
+        if let Some(problem) = workshop.server.take_problem() {
+            self.show_hint(problem);
         }
     }
 
-    /// Tells the server what the projector shows. The first time that this is the levels, it opens the seats.
-    fn publish_broadcast(&mut self) {
-        let Some(workshop) = &self.workshop else { return };
-        let broadcast = self.broadcast(workshop.published.still);
-        let needs_seats = broadcast.activity == Activity::Levels && self.audience().is_none();
-        let Some(workshop) = self.workshop.as_mut().filter(|workshop| workshop.published != broadcast) else { return };
+    fn send_checkpoint_if_changed(&mut self) {
+        let checkpoint = self.checkpoint();
+        if let Some(workshop) = &mut self.workshop
+            && workshop.last_checkpoint != checkpoint
+        {
+            workshop.last_checkpoint.clone_from(&checkpoint);
+            workshop.server.remember(checkpoint);
+        }
+    }
 
-        let seats = needs_seats.then(|| workshop.server.open_seats(&self.analysis.challenges));
-        workshop.published.clone_from(&broadcast);
+    fn send_broadcast_if_changed(&mut self) {
+        let Some(workshop) = &self.workshop else { return };
+        let broadcast = Broadcast {
+            activity: self.activity_of_phones(),
+            still: self.still_for_phones(workshop.last_broadcast.still),
+            withholds_lesson: self.withholds_lesson_from_phones(),
+            quiz_rounds: voting::quiz_rounds(&self.lesson_or_quiz),
+            right_votes: self.revealed_quiz_answers(),
+        };
+        if broadcast == workshop.last_broadcast {
+            return;
+        }
+
+        // The seats must be open before the phones are first sent to the levels.
+        let needs_seats = broadcast.activity == Activity::Levels && !self.is_hosting_seats();
+        let Some(workshop) = &mut self.workshop else { return };
+        let new_seats = if needs_seats { Some(workshop.server.open_seats(&self.analysis.challenges)) } else { None };
+        workshop.last_broadcast.clone_from(&broadcast);
         workshop.server.publish(broadcast);
-        match seats {
+
+        match new_seats {
             Some(Ok(audience)) => self.host(audience),
-            Some(Err(problem)) => self.told = Some(StatusMessage::Problem(problem)),
+            Some(Err(problem)) => self.show_problem(problem),
             None => {}
         }
     }
 
-    /// What the phones should show. A `Still` names a picture of a lesson page. Phones keep the `previous` one while
-    /// the host is on another screen, and get none during a quiz.
-    fn broadcast(&self, previous: Option<Still>) -> Broadcast {
-        let lesson = &self.talk.lesson;
-        let still = match lesson.workshop_quiz {
-            Some(_) => None,
-            None if self.lesson().is_none() || self.is_covered() => previous,
-            None => Some(self.still()),
-        };
-
-        // The lesson would give a quiz's answers away. Only the results of the second quiz release it.
-        let withholds_lesson = match lesson.workshop_quiz {
-            Some(WorkshopQuiz::Before) => true,
-            Some(WorkshopQuiz::After) => lesson.page().kind != PageKind::Results,
-            None => false,
-        };
-        let is_past_questions =
-            self.workshop_quiz(WorkshopQuiz::After).is_some_and(|quiz| quiz.page().kind != PageKind::Question);
-        let right_votes = if is_past_questions && !withholds_lesson {
-            Some(WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(right_votes).unwrap_or_default()))
-        } else {
-            None
-        };
-
-        Broadcast { activity: self.activity(), still, withholds_lesson, quiz_rounds: quiz_rounds(lesson), right_votes }
-    }
-
-    fn activity(&self) -> Activity {
-        let top_part = self.places().map(Place::view).rfind(|view| matches!(view, View::Levels | View::Page));
-        if top_part == Some(View::Levels) {
+    fn activity_of_phones(&self) -> Activity {
+        let is_vote_open = self.analysis.phones.as_ref().is_some_and(|phones| phones.asked.is_some());
+        if self.is_in_levels() {
             Activity::Levels
-        } else if self.analysis.phones.as_ref().is_some_and(|phones| phones.asked.is_some()) {
+        } else if is_vote_open {
             Activity::Vote
-        } else if self.talk.lesson.page().kind == PageKind::Text {
+        } else if self.lesson_or_quiz.page().kind == PageKind::Text {
             Activity::Talk
         } else {
             Activity::Review
         }
     }
 
-    /// The picture of the open page for the phones: at its start, at its pause for the speaker, or at its end.
+    /// The still picture of a lesson page that the phones show. They get none during a quiz, and keep the `previous`
+    /// picture while the host is on another screen.
+    fn still_for_phones(&self, previous: Option<Still>) -> Option<Still> {
+        if self.lesson_or_quiz.workshop_quiz.is_some() {
+            return None;
+        }
+        let is_page_visible = self.is_on_page() && !self.is_covered();
+        if is_page_visible { Some(self.still()) } else { previous }
+    }
+
+    /// Names the picture of the current page: at the start of its run, at its pause for the speaker, or at its end.
     pub(crate) fn still(&self) -> Still {
         let moment = if !self.is_page_unfinished() {
             Moment::End
-        } else if self.has_reached_stop() {
+        } else if self.has_reached_planned_stop() {
             Moment::Stop
         } else {
             Moment::Start
         };
-        Still { page: self.talk.lesson.index(), moment }
+        Still { page: self.lesson_or_quiz.index(), moment }
+    }
+
+    /// Phones can download the lesson, but not during a quiz, because the lesson contains the answers.
+    fn withholds_lesson_from_phones(&self) -> bool {
+        match self.lesson_or_quiz.workshop_quiz {
+            Some(WorkshopQuiz::Before) => true,
+            Some(WorkshopQuiz::After) => self.lesson_or_quiz.page().kind != PageKind::Results,
+            None => false,
+        }
+    }
+
+    /// The right answers of both quizzes, from which each phone gets its score. They are secret until the second quiz
+    /// is past its questions, and whenever the lesson is withheld.
+    fn revealed_quiz_answers(&self) -> Option<[Vec<RightVote>; 2]> {
+        let second_quiz = self.workshop_quiz(WorkshopQuiz::After)?;
+        if second_quiz.page().kind == PageKind::Question || self.withholds_lesson_from_phones() {
+            return None;
+        }
+        Some(WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(voting::right_votes).unwrap_or_default()))
+    }
+
+    /// The row that is selected when the menu opens. In a workshop, it is the part that the host is in.
+    pub(super) fn initial_menu_row(&self) -> usize {
+        if self.workshop.is_none() {
+            return 0;
+        }
+
+        let has_begun = self.workshop_quiz(WorkshopQuiz::Before).is_some() || self.is_talk_timer_running();
+        let action = match self.current_part() {
+            Part::Lesson if has_begun => Action::Lesson,
+            // The program opens on the lesson, but a workshop should begin with the first quiz.
+            Part::Lesson | Part::Quiz(WorkshopQuiz::Before) => Action::QuizBefore,
+            Part::Levels => Action::Challenges,
+            Part::Quiz(WorkshopQuiz::After) => Action::QuizAfter,
+        };
+        WORKSHOP_ENTRIES.iter().position(|entry| entry.action == action).unwrap_or(0)
+    }
+
+    fn current_part(&self) -> Part {
+        match self.lesson_or_quiz.workshop_quiz {
+            Some(which) => Part::Quiz(which),
+            None if self.is_in_levels() => Part::Levels,
+            None => Part::Lesson,
+        }
+    }
+
+    /// Whether the list of levels is open, and no page has been opened over it. This holds while the host plays a
+    /// level, when the stack of open screens is `Page, Levels, Game`.
+    fn is_in_levels(&self) -> bool {
+        let mut open_views = self.places().map(Place::view);
+        open_views.rfind(|view| matches!(view, View::Levels | View::Page)) == Some(View::Levels)
     }
 }

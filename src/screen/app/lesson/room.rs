@@ -16,13 +16,14 @@ impl App {
     /// Lets a room vote on the lesson's questions, and shows how to join.
     pub fn open_room(&mut self, phones: Phones) {
         self.analysis.phones = Some(phones);
-        self.talk.lesson.room = true;
-        self.talk.lesson.phones = true;
+        self.lesson_or_quiz.room = true;
+        self.lesson_or_quiz.phones = true;
         self.overlay = Some(Overlay::Join);
         self.sync_phones();
     }
 
-    /// Shows the join screen with the computer's current address. On that screen, it moves on to the next candidate.
+    /// Shows the join screen with the computer's current address. A computer can have several addresses, so if the
+    /// screen is already shown, this moves on to the next address.
     pub(in crate::app) fn show_join_screen(&mut self) {
         let was_shown = self.overlay == Some(Overlay::Join);
         self.open_overlay(Overlay::Join);
@@ -50,24 +51,35 @@ impl App {
         self.sync_workshop();
     }
 
-    /// Publishes the current question to the room and collects its votes.
+    /// Opens or closes the vote on the current question, and collects the votes.
     pub(in crate::app) fn collect_votes(&mut self) {
-        let in_lesson = self.lesson().is_some();
-        // The join screen hides the question, so it delays the vote. But if the program was restarted in the middle of
-        // a vote, that goes on at once, because phones are still sending their answers.
-        let is_covered = self.overlay == Some(Overlay::Join) && !self.has_just_resumed();
-        // While the page's run first plays, another sentence may stand in the question's place.
-        let has_appeared = self.has_page_ended() || self.interim_sentence().is_none();
+        let is_shown = self.may_phones_show_page();
         if let Some(phones) = &mut self.analysis.phones {
-            // Voting opens once the question has been on screen. A later overlay does not close it.
-            phones.sync(&mut self.talk.lesson, in_lesson && has_appeared && (!is_covered || phones.asked.is_some()));
+            phones.sync(&mut self.lesson_or_quiz, is_shown);
         }
+    }
+
+    /// Phones get a page, and can vote on its question, once the audience has seen it on the projector.
+    fn may_phones_show_page(&self) -> bool {
+        // While the page's run first plays, a sentence about the run may be shown instead of the question.
+        let has_text_appeared = self.has_page_shown_its_end() || self.interim_sentence().is_none();
+        if !self.is_on_page() || !has_text_appeared {
+            return false;
+        }
+        if self.overlay != Some(Overlay::Join) {
+            return true;
+        }
+
+        // The join screen hides the question, so it delays a new vote, but does not close an open one. A vote that a
+        // restart of the program has interrupted also goes on, because phones are still sending their answers.
+        let is_vote_open = self.analysis.phones.as_ref().is_some_and(|phones| phones.asked.is_some());
+        is_vote_open || self.has_workshop_just_resumed()
     }
 
     /// Clears the votes on the open lesson or quiz. The other parts of a workshop keep theirs.
     pub(super) fn forget_votes(&mut self) {
         if let Some(workshop) = &mut self.workshop {
-            workshop.server.forget_rounds(rounds_of(self.talk.lesson.workshop_quiz));
+            workshop.server.forget_rounds(rounds_of(self.lesson_or_quiz.workshop_quiz));
         } else if let Some(phones) = &mut self.analysis.phones {
             phones.ballot.forget();
         }
@@ -75,9 +87,9 @@ impl App {
 
     /// Phones show the result only once the answer has finished playing.
     fn sync_phone_results(&mut self) {
-        let is_revealed = self.talk.lesson.page().kind == PageKind::Answer && self.has_page_ended();
+        let is_revealed = self.lesson_or_quiz.page().kind == PageKind::Answer && self.has_page_shown_its_end();
         if let Some(phones) = &mut self.analysis.phones {
-            phones.show_answer(&self.talk.lesson, is_revealed);
+            phones.show_answer(&self.lesson_or_quiz, is_revealed);
         }
     }
 }

@@ -1,11 +1,10 @@
 //! Saving the results of a quiz, and the warning about answers that quitting would lose.
 //!
-//! Setting `App::save` only requests a save. The runtime writes the file, and reports back to `record_quiz_save`.
+//! Setting `save_request` asks the runtime to write the file, and the runtime reports back to `record_quiz_save`. A
+//! quiz on its own is saved to the file `quiz_out`, if the user has named one. A workshop has two quizzes, which the
+//! host saves with Ctrl-S. The *room* is the server to which the audience's phones connect.
 
 use crate::app::App;
-use crate::app::command::Command;
-use crate::frame::input::StatusMessage;
-use crate::keys::Action;
 use crate::lesson::state::{LessonState, PageKind};
 use crate::lesson::workshop::WorkshopQuiz;
 use crate::screens::reply::SaveRequest;
@@ -20,53 +19,54 @@ impl App {
             return;
         }
         if outcome.is_ok() {
-            self.talk.lesson.mark_saved();
-            self.workshop.iter_mut().for_each(|workshop| workshop.mark_closed_quizzes_saved());
+            self.lesson_or_quiz.mark_saved();
+            if let Some(workshop) = &mut self.workshop {
+                workshop.mark_closed_quizzes_saved();
+            }
             self.sync_workshop();
         }
 
-        let page_shows_outcome =
-            !self.is_covered() && self.lesson().is_some_and(|lesson| lesson.page().kind == PageKind::Results);
-        if self.is_asking_about(Command::Act(Action::Quit)) {
-            self.told = Some(match &outcome {
-                Ok(_) => StatusMessage::Elsewhere("The answers so far are saved. Press q again to quit.".to_owned()),
-                Err(problem) => {
-                    StatusMessage::Problem(format!("Press q again to quit and discard all answers. {problem}"))
-                }
-            });
+        let page_shows_outcome = !self.is_covered()
+            && self.lesson_if_on_page().is_some_and(|lesson| lesson.page().kind == PageKind::Results);
+        if self.is_asking_to_quit() {
+            match &outcome {
+                Ok(_) => self.show_hint("The answers so far are saved. Press q again to quit."),
+                Err(problem) => self.show_problem(format!("Press q again to quit and discard all answers. {problem}")),
+            }
         } else if self.workshop.is_some() && !page_shows_outcome {
             self.show_save_result(outcome.clone());
         }
-        self.talk.save_outcome = Some(outcome);
+        self.last_quiz_save = Some(outcome);
     }
 
     /// Saves a quiz that is abandoned before its results. It never replaces results that have been saved.
     pub(in crate::app) fn save_abandoned_quiz(&mut self) {
-        let quiz = &self.talk.lesson;
+        let quiz = &self.lesson_or_quiz;
         if self.analysis.quiz_out.is_some() && quiz.has_answers() && !quiz.is_saved_in_full() {
-            self.save = Some(SaveRequest::Quiz);
+            self.save_request = Some(SaveRequest::Quiz);
         }
     }
 
-    /// Ctrl-C never asks, so it saves.
+    /// Ctrl-C quits without a warning, so it saves any answers first.
     pub(in crate::app) fn save_before_interrupt(&mut self) {
         self.save_abandoned_quiz();
         if !self.unsaved_quizzes().is_empty() {
-            self.save = Some(SaveRequest::Quiz);
+            self.save_request = Some(SaveRequest::Quiz);
         }
     }
 
     /// The outcome of the latest attempt to save, unless a workshop has had more votes since.
     pub(crate) fn current_quiz_save(&self) -> Option<&Result<String, String>> {
-        self.talk.save_outcome.as_ref().filter(|outcome| outcome.is_err() || self.unsaved_quizzes().is_empty())
+        self.last_quiz_save.as_ref().filter(|outcome| outcome.is_err() || self.unsaved_quizzes().is_empty())
     }
 
     pub(in crate::app) fn is_on_unsaved_quiz(&self) -> bool {
-        self.is_on_workshop_quiz() && self.talk.lesson.has_unsaved_results()
+        self.is_on_workshop_quiz() && self.lesson_or_quiz.has_unsaved_results()
     }
 
     /// The request for confirmation, if quitting would end a room or discard answers.
     pub(in crate::app) fn quit_warning_about_answers(&self) -> Option<&'static str> {
+        // The quizzes of a workshop.
         if !self.unsaved_quizzes().is_empty() {
             return Some("The quiz is not saved. Ctrl-S saves it, and q quits.");
         }
@@ -74,30 +74,39 @@ impl App {
             return Some(SAVED);
         }
 
-        let lesson = &self.talk.lesson;
-        let has_phones = self.analysis.phones.as_ref().is_some_and(|phones| phones.ballot.joined() > 0);
-        let is_room_in_use = has_phones || self.audience().is_some_and(|audience| audience.seats() > 0);
-        if lesson.is_saved() && lesson.has_unsaved_results() {
-            return Some("The latest answers are not saved. Press q again to quit.");
-        }
-        if lesson.is_saved() {
-            return is_room_in_use.then_some(SAVED);
+        // A quiz on its own, which has been saved at least once.
+        if self.lesson_or_quiz.is_saved() {
+            if self.lesson_or_quiz.has_unsaved_results() {
+                return Some("The latest answers are not saved. Press q again to quit.");
+            }
+            return self.has_anyone_joined().then_some(SAVED);
         }
 
-        let is_asking = lesson.is_quiz() && lesson.page().kind == PageKind::Question;
-        // `room` means that an audience votes. A single user's answers matter only during a quiz, or if there is a file
-        // for the results (`quiz_out`).
-        let answers_matter = lesson.room || is_asking || self.analysis.quiz_out.is_some();
-        // During a quiz from the menu, `lesson` is that quiz, and the talk below it may have votes too.
-        let talk = self.main_lesson();
-        let has_answers = (answers_matter && lesson.has_answers()) || (talk.room && talk.has_answers());
-        // A workshop keeps its answers and its page for the next start.
+        // A workshop keeps its answers and its page for the next start, so quitting discards nothing.
+        let has_answers = self.has_answers_worth_keeping();
         if self.workshop.is_some() && (has_answers || self.is_mid_talk()) {
             return Some(CLOSES_ROOM);
         }
         if has_answers {
             return Some("Press q again to quit and discard all answers.");
         }
-        is_room_in_use.then_some(CLOSES_ROOM)
+        self.has_anyone_joined().then_some(CLOSES_ROOM)
+    }
+
+    /// An audience's votes always matter. A single user's answers matter only in the middle of a quiz, or if there is a
+    /// file for the results.
+    fn has_answers_worth_keeping(&self) -> bool {
+        let current = &self.lesson_or_quiz;
+        let is_mid_quiz = current.is_quiz() && current.page().kind == PageKind::Question;
+        let answers_matter = self.has_voting_audience() || is_mid_quiz || self.analysis.quiz_out.is_some();
+
+        // If a quiz has interrupted the lesson, the lesson may have votes too.
+        let lesson_has_votes = self.main_lesson().room && self.main_lesson().has_answers();
+        (answers_matter && current.has_answers()) || lesson_has_votes
+    }
+
+    fn has_anyone_joined(&self) -> bool {
+        let has_voters = self.analysis.phones.as_ref().is_some_and(|phones| phones.ballot.joined() > 0);
+        has_voters || self.seated_audience().is_some_and(|audience| audience.seats() > 0)
     }
 }

@@ -1,4 +1,8 @@
-//! The buttons of a seat's page: the moves of a challenge, and then the keys from `keys::buttons`.
+//! The buttons of a seat's web page, which replace the keyboard on a phone.
+//!
+//! The large *main* buttons come first: the moves of a game or the settings of a fix, and then the screen's own keys.
+//! The last row has the *other* keys, such as undo, hint and back. If a key is unavailable, a main button is left out,
+//! but a button of the last row stays in its place, disabled.
 
 use super::SeatInput;
 use crate::app::{App, Escape, View};
@@ -25,7 +29,7 @@ pub struct SeatButton {
 }
 
 impl SeatButton {
-    fn of_game(button: &Button) -> Self {
+    fn from_game_button(button: &Button) -> Self {
         Self { is_suggested: button.action == Action::PageForward, ..Self::main(&button.key, &button.label) }
     }
 
@@ -42,21 +46,24 @@ impl SeatButton {
     }
 }
 
-pub(super) fn of(app: &App) -> Vec<SeatButton> {
-    let context = app.context_of_keys();
+pub(super) fn for_screen(app: &App) -> Vec<SeatButton> {
+    let context = app.context_for_input();
     let groups = match context {
-        Context::Advice if app.shows_advice() => ADVICE_PAGES,
+        Context::Advice if app.shows_advice_result() => ADVICE_PAGES,
         Context::Run if app.is_watching_replay() => REPLAY,
         _ => keys::buttons::of(context),
     };
 
     let mut buttons = match context {
-        Context::FixIt => settings(app),
-        Context::FixSolved => game::buttons::after_fix().iter().rev().map(SeatButton::of_game).collect(),
-        _ => app.game().map(|state| of_game(state, groups.other)).unwrap_or_default(),
+        Context::FixIt => setting_buttons(app),
+        // The order is reversed so that "next" comes last, as after a game.
+        Context::FixSolved => game::buttons::after_fix().iter().rev().map(SeatButton::from_game_button).collect(),
+        _ => app.game().map(|state| game_buttons(state, groups.other)).unwrap_or_default(),
     };
-    buttons.extend(groups.main.iter().map(|button| of_key(app, context, button)).filter(|button| button.is_enabled));
-    buttons.extend(groups.other.iter().map(|button| SeatButton { is_main: false, ..of_key(app, context, button) }));
+    let main_keys = groups.main.iter().map(|button| key_button(app, context, button));
+    buttons.extend(main_keys.filter(|button| button.is_enabled));
+    buttons.extend(groups.other.iter().map(|button| SeatButton { is_main: false, ..key_button(app, context, button) }));
+
     if app.overlay.is_none() && app.next_escape() == Some(Escape::Back(View::Levels)) {
         // The button for Esc already says "levels", so drop the other one that does.
         buttons.retain(|button| Some(button.caption.as_str()) != keys::key_of(Action::Challenges));
@@ -65,7 +72,7 @@ pub(super) fn of(app: &App) -> Vec<SeatButton> {
 }
 
 /// A key's button. Its label says what the key will do now.
-fn of_key(app: &App, context: Context, (key, usual_label): &KeyButton) -> SeatButton {
+fn key_button(app: &App, context: Context, (key, usual_label): &KeyButton) -> SeatButton {
     let action = keys::named(context, key).map(|binding| binding.action);
     let is_enabled = action.is_some_and(|action| is_available(app, action));
     let label = match action {
@@ -78,6 +85,7 @@ fn of_key(app: &App, context: Context, (key, usual_label): &KeyButton) -> SeatBu
 
 fn is_available(app: &App, action: Action) -> bool {
     let has_nowhere_to_go = action == Action::Close && app.next_escape().is_none();
+    // An overlay, such as the help, takes the keys itself, so the rules of the screen below do not apply.
     app.overlay.is_some() || (app.refusal(action).is_none() && !has_nowhere_to_go)
 }
 
@@ -92,25 +100,25 @@ fn escape_label(app: &App) -> Option<&'static str> {
     }
 }
 
-/// The buttons of a game, without those that are among the `other` ones.
+/// The buttons of a game, without those that the last row already has.
 ///
-/// A second tap must not skip the result. So the move that has ended the game keeps its place, disabled, and "next"
-/// comes last.
-fn of_game(state: &GameState, other: &[KeyButton]) -> Vec<SeatButton> {
-    let mut own = game::buttons::of(state);
-    own.retain(|button| other.iter().all(|(key, _)| *key != button.key));
-    own.sort_by_key(|button| button.action == Action::PageForward);
+/// A double tap on the move that ends the game must not hit "next", which would skip the result. So that move keeps its
+/// place, disabled, and "next" (`PageForward`) comes last.
+fn game_buttons(state: &GameState, last_row: &[KeyButton]) -> Vec<SeatButton> {
+    let mut moves = game::buttons::of(state);
+    moves.retain(|button| last_row.iter().all(|(key, _)| *key != button.key));
+    moves.sort_by_key(|button| button.action == Action::PageForward);
 
-    let mut buttons: Vec<SeatButton> = own.iter().map(SeatButton::of_game).collect();
-    if let Some((index, last)) = game::buttons::of_final_move(state)
+    let mut buttons: Vec<SeatButton> = moves.iter().map(SeatButton::from_game_button).collect();
+    if let Some((index, final_move)) = game::buttons::of_final_move(state)
         && index < buttons.len()
     {
-        buttons.insert(index, SeatButton { is_enabled: false, ..SeatButton::of_game(&last) });
+        buttons.insert(index, SeatButton { is_enabled: false, ..SeatButton::from_game_button(&final_move) });
     }
     buttons
 }
 
-fn settings(app: &App) -> Vec<SeatButton> {
+fn setting_buttons(app: &App) -> Vec<SeatButton> {
     let challenge = app.challenges().chosen_spec();
     let button = |(row, setting): (usize, Setting)| SeatButton {
         input: SeatInput::Setting(row),

@@ -1,0 +1,66 @@
+//! Autoplay, also called kiosk mode, in which the lesson turns its own pages and starts again after the last one.
+//!
+//! Each page plays its run, and then stays for its reading time. A page with 20 words stays for 2.5 s + 20 × 0.35 s.
+
+use std::time::Duration;
+
+use crate::app::App;
+
+const MS_PER_WORD: u64 = 350;
+const MS_PER_PICTURE: u64 = 2_500;
+/// The assumed lengths of a question and of each of its options.
+const WORDS_PER_QUESTION: usize = 8;
+const WORDS_PER_OPTION: usize = 6;
+
+impl App {
+    /// Whether autoplay is on, so that the pages turn by themselves.
+    pub const fn is_kiosk(&self) -> bool {
+        self.talk.autoplay_timer.is_some()
+    }
+
+    /// The time until the next automatic page turn. `None` while a run plays, or if autoplay is off.
+    pub fn time_to_next_page(&self) -> Option<Duration> {
+        if self.player.playing {
+            return None;
+        }
+        self.talk.autoplay_timer.map(|shown_for| self.reading_time().saturating_sub(shown_for))
+    }
+
+    /// Lets wall time pass, and moves on once the reading time is over.
+    pub(in crate::app) fn advance_autoplay(&mut self, elapsed: Duration) {
+        let Some(shown_for) = self.talk.autoplay_timer else { return };
+        if self.player.playing {
+            return;
+        }
+        if shown_for + elapsed < self.reading_time() {
+            self.talk.autoplay_timer = Some(shown_for + elapsed);
+            return;
+        }
+
+        self.talk.autoplay_timer = Some(Duration::ZERO);
+        if self.is_page_unfinished() {
+            self.play_on();
+        } else if self.lesson_or_quiz.is_at_end() {
+            self.lesson_or_quiz.restart();
+            self.show_finished_page();
+            self.play_page();
+        } else {
+            self.page_forward();
+        }
+    }
+
+    fn reading_time(&self) -> Duration {
+        // If the run has paused midway, only one sentence about that moment is on screen.
+        if let Some(sentence) = self.interim_sentence() {
+            return Duration::from_millis(MS_PER_WORD * sentence.split_whitespace().count() as u64);
+        }
+
+        let lesson = &self.lesson_or_quiz;
+        let text_words: usize = lesson.page_text().iter().map(|text| text.split_whitespace().count()).sum();
+        let question_words = match &lesson.beat().question {
+            Some(question) => WORDS_PER_QUESTION + WORDS_PER_OPTION * question.options.len(),
+            None => 0,
+        };
+        Duration::from_millis(MS_PER_PICTURE + MS_PER_WORD * (text_words + question_words) as u64)
+    }
+}

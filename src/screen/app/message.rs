@@ -1,0 +1,39 @@
+//! The status message, which is shown until the next key press. A new message replaces the previous one.
+//!
+//! The field `App::told` and the variant `StatusMessage::Elsewhere` keep their names because they are library API.
+
+use super::App;
+use crate::frame::input::StatusMessage;
+
+/// A message that replaces the key bar, such as "This is the last page."
+pub(super) fn hint(text: impl Into<String>) -> StatusMessage {
+    StatusMessage::Elsewhere(text.into())
+}
+
+impl App {
+    pub(super) const fn message(&self) -> Option<&StatusMessage> {
+        self.told.as_ref()
+    }
+
+    pub(super) fn show_message(&mut self, message: StatusMessage) {
+        self.told = Some(message);
+    }
+
+    pub(super) fn clear_message(&mut self) {
+        self.told = None;
+    }
+
+    pub(super) fn show_hint(&mut self, text: impl Into<String>) {
+        self.show_message(hint(text));
+    }
+
+    /// Shows a confirmation in place of the run's caption or, if there is none, of the key bar.
+    pub(super) fn show_news(&mut self, text: impl Into<String>) {
+        self.show_message(StatusMessage::News(text.into()));
+    }
+
+    /// Shows an error in place of the run's caption or, if there is none, of the key bar.
+    pub(super) fn show_problem(&mut self, text: impl Into<String>) {
+        self.show_message(StatusMessage::Problem(text.into()));
+    }
+}
