@@ -1,4 +1,14 @@
 //! Key bindings. One table drives the dispatch, the footer, the help and `docs/reference/keys.md`.
+//!
+//! The table lists keys by name. [`action()`] names the pressed key, converts that name to the one in the table, and
+//! looks it up among the bindings of the current [`Context`], which is a screen or a mode. On the run screen:
+//!
+//! | Pressed | [`pressed_name`] | [`table_name`] | Action |
+//! |---|---|---|---|
+//! | `й` on a Russian layout | `q` | `q` | `Quit` |
+//! | `q` with Caps Lock | `Q` | `q` | `Quit` |
+//! | Ctrl and `a` | `Ctrl-A` | `Home` | `Start` |
+//! | `3` | `3` | `1-9` | `Nth(2)` |
 
 mod action;
 pub(crate) mod buttons;
@@ -65,9 +75,14 @@ impl Binding {
     }
 }
 
-/// The key that replaces this one on a keyboard that lacks it, such as Ctrl-A for Home.
-fn alternative(key: &str) -> Option<&'static str> {
-    ALTERNATIVES.iter().find(|(replaced, _)| *replaced == key).map(|(_, alternative)| *alternative)
+/// The action of a key press, or `None` if the key is not bound in this context.
+pub(crate) fn action(context: Context, event: &KeyEvent) -> Option<Action> {
+    let binding = named(context, &table_name(event)?)?;
+    if binding.keys == DIGITS {
+        let number = digit(event)?.to_digit(10)? as usize;
+        return Some(Action::Nth(number - 1));
+    }
+    Some(binding.action)
 }
 
 /// The bindings that apply in a context, in display order.
@@ -85,15 +100,8 @@ pub(crate) fn key_of(action: Action) -> Option<&'static str> {
     BINDINGS.iter().find(|binding| binding.action == action).map(Binding::main_key)
 }
 
-pub(crate) fn action(context: Context, event: &KeyEvent) -> Option<Action> {
-    let binding = named(context, &table_name(event)?)?;
-    if binding.keys == DIGITS {
-        return Some(Action::Nth(digit(event)?.to_digit(10)? as usize - 1));
-    }
-    Some(binding.action)
-}
-
-/// The key that a list of questions shows beside the one with this index, or a space after the ninth.
+/// The digit key that selects the question at `index` in a list, such as `1` for index 0. Questions after the ninth
+/// have no key, and get a space.
 pub(crate) fn of_question(index: usize) -> String {
     if index < 9 { (index + 1).to_string() } else { " ".to_owned() }
 }
@@ -110,7 +118,7 @@ pub(crate) fn digit(event: &KeyEvent) -> Option<char> {
 /// The name under which the table lists a key. A capital without a meaning of its own counts as the lowercase letter,
 /// so that Caps Lock does no harm.
 fn table_name(event: &KeyEvent) -> Option<String> {
-    let name = digit(event).map(String::from).or_else(|| name(event))?;
+    let name = digit(event).map(String::from).or_else(|| pressed_name(event))?;
     if let Some((replaced, _)) = ALTERNATIVES.iter().find(|(_, alternative)| *alternative == name) {
         return Some((*replaced).to_owned());
     }
@@ -121,9 +129,14 @@ fn table_name(event: &KeyEvent) -> Option<String> {
     })
 }
 
+/// The key that replaces this one on a keyboard that lacks it, such as Ctrl-A for Home.
+fn alternative(key: &str) -> Option<&'static str> {
+    ALTERNATIVES.iter().find(|(replaced, _)| *replaced == key).map(|(_, alternative)| *alternative)
+}
+
 /// The name of the pressed key on a Latin layout.
-fn name(event: &KeyEvent) -> Option<String> {
-    let is_held = |with| event.modifiers.intersects(with);
+fn pressed_name(event: &KeyEvent) -> Option<String> {
+    let is_held = |modifiers| event.modifiers.intersects(modifiers);
     if is_held(KeyModifiers::ALT | KeyModifiers::SUPER | KeyModifiers::META) {
         return None;
     }
@@ -157,8 +170,8 @@ fn name(event: &KeyEvent) -> Option<String> {
     Some(name.to_owned())
 }
 
-/// The key with this name, which is the reverse of [`name`]. It knows no function keys and no Ctrl keys, because those
-/// belong to a browser.
+/// Parses a key name that a player's browser has sent. This is the reverse of [`pressed_name`], but without the
+/// function keys and Ctrl keys, which the browser keeps for itself.
 pub(crate) fn with_name(name: &str) -> Option<KeyEvent> {
     let code = match name {
         "Shift-←" => return Some(KeyEvent::new(KeyCode::Left, KeyModifiers::SHIFT)),
@@ -197,24 +210,34 @@ pub fn label(key: &'static str, ascii: bool) -> &'static str {
 
 /// The display name of a key that was pressed.
 pub(crate) fn display_name(event: &KeyEvent, ascii: bool) -> Option<String> {
-    let name = name(event)?;
-    let mut known = BINDINGS.iter().flat_map(|binding| binding.aliases().chain([binding.main_key()]));
-    Some(known.find(|key| *key == name).map_or(name.as_str(), |key| label(key, ascii)).to_owned())
+    let name = pressed_name(event)?;
+    // `label` needs a `'static` name, so find the same name in the table.
+    let mut bound_keys = BINDINGS.iter().flat_map(|binding| binding.aliases().chain([binding.main_key()]));
+    match bound_keys.find(|key| *key == name) {
+        Some(key) => Some(label(key, ascii).to_owned()),
+        None => Some(name),
+    }
 }
 
-/// A hint for an unbound key, naming a screen on which it does work.
+/// A hint for a character key that is not bound in this context, naming a screen on which it does work. For example: `X
+/// does nothing here; on the Map tab: next x-axis parameter`.
 pub(crate) fn unbound_key_hint(context: Context, event: &KeyEvent) -> Option<String> {
     let KeyCode::Char(_) = event.code else { return None };
     let table_name = table_name(event)?;
-    let elsewhere = named(Context::Run, &table_name).or_else(|| BINDINGS.iter().find(|row| row.has_key(&table_name)));
-    let advice = match elsewhere {
-        Some(binding)
-            if context.is_lesson() && (binding.keys == DIGITS || matches!(binding.action, Action::Fault(_))) =>
-        {
-            "press Esc first to pick a strategy or a fault".to_owned()
+    // If several screens bind the key, prefer its meaning on the run screen.
+    let binding_elsewhere =
+        named(Context::Run, &table_name).or_else(|| BINDINGS.iter().find(|row| row.has_key(&table_name)));
+
+    let advice = match binding_elsewhere {
+        Some(binding) => {
+            let picks_run = binding.keys == DIGITS || matches!(binding.action, Action::Fault(_));
+            if picks_run && context.is_lesson() {
+                "press Esc first to pick a strategy or a fault".to_owned()
+            } else {
+                format!("{}: {}", binding.contexts[0].into_str(), binding.help)
+            }
         }
-        Some(binding) => format!("{}: {}", binding.contexts[0].into_str(), binding.help),
         None => "press ? for help".to_owned(),
     };
-    Some(format!("{} does nothing here; {advice}", name(event)?))
+    Some(format!("{} does nothing here; {advice}", pressed_name(event)?))
 }

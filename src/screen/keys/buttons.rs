@@ -1,4 +1,6 @@
-//! The keys that a seat offers as buttons, in place of the key bar.
+//! The buttons of each screen in a seat, which is a workshop player's instance of the program in a browser.
+//!
+//! They replace the footer's list of keys. Tapping a button presses its key: `("u", "undo")` presses `u`.
 
 use super::Context;
 
@@ -8,9 +10,9 @@ pub(crate) type KeyButton = (&'static str, &'static str);
 /// A phone has room for six buttons in each group.
 #[derive(Clone, Copy)]
 pub(crate) struct ButtonGroups {
-    /// The screen's own controls. A game and a fix put their moves before these.
+    /// The screen's own controls. In a level, the buttons for the player's moves or settings come before these.
     pub(crate) main: &'static [KeyButton],
-    /// The buttons in the last row, which keep their places.
+    /// The last row of buttons. They stay in place while they are disabled, whereas `main` buttons disappear.
     pub(crate) other: &'static [KeyButton],
 }
 
@@ -35,6 +37,7 @@ pub(crate) const ADVICE_PAGES: ButtonGroups = ButtonGroups {
 /// A run that was opened to be watched, such as the fix after a win.
 pub(crate) const REPLAY: ButtonGroups = ButtonGroups { main: &[("space", "play")], other: &[BACK] };
 
+/// A screen's usual buttons. The caller substitutes [`ADVICE_PAGES`] or [`REPLAY`] when they apply.
 pub(crate) const fn of(context: Context) -> ButtonGroups {
     let (main, other): (&[KeyButton], &[KeyButton]) = match context {
         Context::Game => (&[("Tab", "all settings")], &[SKIP, UNDO, HINT, IMPOSSIBLE, BACK]),

@@ -68,18 +68,19 @@ pub(crate) enum Context {
 }
 
 impl Context {
-    /// The contexts whose bindings apply here, in display order.
+    /// This context and the shared groups whose bindings also apply in it, in display order.
     pub(crate) fn scopes(self) -> impl Iterator<Item = Self> {
-        let (before, after) = match self {
-            Self::Run | Self::Recorded | Self::WhatIf | Self::Compare => (Some(Self::Clock), None),
-            Self::Question | Self::Opening => (None, Some(Self::Lesson)),
-            Self::Search | Self::Map => (None, Some(Self::Explore)),
-            _ => (None, None),
+        let (before, after): (&[Self], &[Self]) = match self {
+            Self::Run | Self::Recorded | Self::WhatIf | Self::Compare => (&[Self::Clock], &[Self::Anywhere]),
+            Self::Lesson | Self::Summary => (&[], &[Self::Playback, Self::Anywhere]),
+            Self::Opening => (&[], &[Self::Lesson, Self::Playback, Self::Anywhere]),
+            // A question counts hands with `+` and `-`, so it omits `Playback`, which binds them to the speed.
+            Self::Question => (&[], &[Self::Lesson, Self::Anywhere]),
+            Self::Search | Self::Map => (&[], &[Self::Explore, Self::Anywhere]),
+            Self::Anywhere => (&[], &[]),
+            _ => (&[], &[Self::Anywhere]),
         };
-        // `Playback` binds `+` and `-` to the speed. `Question` is left out, because it binds them to counting hands.
-        let plays = matches!(self, Self::Lesson | Self::Opening | Self::Summary);
-        let global = (self != Self::Anywhere).then_some(Self::Anywhere);
-        [before, Some(self), after, plays.then_some(Self::Playback), global].into_iter().flatten()
+        before.iter().copied().chain([self]).chain(after.iter().copied())
     }
 
     pub(crate) const fn is_lesson(self) -> bool {

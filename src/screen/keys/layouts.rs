@@ -4,27 +4,29 @@
 const LATIN: &str = "qwertyuiop[]asdfghjkl;'zxcvbnm,.";
 
 /// The same keys in other layouts. ASCII characters are never remapped.
-const OTHERS: [&str; 3] = [
+const OTHER_LAYOUTS: [&str; 3] = [
     "йцукенгшщзхъфывапролджэячсмитьбю", // Russian
     "йцукенгшщзхїфівапролджєячсмитьбю", // Ukrainian
     ";ςερτυθιοπ[]ασδφγηξκλ΄'ζχψωβνμ,.", // Greek
 ];
 
-/// The Latin letter on the same key, in the same case, or else the character itself.
+/// The Latin letter on the same key, in the same case, such as `Q` for `Й`. Any other character is returned unchanged.
 pub(crate) fn latin(typed: char) -> char {
-    let mut small = typed.to_lowercase();
-    let (Some(key), None) = (small.next(), small.next()) else { return typed };
-    let same = OTHERS.iter().find_map(|keys| keys.chars().zip(LATIN.chars()).find(|(other, _)| *other == key));
-    match same {
-        Some((_, latin)) if !typed.is_ascii() && typed.is_uppercase() => latin.to_ascii_uppercase(),
-        Some((_, latin)) if !typed.is_ascii() => latin,
-        _ => typed,
+    if typed.is_ascii() {
+        return typed;
     }
+    // The lowercase form of a letter such as `İ` is two characters, so it matches no key.
+    let mut lowercase_chars = typed.to_lowercase();
+    let (Some(lowercase), None) = (lowercase_chars.next(), lowercase_chars.next()) else { return typed };
+
+    let mut pairs = OTHER_LAYOUTS.iter().flat_map(|layout| layout.chars().zip(LATIN.chars()));
+    let Some((_, latin)) = pairs.find(|(other, _)| *other == lowercase) else { return typed };
+    if typed.is_uppercase() { latin.to_ascii_uppercase() } else { latin }
 }
 
 /// The digit on the AZERTY key that types this character without Shift, in France and Belgium.
 ///
-/// `-` (6 in France) and `!` (8 in Belgium and on a Mac) are missing, because they are keys of their own.
+/// `-` (6 in France) and `!` (8 in Belgium and on a Mac) are missing, because they have bindings of their own.
 pub(super) const fn azerty_digit(typed: char) -> Option<char> {
     Some(match typed {
         '&' => '1',
@@ -47,7 +49,7 @@ mod tests {
 
     #[test]
     fn a_key_means_the_same_on_every_keyboard() {
-        for keys in OTHERS {
+        for keys in OTHER_LAYOUTS {
             assert_eq!(keys.chars().count(), LATIN.len());
         }
         let read = |typed: &str| typed.chars().map(latin).collect::<String>();

@@ -3,10 +3,10 @@
 use super::{Action, Tab};
 
 pub(crate) struct Entry {
-    /// The purpose that it shares with its neighbours.
+    /// The group in which the entry is listed, such as "Learn".
     pub(crate) group: &'static str,
     pub(crate) name: &'static str,
-    /// It follows the name after a colon. Both fit in 45 columns.
+    /// Shown as `name: description`, which must fit in 45 columns.
     pub(crate) description: &'static str,
     /// The action that opens the screen. The key table gives its shortcut.
     pub(crate) action: Action,

@@ -8,7 +8,7 @@ use super::Direction::{Left, Right};
 use super::step::StepDirection::{Back, Forward};
 use super::*;
 
-fn pressed(context: Context, key: char, modifiers: KeyModifiers) -> Option<Action> {
+fn action_of_char(context: Context, key: char, modifiers: KeyModifiers) -> Option<Action> {
     action(context, &KeyEvent::new(KeyCode::Char(key), modifiers))
 }
 
@@ -58,18 +58,18 @@ fn no_key_is_bound_twice_on_one_screen() {
 #[test]
 fn modifiers_other_than_shift_change_the_key() {
     for modifiers in [KeyModifiers::CONTROL, KeyModifiers::ALT, KeyModifiers::SUPER] {
-        assert_eq!(pressed(Context::Run, 'q', modifiers), None, "{modifiers}");
+        assert_eq!(action_of_char(Context::Run, 'q', modifiers), None, "{modifiers}");
     }
-    assert_eq!(pressed(Context::Run, 'c', KeyModifiers::CONTROL), Some(Action::Interrupt));
-    assert_eq!(pressed(Context::Run, 'Q', KeyModifiers::SHIFT), Some(Action::Quit));
-    assert_eq!(pressed(Context::Run, 'F', KeyModifiers::SHIFT), Some(Action::Fault(Back)));
+    assert_eq!(action_of_char(Context::Run, 'c', KeyModifiers::CONTROL), Some(Action::Interrupt));
+    assert_eq!(action_of_char(Context::Run, 'Q', KeyModifiers::SHIFT), Some(Action::Quit));
+    assert_eq!(action_of_char(Context::Run, 'F', KeyModifiers::SHIFT), Some(Action::Fault(Back)));
 }
 
 #[test]
 fn a_capital_with_its_own_meaning_never_acts_as_the_lowercase_letter() {
-    assert_eq!(pressed(Context::Recorded, 'c', KeyModifiers::NONE), Some(Action::Compare));
-    assert_eq!(pressed(Context::Recorded, 'C', KeyModifiers::SHIFT), None);
-    assert_eq!(pressed(Context::Lesson, 'c', KeyModifiers::NONE), None);
+    assert_eq!(action_of_char(Context::Recorded, 'c', KeyModifiers::NONE), Some(Action::Compare));
+    assert_eq!(action_of_char(Context::Recorded, 'C', KeyModifiers::SHIFT), None);
+    assert_eq!(action_of_char(Context::Lesson, 'c', KeyModifiers::NONE), None);
 }
 
 #[test]
@@ -99,14 +99,16 @@ fn the_main_keys_work_without_latin_letters() {
 }
 
 /// The event for a key's name in the table.
-fn event(name: &str) -> KeyEvent {
+fn event_named(name: &str) -> KeyEvent {
     use KeyCode::{BackTab, Backspace, Char, Delete, Down, End, Enter, Esc, F, Home, PageDown, PageUp, Tab, Up};
     let named = [KeyCode::Left, KeyCode::Right, Up, Down, Home, End, PageUp, PageDown, Enter, Esc, Tab, BackTab];
     let codes = named.into_iter().chain([Delete, Backspace]).chain((1..=12).map(F)).chain((' '..='~').map(Char));
     let modifiers = [KeyModifiers::NONE, KeyModifiers::SHIFT, KeyModifiers::CONTROL];
     let mut events = codes.flat_map(|code| modifiers.map(|modifiers| KeyEvent::new(code, modifiers)));
     let name = if name == DIGITS { "1" } else { name };
-    events.find(|event| super::name(event).as_deref() == Some(name)).unwrap_or_else(|| panic!("no key is {name}"))
+    events
+        .find(|event| super::pressed_name(event).as_deref() == Some(name))
+        .unwrap_or_else(|| panic!("no key is {name}"))
 }
 
 /// Whether every laptop with a Latin layout has this key, without Fn, `AltGr` or Option.
@@ -124,7 +126,7 @@ fn every_action_has_a_key_on_every_keyboard() {
         for binding in bindings(*context) {
             let mut keys = std::iter::once(binding.main_key()).chain(binding.aliases());
             let key = keys.find(|key| is_on_every_keyboard(key)).unwrap_or_else(|| panic!("{binding:?}"));
-            assert_eq!(action(*context, &event(key)), Some(binding.action), "{key} in {context:?}");
+            assert_eq!(action(*context, &event_named(key)), Some(binding.action), "{key} in {context:?}");
         }
     }
 }
@@ -133,8 +135,10 @@ fn every_action_has_a_key_on_every_keyboard() {
 fn an_alternative_acts_like_its_key_on_every_screen() {
     let azerty = "&é\"'(§è_çà".chars().map(|typed| KeyEvent::from(KeyCode::Char(typed)));
     let digits = "1234567890".chars().map(|digit| KeyEvent::from(KeyCode::Char(digit))).zip(azerty);
-    for (key, alternative) in ALTERNATIVES.iter().map(|(key, other)| (event(key), event(other))).chain(digits) {
-        let name = name(&alternative).unwrap();
+    for (key, alternative) in
+        ALTERNATIVES.iter().map(|(key, other)| (event_named(key), event_named(other))).chain(digits)
+    {
+        let name = pressed_name(&alternative).unwrap();
         assert!(!BINDINGS.iter().any(|binding| binding.has_key(&name)), "{name} has a meaning of its own");
         for context in Context::VARIANTS {
             assert_eq!(action(*context, &alternative), action(*context, &key), "{name} in {context:?}");

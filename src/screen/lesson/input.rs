@@ -25,7 +25,7 @@ pub(crate) struct PageInput<'a> {
     pub(crate) lesson: &'a LessonState,
     /// Whether the pages turn by themselves.
     pub(crate) is_kiosk: bool,
-    /// Whether the clock is still moving to the answer of a question.
+    /// Whether an answer page's run is still playing, so that the answer is not revealed yet.
     pub(crate) is_playing_answer: bool,
     pub(crate) stop: StopProgress,
     /// Whether the user has stepped the clock away from the page's moment.
@@ -40,14 +40,14 @@ pub(crate) struct PageInput<'a> {
     pub(crate) most_of_one_address: usize,
     /// The confirmation or the error of the latest attempt to save the quiz.
     pub(crate) quiz_save: Option<&'a Result<String, String>>,
-    /// The first quiz of a workshop, with which the second is compared.
+    /// The first quiz of a workshop, for comparison with its second quiz.
     pub(crate) quiz_before: Option<&'a LessonState>,
     /// Results from a saved file, which are used if `quiz_before` has no votes.
     pub(crate) earlier_quiz: Option<&'a EarlierQuiz>,
 }
 
 impl<'a> PageInput<'a> {
-    /// The lesson, if it controls the screen.
+    /// The lesson, or `None` if the screen is not one of its pages.
     pub(crate) fn open_lesson(&self) -> Option<&'a LessonState> {
         self.view.is_lesson_page().then_some(self.lesson)
     }
@@ -57,6 +57,7 @@ impl<'a> PageInput<'a> {
         self.open_lesson().is_some_and(LessonState::offers_next_steps)
     }
 
+    /// The page's moment.
     pub(crate) fn page_time(&self) -> Time {
         self.lesson.page_time(self.view.trace())
     }

@@ -14,38 +14,45 @@ pub(crate) struct AddressChoice {
     /// Returns at least one address, the best first.
     find: Box<dyn Fn() -> Vec<JoinAddress>>,
     candidates: Vec<JoinAddress>,
-    chosen: usize,
+    chosen_index: usize,
 }
 
 impl AddressChoice {
     pub(crate) fn new(find: impl Fn() -> Vec<JoinAddress> + 'static) -> Self {
-        Self { candidates: find(), find: Box::new(find), chosen: 0 }
+        Self { candidates: find(), find: Box::new(find), chosen_index: 0 }
     }
 
     pub(crate) fn chosen(&self) -> Option<&JoinAddress> {
-        self.candidates.get(self.chosen)
+        self.candidates.get(self.chosen_index)
     }
 
     /// The address that [`Self::choose_next`] leads to, if there is another.
     pub(crate) fn next(&self) -> Option<&JoinAddress> {
-        (self.candidates.len() > 1).then(|| &self.candidates[(self.chosen + 1) % self.candidates.len()])
+        (self.candidates.len() > 1).then(|| &self.candidates[(self.chosen_index + 1) % self.candidates.len()])
     }
 
-    /// Looks again, and returns whether anything has changed. The choice returns to the best address if that is a new
-    /// one, or if the chosen one has gone. Otherwise it stays, as when starting a container adds a network interface.
+    /// Looks up the addresses again, and returns whether they have changed.
+    ///
+    /// The host's choice is kept if possible, as when starting a container merely adds a network interface. It is reset
+    /// to the best address if the best address has changed, or if the chosen address has gone.
     pub(crate) fn refresh(&mut self) -> bool {
-        let found = (self.find)();
-        if found == self.candidates {
+        let new_candidates = (self.find)();
+        if new_candidates == self.candidates {
             return false;
         }
-        let kept = found.iter().position(|address| Some(address) == self.chosen());
-        self.chosen = if found.first() == self.candidates.first() { kept.unwrap_or(0) } else { 0 };
-        self.candidates = found;
+
+        let is_best_unchanged = new_candidates.first() == self.candidates.first();
+        let new_index = new_candidates.iter().position(|address| Some(address) == self.chosen());
+        self.chosen_index = match new_index {
+            Some(index) if is_best_unchanged => index,
+            _ => 0,
+        };
+        self.candidates = new_candidates;
         true
     }
 
     pub(crate) fn choose_next(&mut self) {
-        self.chosen = (self.chosen + 1) % self.candidates.len().max(1);
+        self.chosen_index = (self.chosen_index + 1) % self.candidates.len().max(1);
     }
 }
 

@@ -19,20 +19,22 @@ pub struct PresenterNotes {
     /// A description of the current screen, if it is not the lesson.
     pub now: Option<Text>,
     pub note: Option<Text>,
-    /// The answers to the open question: whether each is right, and how many chose it in this round of voting.
+    /// Each option of the open question: whether it is right, its text, and its votes in the current round.
     pub answers: Vec<(bool, Text, u16)>,
+    /// The text of the next page.
     pub next: Vec<Text>,
 }
 
-/// The page's note for the audience's screen, with how far the talk is from its schedule.
+/// The page's note for the audience's screen. Once the talk timer runs, it also says how far the talk is from its
+/// schedule, as in `Note (1:30 behind): …`.
 pub(crate) fn on_screen(lesson: &LessonState, talk_time: Duration) -> String {
     let note = if lesson.begun {
         lesson.note().map_or("none for this page.", |note| &**note)
     } else {
         "the lesson has not started. F5 or l opens it."
     };
-    let slot = if talk_time.is_zero() { None } else { lesson.slot() };
-    match slot.and_then(|slot| slot.deviation(talk_time.as_secs())) {
+    let planned_slot = if talk_time.is_zero() { None } else { lesson.slot() };
+    match planned_slot.and_then(|slot| slot.deviation(talk_time.as_secs())) {
         Some(deviation) => format!("Note ({deviation}): {note}"),
         None => format!("Note: {note}"),
     }

@@ -11,7 +11,7 @@ mod score;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::lesson::paragraph as joined;
+use retryscope_core::lesson::paragraph as join_sentences;
 use retryscope_core::model::Text;
 pub(crate) use score::lines as score;
 
@@ -29,18 +29,30 @@ use crate::widgets::text_block::{Priority, TextBlock, prose};
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
 pub(crate) const NOTE_ROWS: usize = 4;
 
+/// How to show a link such as `]  Questions from the audience`.
+#[derive(Clone, Copy)]
+pub(super) enum LinkStyle {
+    /// Always shown, and clickable.
+    Button,
+    /// Plain text, which is dropped if rows are short.
+    OptionalText,
+}
+
 /// Adds the text of the current page of the run screen.
 pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
     let lesson = input.lesson;
     match (lesson.page().kind, &lesson.beat().question) {
         (PageKind::Answer, Some(question)) if !input.is_playing_answer => {
-            question::reveal(text, input, question, columns);
+            question::add_answer(text, input, question, columns);
             text.add(Priority::Required, handout_notice(input, columns));
         }
-        (PageKind::Question | PageKind::Answer, Some(question)) => question::ask(text, input, question, columns),
+        // The question stays on screen while the run that answers it plays.
+        (PageKind::Question | PageKind::Answer, Some(question)) => {
+            question::add_above_stage(text, input, question, columns);
+        }
         _ => {
             narration(text, input, columns);
-            ending(text, input, columns, Priority::Required);
+            add_score_and_links(text, input, columns, LinkStyle::Button);
         }
     }
     add_stepped_caption(text, input, scene, columns);
@@ -55,7 +67,7 @@ pub(crate) fn voting_line(input: &PageInput<'_>, columns: usize) -> Option<Line<
     if line.width() == 0 { None } else { Some(line) }
 }
 
-/// The text that stands in for the page's own while its run plays.
+/// The sentence that replaces the page's text while its run plays. `is_tall` allows a headline of three rows.
 pub(crate) fn interim_text(
     is_tall: bool,
     input: &PageInput<'_>,
@@ -65,12 +77,12 @@ pub(crate) fn interim_text(
     let sentence = input.interim_sentence?;
     let mut text = TextBlock::default();
     text.is_tall = is_tall;
-    let add = match input.stop {
-        StopProgress::Ahead => headline::add_quiet,
-        StopProgress::Waiting => headline::add,
-        StopProgress::Passed => headline::add_past,
-    };
-    add(&mut text, input.view.appearance, sentence, columns);
+    let appearance = input.view.appearance;
+    match input.stop {
+        StopProgress::Ahead => headline::add_quiet(&mut text, appearance, sentence, columns),
+        StopProgress::Waiting => headline::add(&mut text, appearance, sentence, columns),
+        StopProgress::Passed => headline::add_past(&mut text, appearance, sentence, columns),
+    }
     text.add_space();
     add_stepped_caption(&mut text, input, scene, columns);
     Some(text)
@@ -79,20 +91,23 @@ pub(crate) fn interim_text(
 /// Describes the current event if the user has stepped the clock, unless that could give away a hidden column.
 fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
     if input.is_stepped && input.lesson.staging().hide.is_empty() {
-        let event = |rows| {
-            styled(input.view.appearance, StyleRole::Request, caption::lines(scene, columns, rows).1)
-                .collect::<Vec<_>>()
-        };
-        text.add_expandable(Priority::High, event(1), event(2));
+        let [one_row, two_rows] = [1, 2].map(|rows| {
+            let (_role, lines) = caption::lines(scene, columns, rows);
+            styled(input.view.appearance, StyleRole::Request, lines).collect()
+        });
+        text.add_expandable(Priority::High, one_row, two_rows);
     }
 }
 
 /// Adds the page's headline, and returns whether it has one. A first page without one gets the lesson's title.
 pub(crate) fn add_headline(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) -> bool {
     let lesson = input.lesson;
-    let is_titled = lesson.is_title_page() && !lesson.is_at_end() && lesson.staging().slide.is_none();
-    let Some(words) = lesson.staging().headline.as_ref().or(is_titled.then_some(&lesson.lesson.title)) else {
-        return false;
+    // The title is not added to a slide, or to a lesson of only one page.
+    let shows_lesson_title = lesson.is_title_page() && !lesson.is_at_end() && lesson.staging().slide.is_none();
+    let words = match &lesson.staging().headline {
+        Some(headline) => headline,
+        None if shows_lesson_title => &lesson.lesson.title,
+        None => return false,
     };
     headline::add(text, input.view.appearance, words, columns);
     text.add_space();
@@ -102,7 +117,8 @@ pub(crate) fn add_headline(text: &mut TextBlock, input: &PageInput<'_>, columns:
 /// Adds the page's headline, its sentences and its source.
 pub(crate) fn narration(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let lesson = input.lesson;
-    let role = if add_headline(text, input, columns) { StyleRole::Text } else { StyleRole::Title };
+    let has_headline = add_headline(text, input, columns);
+    let role = if has_headline { StyleRole::Text } else { StyleRole::Title };
     add_sentences(text, input, lesson.narration(), role, columns);
     if let Some(source) = &lesson.staging().source {
         text.add(Priority::Required, slide::link_lines(input.view.appearance, source, columns));
@@ -120,13 +136,14 @@ pub(crate) fn add_sentences(
     if sentences.is_empty() {
         return;
     }
-    let separate =
+    let line_by_line =
         sentences.iter().flat_map(|sentence| prose(input.view.appearance, role, sentence, columns)).collect();
-    text.add_expandable(Priority::Required, prose(input.view.appearance, role, &joined(sentences), columns), separate);
+    let one_paragraph = prose(input.view.appearance, role, &join_sentences(sentences), columns);
+    text.add_expandable(Priority::Required, one_paragraph, line_by_line);
 }
 
-/// Adds the score to a last page, and its links with this priority.
-pub(crate) fn ending(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, links: Priority) {
+/// Adds the score and the links of a lesson's last page. Other pages, and a quiz with hidden answers, have neither.
+pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, link_style: LinkStyle) {
     let lesson = input.lesson;
     if lesson.is_quiz() {
         return;
@@ -137,17 +154,18 @@ pub(crate) fn ending(text: &mut TextBlock, input: &PageInput<'_>, columns: usize
         text.add_space();
     }
     for Link { key, label, .. } in lesson.links() {
+        let Some(binding) = keys::named(Context::Lesson, key) else { continue };
         let key_label = LineBuilder::new(input.view.appearance).text(StyleRole::Key, format!("{key}  "));
         let line = key_label.cut(StyleRole::Text, label, columns).line();
-        match keys::named(Context::Lesson, key) {
-            Some(binding) if links == Priority::Required => text.add_button(line, binding.action),
-            Some(_) => text.add(links, [line]),
-            None => {}
+        match link_style {
+            LinkStyle::Button => text.add_button(line, binding.action),
+            LinkStyle::OptionalText => text.add(Priority::Low, [line]),
         }
     }
 }
 
-/// Tells a room that it can save the lesson, which the voting page offers from the summary or the last page on.
+/// Tells the audience that their phones can save the lesson as a file. Empty except on the last summary and the last
+/// page.
 pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<'static>> {
     let (role, notice) = match input.open_lesson().and_then(LessonState::announced_handout) {
         Some(HandoutStatus::Preparing) => (StyleRole::Text, "This lesson is being prepared as a file to save."),
@@ -165,7 +183,8 @@ pub(crate) fn draw_above(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_
     }
     let mut text = TextBlock::for_screen(frame.area().height);
     narration(&mut text, input, columns_in(area));
-    ending(&mut text, input, columns_in(area), Priority::Required);
+    add_score_and_links(&mut text, input, columns_in(area), LinkStyle::Button);
+    // Optional lines are kept only while the text takes at most a sixth of the area.
     text.fit(area.height / 6);
     paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }

@@ -11,18 +11,19 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuestionScore {
     pub right: u32,
-    /// The number of answers that count.
+    /// The total, as in "5 of 10 right".
     pub of: u32,
 }
 
 impl QuestionScore {
-    /// From 0 to 1, or `None` if no answer counts.
+    /// From 0 to 1, or `None` if the total is 0.
     pub fn share(self) -> Option<f64> {
         (self.of > 0).then(|| f64::from(self.right) / f64::from(self.of))
     }
 }
 
-/// The score of each question, given the answers to each. A quiz was taken alone if no question has two answers.
+/// Turns the counts of each question's answers into scores. They differ only if one person has finished the quiz alone:
+/// a skipped question then scores 0 of 1 instead of 0 of 0.
 ///
 /// In an unfinished quiz, a question without answers may never have been asked, so it does not count.
 pub fn question_scores(answers: impl IntoIterator<Item = QuestionScore>, is_finished: bool) -> Vec<QuestionScore> {
@@ -36,7 +37,7 @@ pub fn question_scores(answers: impl IntoIterator<Item = QuestionScore>, is_fini
     scores
 }
 
-/// The mean share of the questions that have one, from 0 to 1.
+/// The mean share of right answers, from 0 to 1. Questions with a total of 0 are left out.
 pub fn total_share(scores: impl IntoIterator<Item = QuestionScore>) -> Option<f64> {
     let shares = scores.into_iter().filter_map(QuestionScore::share);
     let (sum, count) = shares.fold((0.0, 0.0), |(sum, count), share| (sum + share, count + 1.0));
@@ -46,8 +47,10 @@ pub fn total_share(scores: impl IntoIterator<Item = QuestionScore>) -> Option<f6
 /// The totals of two quizzes, from the scores before and after for each topic. Only topics that were answered both
 /// times count, because totals over different questions would differ even if nobody had learnt anything.
 pub fn compared_totals(topics: &[[QuestionScore; 2]]) -> [Option<f64>; 2] {
-    let compared = || topics.iter().filter(|scores| scores.iter().all(|score| score.of > 0));
-    [0, 1].map(|quiz| total_share(compared().map(|scores| scores[quiz])))
+    let answered_twice = topics.iter().filter(|[before, after]| before.of > 0 && after.of > 0);
+    let total_before = total_share(answered_twice.clone().map(|[before, _]| *before));
+    let total_after = total_share(answered_twice.map(|[_, after]| *after));
+    [total_before, total_after]
 }
 
 /// `75 %`, or a dash without a share.

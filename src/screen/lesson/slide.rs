@@ -1,4 +1,12 @@
-//! The pages of a lesson that show no run: text, charts, code, the recipe and the checklist.
+//! The *slides* of a lesson, which are the pages that show no run.
+//!
+//! `lesson.staging()` is the lesson file's description of the page. Its slide and its other contents decide the layout:
+//!
+//! | Slide | Drawn as |
+//! |---|---|
+//! | `Text` | Centred text, or a chart if the page has bars |
+//! | `Diagram` | A checklist of what each party to an operation must provide |
+//! | `Code` | A listing, or a *recipe* (numbered steps and a table) if the page has decisions |
 
 mod chart;
 mod checklist;
@@ -13,7 +21,7 @@ use retryscope_core::lesson::Slide;
 use retryscope_core::trace::Snapshot;
 pub(crate) use text::link_lines;
 
-use super::page;
+use super::page::{self, LinkStyle};
 use crate::frame::{chrome, titles};
 use crate::lesson::input::PageInput;
 use crate::widgets::geometry;
@@ -25,39 +33,47 @@ use crate::widgets::text_block::{Priority, TextBlock};
 const COLUMNS_MAX: u16 = 140;
 /// The most rows of a status message.
 const NOTICE_ROWS: usize = 3;
-/// The rows that a last page keeps if the score is shown below it.
-const SLIDE_MIN: u16 = 12;
+/// The rows for the score and the link below a lesson's last slide.
+const ENDING_ROWS: u16 = 3;
+/// The link is dropped if it would leave the slide fewer rows than this.
+const SLIDE_ROWS_MIN: u16 = 12;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, slide: &Slide) {
     let status = title_bar_status(input, slide, area.width);
     let body = chrome::page(frame, area, input.view, &input.lesson.title(), &status);
     let body = geometry::centered_columns(body, COLUMNS_MAX);
     let body = page::notes_below(frame, body, input, page::NOTE_ROWS);
-    let body = draw_below(frame, body, &footnotes(input, body));
+    let body = draw_at_bottom(frame, body, &footnotes(input, body));
 
     match slide {
         Slide::Text { title, link } => {
             let bars = bars(input.lesson.staging());
-            let mut heading = TextBlock::for_screen(area.height);
-            heading.add(Priority::Low, [Line::default()]);
-            page::add_headline(&mut heading, input, columns_in(body));
-            heading.fit(body.height / if bars.is_empty() { 9 } else { 7 });
-            let rest = draw_text(frame, body, &heading);
+            // The headline gets padding only if it then stays within these rows.
+            let headline_rows = if bars.is_empty() { body.height / 9 } else { body.height / 7 };
+            let mut headline = TextBlock::for_screen(area.height);
+            headline.add(Priority::Low, [Line::default()]);
+            page::add_headline(&mut headline, input, columns_in(body));
+            headline.fit(headline_rows);
+            let below_headline = draw_at_top(frame, body, &headline);
+
             if bars.is_empty() {
-                text::draw(frame, rest, input, title.as_deref(), link.as_deref());
+                text::draw(frame, below_headline, input, title.as_deref(), link.as_deref());
             } else {
-                chart::draw(frame, rest, input, bars, title.as_deref(), link.as_deref());
+                chart::draw(frame, below_headline, input, bars, title.as_deref(), link.as_deref());
             }
         }
         Slide::Diagram(roles) => {
-            let area = draw_narration(frame, body, input, body.height * 3 / 4);
+            let checklist_rows = body.height * 3 / 4;
+            let area = draw_narration(frame, body, input, checklist_rows);
             checklist::draw(frame, Rect { height: body.bottom() - area.y, ..area }, input.view.appearance, roles);
         }
+        // `Slide::Code`. The enum is non-exhaustive.
         _ => draw_code(frame, body, input),
     }
 }
 
-/// The text beside the page's title. It repeats any large type, which a screen reader cannot read.
+/// The text beside the page's title. During autoplay, it is the state of the playback. Otherwise it repeats the slide's
+/// large type, which is made of block characters that a screen reader cannot read.
 fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> String {
     if input.is_kiosk {
         return titles::playback(input.view);
@@ -83,34 +99,38 @@ fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
 
     let listing = Listing::new(input.view.appearance, &code, steps, body.width);
     // Steps need a blank row between them and the key bar.
-    let area = draw_narration(frame, body, input, listing.boxed_rows() + u16::from(!steps.is_empty()));
+    let listing_rows = if steps.is_empty() { listing.boxed_rows() } else { listing.boxed_rows() + 1 };
+    let area = draw_narration(frame, body, input, listing_rows);
     listing.draw(frame, area);
 }
 
 /// A status message, or on the last page the score and the link to the advanced chapters.
 fn footnotes(input: &PageInput<'_>, body: Rect) -> Vec<Line<'static>> {
-    chrome::notice(input.view, columns_in(body), NOTICE_ROWS).unwrap_or_else(|| {
-        let mut text = TextBlock::default();
-        page::ending(&mut text, input, columns_in(body), Priority::Low);
-        text.fit(body.height.saturating_sub(SLIDE_MIN).min(3));
-        text.lines().cloned().collect()
-    })
+    if let Some(status_message) = chrome::notice(input.view, columns_in(body), NOTICE_ROWS) {
+        return status_message;
+    }
+    let mut text = TextBlock::default();
+    page::add_score_and_links(&mut text, input, columns_in(body), LinkStyle::OptionalText);
+    text.fit(body.height.saturating_sub(SLIDE_ROWS_MIN).min(ENDING_ROWS));
+    text.lines().cloned().collect()
 }
 
 /// Draws lines at the bottom of an area and returns the rest.
-fn draw_below(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -> Rect {
+fn draw_at_bottom(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -> Rect {
     let height = area.height.saturating_sub(capped_u16(lines.len()));
     paragraph(frame, skip_rows(area, height.into()), lines);
     Rect { height, ..area }
 }
 
-fn draw_text(frame: &mut Frame<'_>, area: Rect, text: &TextBlock) -> Rect {
+/// Draws text at the top of an area and returns the rest.
+fn draw_at_top(frame: &mut Frame<'_>, area: Rect, text: &TextBlock) -> Rect {
     paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
-/// Draws the page's headline and sentences, and returns the area of the figure below them.
+/// Draws the page's headline and sentences, and returns the area below them. Optional lines are dropped to leave
+/// `figure_rows` for the checklist or the listing.
 fn draw_narration(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, figure_rows: u16) -> Rect {
-    // The audience has just read a recipe's headline, so its code gets those rows if it needs them.
+    // The audience saw a recipe's headline above its steps. So drop the headline if the recipe's code is too tall.
     if input.lesson.is_on_recipe() && figure_rows > area.height {
         return area;
     }
@@ -123,5 +143,5 @@ fn draw_narration(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, figu
         text.add_space();
     }
     text.fit(area.height.saturating_sub(figure_rows));
-    draw_text(frame, area, &text)
+    draw_at_top(frame, area, &text)
 }

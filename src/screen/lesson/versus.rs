@@ -1,4 +1,11 @@
-//! Two runs on one lesson page, one stage above the other, up to the page's moment.
+//! Two runs on one lesson page, one stage above the other. Each half of the page has this layout:
+//!
+//! ```text
+//!   title
+//! ╭ Agent ─────╮  In flight  ╭ Ledger ────╮
+//! │            │             │            │
+//! ╰────────────╯             ╰─ count ────╯
+//! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -14,27 +21,42 @@ use crate::widgets::geometry::split;
 use crate::widgets::lines::{skip_rows, write};
 
 /// A run with at least this many rows gives one to its title.
-const TITLED_FROM: u16 = 7;
+const TITLED_FROM_ROWS: u16 = 7;
 /// A run with at least this many rows leaves a blank one below it.
-const SPACED_FROM: u16 = 10;
+const SPACED_FROM_ROWS: u16 = 10;
 
+/// Draws the page's own run in the upper half, and `other` in the lower half.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, other: &Trace) {
     let Some(versus) = &input.lesson.staging().versus else { return };
-    let height = area.height / 2;
-    let halves = [Rect { height, ..area }, Rect { height, ..skip_rows(area, usize::from(area.height - height)) }];
-    for ((half, trace), title) in halves.into_iter().zip([input.view.trace(), other]).zip(&versus.titles) {
-        let half = Rect { height: half.height - u16::from(half.height >= SPACED_FROM), ..half };
-        let scene =
-            Scene { until: input.page_time().max(input.view.clock.at), future: false, ..Scene::of(input.view, trace) };
-        // Without a row for the title, it takes the place of a bottom border.
-        let has_title_row = half.height >= TITLED_FROM;
-        let stage = Stage::new(skip_rows(half, has_title_row.into()), &scene);
-        stage.draw(frame);
-        let columns = stage.columns();
-        let bottom = skip_rows(half, usize::from(half.height.saturating_sub(1)));
-        let [_, title_row] = split(if has_title_row { half } else { bottom }, columns.agent.x + 1 - half.x);
-        write(frame, title_row, &Line::styled(format!(" {title} "), scene.appearance.style(StyleRole::Title)));
-        let count = Rect { y: bottom.y, height: 1, ..columns.ledger }.inner(Margin::new(1, 0));
-        status::draw_ledger(frame, count, &scene);
-    }
+    let [upper_title, lower_title] = &versus.titles;
+
+    let half_height = area.height / 2;
+    let height = if half_height >= SPACED_FROM_ROWS { half_height - 1 } else { half_height };
+    let upper = Rect { height, ..area };
+    let lower = Rect { height, ..skip_rows(area, usize::from(area.height - half_height)) };
+    draw_run(frame, upper, input, input.view.trace(), upper_title);
+    draw_run(frame, lower, input, other, lower_title);
+}
+
+fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Trace, title: &str) {
+    // The picture ends where the page stops playing, unless the user has stepped the clock further.
+    let until = input.page_time().max(input.view.clock.at);
+    let scene = Scene { until, future: false, ..Scene::of(input.view, trace) };
+
+    // If the title gets no row of its own, it is written over the bottom border.
+    let bottom_row = skip_rows(area, usize::from(area.height.saturating_sub(1)));
+    let has_title_row = area.height >= TITLED_FROM_ROWS;
+    let stage_area = if has_title_row { skip_rows(area, 1) } else { area };
+    let title_area = if has_title_row { area } else { bottom_row };
+
+    let stage = Stage::new(stage_area, &scene);
+    stage.draw(frame);
+
+    let columns = stage.columns();
+    let title_indent = columns.agent.x + 1 - area.x;
+    let [_, title_area] = split(title_area, title_indent);
+    write(frame, title_area, &Line::styled(format!(" {title} "), scene.appearance.style(StyleRole::Title)));
+
+    let count_area = Rect { y: bottom_row.y, height: 1, ..columns.ledger }.inner(Margin::new(1, 0));
+    status::draw_ledger(frame, count_area, &scene);
 }

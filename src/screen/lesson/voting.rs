@@ -1,5 +1,7 @@
 //! The interface between a lesson and the phone voting server.
 //!
+//! The server implements [`Ballot`]. [`Phones::sync`] sends it the current page, and copies its votes into the lesson.
+//!
 //! A question has two *rounds* of voting: 0 before a discussion, and 1 after it. The server knows each round by a
 //! number, made from the question's *beat*, the index of its entry in the lesson file. Beat 3 has the numbers 6 and 7.
 //! A workshop's quizzes add an offset each, so that their numbers differ from the lesson's.
@@ -13,7 +15,7 @@ use retryscope_core::internal::lesson::{bars, steps};
 use retryscope_core::lesson::{self, Choice, Code};
 
 use super::join_address::AddressChoice;
-use super::state::{HandoutStatus, LessonState, PageKind};
+use super::state::{FIRST_ROUND, HandoutStatus, LessonState, PageKind, SECOND_ROUND};
 use super::workshop::{RightVote, WorkshopQuiz, rounds_of};
 
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -22,8 +24,10 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub struct Question {
     /// Identifies the question and its voting round.
     pub number: u32,
+    /// The text of the question.
     pub ask: String,
     pub options: Vec<String>,
+    /// Whether this is the second round.
     pub is_second: bool,
 }
 
@@ -57,23 +61,28 @@ impl Slide {
     /// The current page, if it is a text page or a page of the speaker's own code.
     fn of(lesson: &LessonState) -> Option<Self> {
         let staging = lesson.staging();
-        let text = || lesson.narration().iter().map(ToString::to_string);
+        let sentences = lesson.narration().iter().map(ToString::to_string);
         match (staging.slide.as_ref()?, &staging.code) {
-            (lesson::Slide::Text { title, link }, _) => Some(Self {
-                title: title.as_ref().map(ToString::to_string),
-                text: bars(staging).iter().map(|bar| format!("{}: {}", bar.label, bar.value())).chain(text()).collect(),
-                link: link.as_ref().map(ToString::to_string),
-                ..Self::default()
-            }),
-            (lesson::Slide::Code, Some(code @ Code::Own(listing))) => Some(Self {
-                title: listing.title.as_ref().map(ToString::to_string),
-                text: text()
-                    .chain(steps(code).iter().zip(1..).map(|(step, n)| format!("{n}. {}", step.sentence())))
-                    .collect(),
-                link: None,
-                code: listing.lines.iter().map(ToString::to_string).collect(),
-                marked: listing.highlight.iter().filter_map(|number| usize::from(*number).checked_sub(1)).collect(),
-            }),
+            (lesson::Slide::Text { title, link }, _) => {
+                let chart_rows = bars(staging).iter().map(|bar| format!("{}: {}", bar.label, bar.value()));
+                Some(Self {
+                    title: title.as_ref().map(ToString::to_string),
+                    text: chart_rows.chain(sentences).collect(),
+                    link: link.as_ref().map(ToString::to_string),
+                    ..Self::default()
+                })
+            }
+            (lesson::Slide::Code, Some(code @ Code::Own(listing))) => {
+                let numbered_steps = steps(code).iter().zip(1..).map(|(step, n)| format!("{n}. {}", step.sentence()));
+                Some(Self {
+                    title: listing.title.as_ref().map(ToString::to_string),
+                    text: sentences.chain(numbered_steps).collect(),
+                    link: None,
+                    code: listing.lines.iter().map(ToString::to_string).collect(),
+                    // A lesson file numbers its lines from 1.
+                    marked: listing.highlight.iter().filter_map(|number| usize::from(*number).checked_sub(1)).collect(),
+                })
+            }
             _ => None,
         }
     }
@@ -95,6 +104,7 @@ pub trait Ballot: Debug {
     /// Shows voters a slide, or withdraws it.
     fn show(&mut self, _slide: Option<Slide>) {}
 
+    /// The votes for each option in the round with this number.
     fn votes(&self, number: u32, options: usize) -> Vec<u16>;
 
     /// The largest number of votes from a single IP address.
@@ -103,9 +113,11 @@ pub trait Ballot: Debug {
     /// Discards the votes.
     fn forget(&mut self);
 
+    /// The number of phones that have joined.
     fn joined(&self) -> usize;
 }
 
+/// A lesson's connection to the audience's phones.
 #[derive(Debug)]
 pub struct Phones {
     pub ballot: Box<dyn Ballot>,
@@ -114,13 +126,15 @@ pub struct Phones {
     pub reach: &'static str,
     /// Has no effect: a QR code is always black on white.
     pub has_colours: bool,
+    /// The most votes that came from one IP address in the current round.
     pub most_of_one_address: usize,
     /// The candidates for `address`, if the room listens on all interfaces.
     pub(crate) address_choice: Option<AddressChoice>,
+    /// The question that is open on the server.
     pub(crate) asked: Option<Question>,
-    /// Shared with the voting server, which then offers the lesson as a file.
+    /// Shared with the voting server. While it is true, the server offers the lesson as a file, the *handout*.
     pub(crate) has_reached_summary: Arc<AtomicBool>,
-    /// Set when the export of that file ends, to whether it succeeded. `None` if the server offers no file.
+    /// Whether the handout's export succeeded. The cell is empty until the export ends. `None` if there is no handout.
     pub(crate) export: Option<Arc<OnceLock<bool>>>,
 }
 
@@ -143,7 +157,7 @@ impl Phones {
     pub(crate) fn show_answer(&mut self, lesson: &LessonState, is_visible: bool) {
         let question = if is_visible { lesson.beat().question.as_ref() } else { None };
         self.ballot.reveal(question.map(|question| Reveal {
-            rounds: [0, 1].map(|round| round_number(lesson.workshop_quiz, lesson.page().beat, round)),
+            rounds: both_round_numbers(lesson, lesson.page().beat),
             premise: premise(lesson),
             ask: question.ask.to_string(),
             options: question.options.clone(),
@@ -151,29 +165,32 @@ impl Phones {
         }));
     }
 
-    /// Publishes the current question or slide, if any, and copies all votes into the lesson.
+    /// Publishes the current question or slide, if any, and copies all votes into the lesson. `is_shown` says whether
+    /// the lesson is on the main screen. If it is not, the question and the slide are withdrawn.
     pub fn sync(&mut self, lesson: &mut LessonState, is_shown: bool) {
-        // Turning back to a question reopens it, in case the speaker advanced too early.
         let page = lesson.page();
         let quiz = lesson.workshop_quiz;
-        // The round of voting is 0 before the discussion, and 1 after it.
         let round = lesson.poll().count;
+
+        // Turning back to a question reopens it, in case the speaker advanced too early.
         let question = if page.kind == PageKind::Question && is_shown { lesson.beat().question.as_ref() } else { None };
         let asked = question.map(|question| Question {
             number: round_number(quiz, page.beat, round),
             ask: question.ask.to_string(),
             options: question.options.iter().map(|option| option.text.to_string()).collect(),
-            is_second: round == 1,
+            is_second: round == SECOND_ROUND,
         });
         // Close the question before reading the votes, so that every accepted vote is counted.
         if self.asked != asked {
             self.asked.clone_from(&asked);
             self.ballot.ask_with_premise(asked, premise(lesson));
         }
+
         self.ballot.show(if is_shown { Slide::of(lesson) } else { None });
         if quiz.is_none() {
             self.sync_handout(lesson);
         }
+
         lesson.take_votes(|beat, round, options| self.ballot.votes(round_number(quiz, beat, round), options));
         self.most_of_one_address = self.ballot.most_of_one_address(round_number(quiz, page.beat, round));
     }
@@ -200,21 +217,32 @@ pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
         return Vec::new();
     }
     let asked = lesson.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
-    asked.map(|(beat, _)| [0, 1].map(|round| round_number(lesson.workshop_quiz, beat, round))).collect()
+    asked.map(|(beat, _)| both_round_numbers(lesson, beat)).collect()
 }
 
-/// The first-round vote that is right for each question of a quiz. An unfinished quiz has only those with answers.
+/// The right vote in the first round of each question of a quiz.
 pub(crate) fn right_votes(quiz: &LessonState) -> Vec<RightVote> {
-    let questions = quiz_rounds(quiz).into_iter().zip(quiz.items());
-    let asked = questions.filter(|(_, (.., poll))| quiz.is_quiz_finished() || !poll.is_unanswered());
-    asked.map(|([round, _], (_, question, _))| RightVote { round, option: question.right }).collect()
+    let mut votes = Vec::new();
+    for ([first_round, _], (_, question, poll)) in quiz_rounds(quiz).into_iter().zip(quiz.items()) {
+        // In an unfinished quiz, a question without answers may never have been asked.
+        let was_asked = quiz.is_quiz_finished() || !poll.is_unanswered();
+        if was_asked {
+            votes.push(RightVote { round: first_round, option: question.right });
+        }
+    }
+    votes
 }
 
-/// The inverse of [`round_number`] for the lesson. `None` for a round of a quiz.
-pub(super) fn beat_of_round(number: u32) -> Option<(usize, usize)> {
-    rounds_of(None).contains(&number).then_some((number as usize / 2, number as usize % 2))
+fn both_round_numbers(lesson: &LessonState, beat: usize) -> [u32; 2] {
+    [FIRST_ROUND, SECOND_ROUND].map(|round| round_number(lesson.workshop_quiz, beat, round))
 }
 
+/// The server's number for a round of voting. `quiz` is `None` for a question of the lesson itself.
 pub(super) fn round_number(quiz: Option<WorkshopQuiz>, beat: usize, round: usize) -> u32 {
     rounds_of(quiz).start.saturating_add(u32::try_from(beat * 2 + round).unwrap_or(u32::MAX))
+}
+
+/// The beat and the round of a [`round_number`], such as `(3, 1)` for 7. `None` if it belongs to a workshop's quiz.
+pub(super) fn beat_of_round(number: u32) -> Option<(usize, usize)> {
+    rounds_of(None).contains(&number).then_some((number as usize / 2, number as usize % 2))
 }

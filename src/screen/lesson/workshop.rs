@@ -1,6 +1,10 @@
-//! A workshop: two quizzes, the lesson and the levels in one room, and what its server is told about them.
+//! The data that a workshop saves, and the data that it sends to the audience's phones.
 //!
-//! Questions and votes go through the released [`Ballot`](super::voting::Ballot). Everything else is a [`Broadcast`].
+//! A *workshop's* host leads an audience through a quiz, the lesson, the game's levels and a second quiz. The host's
+//! screen is the *projector*. Each question has two *rounds* of voting, and the server knows each round by a number.
+//!
+//! Questions and votes go through [`Ballot`](super::voting::Ballot). Everything else that the phones need is in a
+//! [`Broadcast`]. A [`Checkpoint`] lets the workshop resume after a restart.
 
 use std::fmt;
 use std::ops::Range;
@@ -29,8 +33,8 @@ impl WorkshopQuiz {
     }
 }
 
-/// The numbers of the voting rounds of a quiz, or with `None` of the lesson. They do not overlap, so one room can keep
-/// the votes of all three.
+/// The round numbers that are reserved for a quiz, or for the lesson if `quiz` is `None`. The ranges do not overlap, so
+/// one server can keep the votes of all three.
 pub(crate) const fn rounds_of(quiz: Option<WorkshopQuiz>) -> Range<u32> {
     match quiz {
         None => 0..1_000_000,
@@ -49,16 +53,17 @@ pub struct Checkpoint {
     pub(crate) quizzes: [Option<LessonCheckpoint>; 2],
     /// Whether the levels have been opened.
     pub(crate) has_seats: bool,
+    /// The time on the talk timer, in seconds.
     pub(crate) talked_s: u32,
 }
 
 impl Checkpoint {
-    /// Whether the lesson has as many questions, each with as many options.
+    /// Whether `lesson` has the same number of questions as the saved lesson, each with the same number of options.
     pub fn has_polls_of(&self, lesson: &LessonState) -> bool {
         self.lesson.has_polls_of(lesson)
     }
 
-    /// Whether these are all the questions that the lesson had reached.
+    /// Whether `questions` has one entry for each question that had been asked when the workshop was saved.
     pub fn has_reached_exactly(&self, questions: &QuestionBeats) -> bool {
         self.lesson.has_reached_exactly(questions)
     }
@@ -72,11 +77,12 @@ impl Checkpoint {
 /// What the first screen says about saved workshops.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JoinNotice {
-    /// Whether one has resumed. The screen then offers to start afresh.
+    /// Whether a saved workshop has resumed. The screen then offers to start afresh.
     pub has_resumed: bool,
     pub sentences: Vec<String>,
 }
 
+/// The part of the workshop that is open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Part {
@@ -95,7 +101,7 @@ pub struct EarlierQuiz {
     pub scores: Vec<(String, QuestionScore)>,
 }
 
-/// The state of the projector, as far as phones follow it.
+/// What the phones need to know to follow the projector.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Broadcast {
     pub activity: Activity,
@@ -119,11 +125,11 @@ pub enum Activity {
     Vote,
     /// The room looks at an answer or at results. Every phone stays where it is.
     Review,
-    /// Every phone shows its seat.
+    /// Every phone shows its owner's game.
     Levels,
 }
 
-/// A page of the lesson at one of the moments of which phones get a picture.
+/// Identifies a picture of a lesson page. Phones show such still pictures instead of the animation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Still {
     /// The index of the page.
@@ -150,9 +156,11 @@ impl fmt::Display for Still {
     }
 }
 
-/// The index of the right option in the voting round with this number.
+/// The right answer to a quiz question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RightVote {
+    /// The number of the question's first round.
     pub round: u32,
+    /// The index of the right option.
     pub option: usize,
 }

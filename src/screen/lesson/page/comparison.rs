@@ -28,8 +28,8 @@ pub(super) struct Comparison<'a> {
     /// The scores of each topic, before and after.
     scores: Vec<[QuestionScore; 2]>,
     /// The file with the first quiz, if that was taken before the program last started.
-    file_name: Option<&'a str>,
-    is_first_finished: bool,
+    first_quiz_file: Option<&'a str>,
+    is_first_quiz_finished: bool,
 }
 
 impl<'a> Comparison<'a> {
@@ -40,38 +40,40 @@ impl<'a> Comparison<'a> {
             return None;
         }
         if let Some(before) = input.quiz_before.filter(|quiz| quiz.participants() > 0) {
-            return Self::of(&by_topic(before), after, None, before.is_quiz_finished());
+            return Self::of_common_topics(&scores_by_topic(before), after, None, before.is_quiz_finished());
         }
 
+        // Nobody has taken the first quiz since the program started, so use its saved results.
         let earlier = input.earlier_quiz?;
         let before: Vec<_> = earlier.scores.iter().map(|(topic, score)| (topic.as_str(), *score)).collect();
-        Self::of(&before, after, Some(&earlier.file_name), earlier.is_finished)
+        Self::of_common_topics(&before, after, Some(&earlier.file_name), earlier.is_finished)
     }
 
-    fn of(
+    fn of_common_topics(
         before: &[(&str, QuestionScore)],
         after: &'a LessonState,
-        file_name: Option<&'a str>,
-        is_first_finished: bool,
+        first_quiz_file: Option<&'a str>,
+        is_first_quiz_finished: bool,
     ) -> Option<Self> {
-        let with_earlier_score = |(topic, score)| {
-            let (_, earlier) = before.iter().find(|(other, _)| *other == topic)?;
-            Some((topic, [*earlier, score]))
-        };
-        let (topics, scores): (Vec<_>, Vec<_>) = by_topic(after).into_iter().filter_map(with_earlier_score).unzip();
-        compared_totals(&scores).iter().all(Option::is_some).then_some(Self {
-            topics,
-            scores,
-            file_name,
-            is_first_finished,
-        })
+        let common_topics = scores_by_topic(after).into_iter().filter_map(|(topic, score_after)| {
+            let (_, score_before) = before.iter().find(|(other, _)| *other == topic)?;
+            Some((topic, [*score_before, score_after]))
+        });
+        let (topics, scores): (Vec<_>, Vec<_>) = common_topics.unzip();
+        let has_both_totals = compared_totals(&scores).iter().all(Option::is_some);
+        has_both_totals.then_some(Self { topics, scores, first_quiz_file, is_first_quiz_finished })
     }
 
     pub(super) fn add_to(&self, text: &mut TextBlock, appearance: Appearance, columns: usize) {
         let [before, after] = compared_totals(&self.scores).map(percent);
         headline::add(text, appearance, &format!("The room got {before} right before, and {after} now."), columns);
         text.add(Priority::High, [Line::default()]);
+        self.add_table(text, appearance, columns);
+        self.add_footnotes(text, appearance, columns);
+    }
 
+    /// The topics get at most half of the width, and the two quizzes share the rest.
+    fn add_table(&self, text: &mut TextBlock, appearance: Appearance, columns: usize) {
         let topic_columns = self.topics.iter().map(|topic| width(topic)).max().unwrap_or(0).min(columns / 2);
         let bar_columns = ((columns - topic_columns) / 2).saturating_sub(SHARE_COLUMNS).min(BAR_COLUMNS_MAX);
         let headings = LineBuilder::new(appearance)
@@ -86,18 +88,16 @@ impl<'a> Comparison<'a> {
             let mut row = LineBuilder::new(appearance).cut(StyleRole::Text, topic, topic_columns).pad_to(topic_columns);
             for (score, role) in scores.iter().zip([StyleRole::Dim, StyleRole::Good]) {
                 let permille = u64::from(score.right) * 1_000 / u64::from(score.of.max(1));
-                row = row.text(StyleRole::Text, format!("{:>7} ", percent(score.share()))).bar(
-                    role,
-                    bar_columns,
-                    permille,
-                    Glyph::Bar,
-                    Glyph::Dot,
-                );
+                row = row.text(StyleRole::Text, format!("{:>7} ", percent(score.share())));
+                row = row.bar(role, bar_columns, permille, Glyph::Bar, Glyph::Dot);
             }
             rows.push(row.line());
         }
         text.add_spaced(rows);
-        if !self.is_first_finished {
+    }
+
+    fn add_footnotes(&self, text: &mut TextBlock, appearance: Appearance, columns: usize) {
+        if !self.is_first_quiz_finished {
             text.add(
                 Priority::Required,
                 wrapped(appearance, StyleRole::Late, "The first quiz is unfinished.", columns),
@@ -107,13 +107,13 @@ impl<'a> Comparison<'a> {
             let remark = "The totals count only topics with votes in both quizzes.";
             text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, remark, columns));
         }
-        if let Some(name) = self.file_name {
+        if let Some(name) = self.first_quiz_file {
             let source = format!("The first quiz is from {name}.");
             text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, &source, columns));
         }
     }
 }
 
-fn by_topic(quiz: &LessonState) -> Vec<(&str, QuestionScore)> {
+fn scores_by_topic(quiz: &LessonState) -> Vec<(&str, QuestionScore)> {
     quiz.items().map(|(beat, ..)| beat.title.as_str()).zip(quiz.quiz_scores()).collect()
 }

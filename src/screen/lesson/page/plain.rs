@@ -16,43 +16,46 @@ use crate::widgets::text_block::{Priority, TextBlock, prose};
 /// The width in which the text is still easy to read.
 const COLUMNS_MAX: u16 = 100;
 
+pub(crate) fn draw(frame: &mut Frame<'_>, screen: Rect, input: &PageInput<'_>) {
+    let (text, area) = lay_out_text(screen, input);
+    write_all(frame, area, text.lines());
+    input.view.add_buttons(area, &text);
+    let quiz_name = input.lesson.workshop_quiz.map_or("", WorkshopQuiz::name);
+    let body = chrome::page(frame, screen, input.view, &input.lesson.title(), quiz_name);
+    notes_below(frame, body, input, NOTE_ROWS);
+}
+
 /// The text and its area.
-fn compose(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
+fn lay_out_text(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
     let [_, body, _] = chrome::parts(screen, input.view);
     let body = geometry::centered_columns(body, COLUMNS_MAX);
     let columns = columns_in(body);
     let mut text = TextBlock::for_screen(screen.height);
     if input.lesson.page().kind == PageKind::Results {
-        score::quiz_results(&mut text, input, columns);
+        score::add_quiz_results(&mut text, input, columns);
     } else {
         add_question(&mut text, input, columns);
     }
 
     text.fit(body.height);
-    let area = indented(skip_rows(body, usize::from(body.height.saturating_sub(text.rows()) / 3)));
+    // A third of the spare rows goes above the text.
+    let top_margin = body.height.saturating_sub(text.rows()) / 3;
+    let area = indented(skip_rows(body, top_margin.into()));
     (text, area)
-}
-
-pub(crate) fn draw(frame: &mut Frame<'_>, screen: Rect, input: &PageInput<'_>) {
-    let (text, area) = compose(screen, input);
-    write_all(frame, area, text.lines());
-    input.view.add_buttons(area, &text);
-    let quiz = input.lesson.workshop_quiz.map_or("", WorkshopQuiz::name);
-    let body = chrome::page(frame, screen, input.view, &input.lesson.title(), quiz);
-    notes_below(frame, body, input, NOTE_ROWS);
 }
 
 /// Adds the sentences that set the question up, and then the question. The last sentence is the situation that is asked
 /// about, so it stands out from the background before it.
 fn add_question(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let beat = input.lesson.beat();
+    let sentences = &beat.say;
     text.add_space();
-    for (index, sentence) in beat.say.iter().enumerate() {
-        let role = if index + 1 == beat.say.len() { StyleRole::Title } else { StyleRole::Text };
+    for (index, sentence) in sentences.iter().enumerate() {
+        let role = if index + 1 == sentences.len() { StyleRole::Title } else { StyleRole::Text };
         text.add(Priority::Required, prose(input.view.appearance, role, sentence, columns));
         text.add_space();
     }
-    if let Some(asked) = &beat.question {
-        question::ask_alone(text, input, asked, columns);
+    if let Some(question) = &beat.question {
+        question::add_without_picture(text, input, question, columns);
     }
 }

@@ -7,9 +7,15 @@
 //!   3 Two      ████····   6  ████████  14
 //! ```
 //!
-//! The two bars are the rounds of voting, before and after a discussion. `poll.count` is the current round, 0 or 1.
-//! `lesson.room` means that an audience votes, and not a single user. `lesson.beat()` is the page's entry in the lesson
-//! file, and its `say` holds the sentences that set the question up.
+//! The two bars are the *rounds* of voting, before and after a discussion. There are three ways to answer:
+//!
+//! | Who answers | `lesson.room` | `lesson.phones` | The bars appear |
+//! |---|---|---|---|
+//! | A single user, who picks an option | no | no | Never |
+//! | An audience, whose hands the speaker counts | yes | no | From the start |
+//! | An audience with phones | yes | yes | With the answer, or on request |
+//!
+//! `lesson.beat()` is the page's entry in the lesson file. Its *premise*, `say`, is the text that sets the question up.
 
 use ratatui::text::Line;
 use retryscope_core::lesson::{Choice, ResolvedQuestion};
@@ -18,38 +24,49 @@ use retryscope_core::model::text::width;
 use super::{add_sentences, narration};
 use crate::keys::Action;
 use crate::lesson::input::PageInput;
-use crate::lesson::state::{LessonState, PageKind};
+use crate::lesson::state::{LessonState, PageKind, SECOND_ROUND};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
 use crate::widgets::lines::{self, LineBuilder, best_fit};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 
-/// The speaker is warned from this many votes from one IP address.
+/// The speaker is warned if at least this many votes come from one IP address.
 const SAME_ADDRESS_WARNING: usize = 10;
-const VOTE_BAR_MAX: usize = 16;
+const BAR_COLUMNS_MAX: usize = 16;
+/// The columns of an option's marker and number, with their spaces.
+const OPTION_PREFIX_COLUMNS: usize = 5;
 
-/// The question stays on screen while its answer plays.
-pub(super) fn ask(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
-    let say = &input.lesson.beat().say;
-    // A question without a picture has more words than fit above the run that answers it.
-    let is_long = input.lesson.asks_without_picture();
-    let say = if is_long { &say[say.len().saturating_sub(1)..] } else { say };
-    add_sentences(text, input, say, StyleRole::Text, columns);
-    if !say.is_empty() {
+/// Adds the premise, the question and its options to a page that also shows a run.
+pub(super) fn add_above_stage(
+    text: &mut TextBlock,
+    input: &PageInput<'_>,
+    question: &ResolvedQuestion,
+    columns: usize,
+) {
+    let premise = &input.lesson.beat().say;
+    // A premise that was written for a page without a picture is too long here, so only its last sentence is shown.
+    let last_sentence = &premise[premise.len().saturating_sub(1)..];
+    let sentences = if input.lesson.asks_without_picture() { last_sentence } else { premise };
+    add_sentences(text, input, sentences, StyleRole::Text, columns);
+    if !sentences.is_empty() {
         text.add(Priority::High, [Line::default()]);
     }
-    add_options(text, input, question, columns);
+    add_question_and_options(text, input, question, columns);
 }
 
 /// The question, its options and how to vote, on a page without a picture.
-pub(super) fn ask_alone(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
-    add_options(text, input, question, columns);
+pub(super) fn add_without_picture(
+    text: &mut TextBlock,
+    input: &PageInput<'_>,
+    question: &ResolvedQuestion,
+    columns: usize,
+) {
+    add_question_and_options(text, input, question, columns);
     let priority = if input.lesson.room { Priority::Required } else { Priority::Low };
     text.add(priority, [instructions_line(input, question, columns)]);
 }
 
-/// The question and its options.
-fn add_options(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
+fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
     let selected = if lesson.room { lesson.poll().choice } else { lesson.poll().picked };
@@ -57,24 +74,22 @@ fn add_options(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQ
     text.add_space();
     for (index, option) in question.options.iter().enumerate() {
         let is_selected = selected == Some(index);
-        let words = LineBuilder::list_row(appearance, is_selected);
+        let row = LineBuilder::list_row(appearance, is_selected);
         // In a room, the selection only says whose hands are being counted.
-        let words = if is_selected && !lesson.room {
-            words.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::Key))
+        let row = if is_selected && !lesson.room {
+            row.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::Key))
         } else {
-            words.text(StyleRole::Key, format!(" {} ", index + 1)).text(StyleRole::Text, option.text.to_string())
+            row.text(StyleRole::Key, format!(" {} ", index + 1)).text(StyleRole::Text, option.text.to_string())
         };
-        text.add_button(with_votes(words, lesson, index, columns), Action::Nth(index));
+        text.add_button(with_votes(row, lesson, index, columns), Action::Nth(index));
     }
 }
 
-pub(super) fn instructions_line(input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) -> Line<'static> {
-    hint(input.view.appearance, &instructions(input, question.options.len()), columns)
-}
-
-/// The page's point, the right option, and the chosen one with its feedback below it. The others appear only if they
-/// have votes to show.
-pub(super) fn reveal(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
+/// Adds the text of an answer page: the right option, and the chosen option with its feedback. If votes are shown, all
+/// options are listed.
+///
+/// The narration comes first if it has a headline. Otherwise the question is repeated, and the narration comes last.
+pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
     let has_headline = lesson.staging().headline.is_some();
@@ -84,34 +99,19 @@ pub(super) fn reveal(text: &mut TextBlock, input: &PageInput<'_>, question: &Res
         text.add(Priority::High, prose(appearance, StyleRole::Text, &question.ask, columns));
     }
 
-    // The headline already says why the right option is right.
-    let explained = match lesson.reply(question) {
-        Some(option) if option.right && has_headline => None,
-        reply => reply,
+    // The chosen option gets feedback, unless it is right and the headline already says why.
+    let option_with_feedback = match lesson.reply(question) {
+        Some(chosen) if chosen.right && has_headline => None,
+        chosen => chosen,
     };
-    let shows_votes = visible_votes(lesson).is_some();
     for (index, option) in question.options.iter().enumerate() {
-        let is_picked = is_own_answer(lesson, index);
-        let is_listed = option.right || is_picked || shows_votes;
+        let is_listed = option.right || is_picked_by_user(lesson, index) || shows_votes(lesson);
         if !is_listed {
             continue;
         }
+        text.add(Priority::Required, [revealed_option(input, index, option, columns)]);
 
-        // The right answer may be bad news, so it is not green.
-        let (role, label) = match (option.right, is_picked) {
-            (true, _) if shows_votes => (StyleRole::Title, option_label(appearance, Glyph::Done, index, option)),
-            (true, _) => (StyleRole::Title, answer_label(input, index, option, columns)),
-            (false, true) => (StyleRole::Bad, option_label(appearance, Glyph::Failed, index, option)),
-            (false, false) => (StyleRole::Text, option_label(appearance, Glyph::Failed, index, option)),
-        };
-        let mut words = LineBuilder::new(appearance).text(role, label);
-        if is_picked {
-            let spare = columns.saturating_sub(words.width());
-            words = words.text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", "you"], spare));
-        }
-        text.add(Priority::Required, [with_votes(words, lesson, index, columns)]);
-
-        if explained == Some(option) {
+        if option_with_feedback == Some(option) {
             let mut feedback = prose(appearance, StyleRole::Text, &option.why, columns.saturating_sub(2));
             for line in &mut feedback {
                 line.spans.insert(0, "  ".into());
@@ -126,8 +126,29 @@ pub(super) fn reveal(text: &mut TextBlock, input: &PageInput<'_>, question: &Res
     }
 }
 
+/// An option on the answer page, marked as right or wrong.
+fn revealed_option(input: &PageInput<'_>, index: usize, option: &Choice, columns: usize) -> Line<'static> {
+    let appearance = input.view.appearance;
+    let lesson = input.lesson;
+    let is_picked = is_picked_by_user(lesson, index);
+
+    // The right answer may be bad news, such as two charges, so it is not green.
+    let (role, label) = match (option.right, is_picked) {
+        (true, _) if shows_votes(lesson) => (StyleRole::Title, option_label(appearance, Glyph::Done, index, option)),
+        (true, _) => (StyleRole::Title, answer_label(input, index, option, columns)),
+        (false, true) => (StyleRole::Bad, option_label(appearance, Glyph::Failed, index, option)),
+        (false, false) => (StyleRole::Text, option_label(appearance, Glyph::Failed, index, option)),
+    };
+    let mut row = LineBuilder::new(appearance).text(role, label);
+    if is_picked {
+        let spare = columns.saturating_sub(row.width());
+        row = row.text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", "you"], spare));
+    }
+    with_votes(row, lesson, index, columns)
+}
+
 /// Whether a single user picked this option. A room has votes instead.
-fn is_own_answer(lesson: &LessonState, index: usize) -> bool {
+fn is_picked_by_user(lesson: &LessonState, index: usize) -> bool {
     lesson.poll().picked == Some(index) && !lesson.room
 }
 
@@ -137,18 +158,27 @@ fn option_label(appearance: Appearance, glyph: Glyph, index: usize, option: &Cho
 
 /// `The answer is 3: Two`, or a shorter form. It leaves room to mark the user's own answer.
 fn answer_label(input: &PageInput<'_>, index: usize, option: &Choice, columns: usize) -> String {
-    let mark_columns = if is_own_answer(input.lesson, index) { "you".len() } else { 0 };
+    let mark_columns = if is_picked_by_user(input.lesson, index) { "you".len() } else { 0 };
     let forms = ["The answer is", "Answer"].map(|start| format!("{start} {}: {} ", index + 1, option.text));
     let fitting = lines::first_fitting(forms, columns.saturating_sub(mark_columns));
     fitting.unwrap_or_else(|| option_label(input.view.appearance, Glyph::Chosen, index, option))
 }
 
+/// How to answer, in as many whole sentences as fit on a line. If not even the first fits, it is truncated.
+pub(super) fn instructions_line(input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) -> Line<'static> {
+    let full_text = instructions(input, question.options.len());
+    let whole_sentences = lines::sentences(&full_text, |part| width(part) <= columns);
+    let text = if whole_sentences.is_empty() { &full_text } else { whole_sentences };
+    LineBuilder::new(input.view.appearance).cut(StyleRole::Request, text, columns).line()
+}
+
 fn instructions(input: &PageInput<'_>, options: usize) -> String {
     let lesson = input.lesson;
     let poll = lesson.poll();
-    let is_first_round = poll.count == 0;
-    if let Some(option) = lesson.typed_option() {
-        let hands = poll.hands[option][poll.count];
+    let is_first_round = !poll.is_second_round();
+    if let Some(option) = lesson.option_being_counted() {
+        let round = poll.count;
+        let hands = poll.hands[option][round];
         return format!("Hands for answer {}: {hands}. Type the number, and press Enter.", option + 1);
     }
     if lesson.phones {
@@ -157,7 +187,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
         let most = input.most_of_one_address;
         let warning = if most >= SAME_ADDRESS_WARNING { format!(", {most} from one address") } else { String::new() };
         let count = format!("{} voted{warning}; {toggle}", poll.voted());
-        // A narrow screen drops the last sentences, and a stray Tab must not go unnoticed.
+        // A narrow screen drops the last sentences. "Second vote" comes first, in case Tab was pressed by mistake.
         return if is_first_round {
             format!("{count}. Tab: second vote. k: how to join.")
         } else {
@@ -184,43 +214,39 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
     }
 }
 
-/// Each option's votes in both rounds, unless they are still secret or nobody votes.
-fn visible_votes(lesson: &LessonState) -> Option<Vec<[u16; 2]>> {
+fn shows_votes(lesson: &LessonState) -> bool {
     let poll = lesson.poll();
-    let votes: Vec<[u16; 2]> = poll.counted().collect();
+    let counts_hands = lesson.room && !lesson.phones;
+    let has_votes = poll.counted().flatten().any(|count| count > 0);
     let is_secret = lesson.phones && lesson.page().kind == PageKind::Question && !poll.is_shown;
-    // A room that counts hands shows its bars from the start. Otherwise they appear with the first vote.
-    let is_unused = votes.iter().flatten().all(|count| *count == 0) && (!lesson.room || lesson.phones);
-    (!is_secret && !is_unused).then_some(votes)
+    counts_hands || (has_votes && !is_secret)
 }
 
-/// Appends a bar and a count for each round of voting. All bars share one scale.
-fn with_votes(words: LineBuilder, lesson: &LessonState, option: usize, columns: usize) -> Line<'static> {
-    let Some(votes) = visible_votes(lesson) else { return words.line() };
-    let most = votes.iter().flatten().copied().max().unwrap_or(0);
-    let options = lesson.beat().question.iter().flat_map(|question| &question.options);
-    // The bars start after the longest option, with five columns for its marker, its number and their spaces.
-    let start = options.map(|option| width(&option.text) + 5).max().unwrap_or(0).max(words.width());
-    let has_second_round = lesson.poll().count == 1 || votes.iter().any(|counts| counts[1] > 0);
-    let rounds = if has_second_round { 2 } else { 1 };
-    let digits = most.to_string().len();
-    let length = (columns.saturating_sub(start) / rounds).saturating_sub(digits + 2).min(VOTE_BAR_MAX);
-
-    let mut words = words.pad_to(start);
-    for count in votes[option].into_iter().take(rounds) {
-        let permille = (u64::from(count) * 1_000).checked_div(u64::from(most)).unwrap_or(0);
-        if length > 0 {
-            words = words.text(StyleRole::Text, " ").bar(StyleRole::Request, length, permille, Glyph::Bar, Glyph::Dot);
-        }
-        words = words.text(StyleRole::Text, format!(" {count:>digits$}"));
+/// Appends a bar and a count for each round of voting, if votes are shown. All bars share one scale.
+fn with_votes(row: LineBuilder, lesson: &LessonState, option_index: usize, columns: usize) -> Line<'static> {
+    if !shows_votes(lesson) {
+        return row.line();
     }
-    words.line()
-}
+    let poll = lesson.poll();
+    let votes_by_option: Vec<[u16; 2]> = poll.counted().collect();
+    let highest_count = votes_by_option.iter().flatten().copied().max().unwrap_or(0);
+    let rounds = if poll.is_second_round() || poll.turnout(SECOND_ROUND) > 0 { 2 } else { 1 };
 
-/// As many whole sentences as fit on a line.
-fn hint(appearance: Appearance, text: &str, columns: usize) -> Line<'static> {
-    let fitting = lines::sentences(text, |part| width(part) <= columns);
-    LineBuilder::new(appearance)
-        .cut(StyleRole::Request, if fitting.is_empty() { text } else { fitting }, columns)
-        .line()
+    // The bars start after the widest option. Each round has a space, a bar, another space and a count.
+    let options = lesson.beat().question.iter().flat_map(|question| &question.options);
+    let widest_option = options.map(|option| OPTION_PREFIX_COLUMNS + width(&option.text)).max().unwrap_or(0);
+    let bars_start = widest_option.max(row.width());
+    let columns_per_round = columns.saturating_sub(bars_start) / rounds;
+    let digits = highest_count.to_string().len();
+    let bar_columns = columns_per_round.saturating_sub(digits + 2).min(BAR_COLUMNS_MAX);
+
+    let mut row = row.pad_to(bars_start);
+    for count in votes_by_option[option_index].into_iter().take(rounds) {
+        let permille = (u64::from(count) * 1_000).checked_div(u64::from(highest_count)).unwrap_or(0);
+        if bar_columns > 0 {
+            row = row.text(StyleRole::Text, " ").bar(StyleRole::Request, bar_columns, permille, Glyph::Bar, Glyph::Dot);
+        }
+        row = row.text(StyleRole::Text, format!(" {count:>digits$}"));
+    }
+    row.line()
 }

@@ -1,4 +1,12 @@
-//! The score of a lesson and the results of a quiz.
+//! The score of a lesson, and the results page of a quiz. Each question of a quiz has a topic.
+//!
+//! ```text
+//! A single user                       An audience (`lesson.room`)
+//!
+//! You got 1 of 2 right.               The room got 50 % right.
+//! A rejected retry  ✓ right           A rejected retry  ██████·· 15 of 20 right
+//! A late request    ✗ wrong           A late request    ██······  5 of 20 right
+//! ```
 
 use ratatui::text::Line;
 use retryscope_core::model::text::width;
@@ -13,19 +21,19 @@ use crate::widgets::headline;
 use crate::widgets::lines::{LineBuilder, cut, styled, wrapped};
 use crate::widgets::text_block::{Priority, TextBlock};
 
-const BAR_MAX: usize = 30;
+const BAR_COLUMNS_MAX: usize = 30;
 
 /// The score of the user or the room. Empty unless most questions were answered.
 pub(crate) fn lines(appearance: Appearance, lesson: &LessonState, columns: usize) -> Vec<Line<'static>> {
     if !lesson.is_mostly_answered() {
         return Vec::new();
     }
-    let lines = sentences(&lesson.score()).iter().map(|sentence| cut(appearance, sentence, columns)).collect();
+    let lines = score_sentences(&lesson.score()).iter().map(|sentence| cut(appearance, sentence, columns)).collect();
     styled(appearance, StyleRole::Text, lines).collect()
 }
 
 /// Adds the score, each question's topic with its result, and whether they were saved.
-pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
+pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
     text.add_space();
@@ -35,28 +43,33 @@ pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns:
     }
     text.add(Priority::High, [Line::default()]);
 
-    let mut add = |role, sentence: &str| text.add(Priority::Required, wrapped(appearance, role, sentence, columns));
+    let mut add_footnote =
+        |role, sentence: &str| text.add(Priority::Required, wrapped(appearance, role, sentence, columns));
     if lesson.workshop_quiz == Some(WorkshopQuiz::After) {
-        add(StyleRole::Text, "Your phone shows your own score.");
+        add_footnote(StyleRole::Text, "Your phone shows your own score.");
     }
     match input.quiz_save {
-        Some(Ok(saved)) => add(StyleRole::Good, saved),
-        Some(Err(problem)) => add(StyleRole::Bad, problem),
+        Some(Ok(saved)) => add_footnote(StyleRole::Good, saved),
+        Some(Err(problem)) => add_footnote(StyleRole::Bad, problem),
         None if lesson.workshop_quiz.is_some() && lesson.participants() > 0 => {
-            add(StyleRole::Text, "Ctrl-S saves the results.");
+            add_footnote(StyleRole::Text, "Ctrl-S saves the results.");
         }
         None => {}
     }
+
+    // A quiz with hidden answers (`is_quiz`) gains its answer pages when this page is turned.
+    let answers_follow = lesson.is_quiz() || !lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
-        add(StyleRole::Text, "The lesson follows on the next page.");
-    } else if lesson.is_quiz() || !lesson.is_at_end() {
-        add(StyleRole::Text, "The next page shows each answer.");
+        add_footnote(StyleRole::Text, "The lesson follows on the next page.");
+    } else if answers_follow {
+        add_footnote(StyleRole::Text, "The next page shows each answer.");
     }
 }
 
 fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState, columns: usize) {
-    headline::add(text, appearance, &quiz_score(lesson), columns);
+    headline::add(text, appearance, &quiz_headline(lesson), columns);
     text.add(Priority::High, [Line::default()]);
+
     let topic_columns = lesson.items().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
     let scores = lesson.quiz_scores();
     let votes_max = lesson.participants();
@@ -65,7 +78,7 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
         let topic = LineBuilder::new(appearance).cut(StyleRole::Text, &beat.title, topic_columns);
         let topic = topic.pad_to(topic_columns + 2);
         let row = if lesson.room {
-            with_share(topic, score, votes_max, columns)
+            with_right_votes(topic, score, votes_max, columns)
         } else {
             let (role, glyph, result) = match poll.picked {
                 Some(picked) if picked == question.right => (StyleRole::Good, Glyph::Done, " right"),
@@ -79,9 +92,9 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
     text.add_spaced(rows);
 }
 
-fn quiz_score(lesson: &LessonState) -> String {
+fn quiz_headline(lesson: &LessonState) -> String {
     if !lesson.room {
-        let score = sentences(&lesson.score());
+        let score = score_sentences(&lesson.score());
         return score.into_iter().next().unwrap_or_else(|| "No question was answered.".to_owned());
     }
     match total_share(lesson.quiz_scores()) {
@@ -91,31 +104,31 @@ fn quiz_score(lesson: &LessonState) -> String {
 }
 
 /// Appends a bar, if there is room, and the count. All counts are as wide as `votes_max`, so that the bars line up.
-fn with_share(topic: LineBuilder, score: QuestionScore, votes_max: u32, columns: usize) -> LineBuilder {
-    let QuestionScore { right, of } = score;
-    if of == 0 {
+fn with_right_votes(topic: LineBuilder, score: QuestionScore, votes_max: u32, columns: usize) -> LineBuilder {
+    let QuestionScore { right, of: votes } = score;
+    if votes == 0 {
         return topic.text(StyleRole::Dim, "no votes");
     }
-    let count = format!(" {right:>digits$} of {of:>digits$} right", digits = votes_max.to_string().len());
-    let length = columns.saturating_sub(topic.width() + count.len()).min(BAR_MAX);
-    let permille = u64::from(right) * 1_000 / u64::from(of);
-    topic.bar(StyleRole::Good, length, permille, Glyph::Bar, Glyph::Dot).text(StyleRole::Text, count)
+    let count = format!(" {right:>digits$} of {votes:>digits$} right", digits = votes_max.to_string().len());
+    let bar_columns = columns.saturating_sub(topic.width() + count.len()).min(BAR_COLUMNS_MAX);
+    let permille = u64::from(right) * 1_000 / u64::from(votes);
+    topic.bar(StyleRole::Good, bar_columns, permille, Glyph::Bar, Glyph::Dot).text(StyleRole::Text, count)
 }
 
-fn sentences(score: &Score) -> Vec<String> {
+fn score_sentences(score: &Score) -> Vec<String> {
     let mut sentences = Vec::new();
     let skipped = if score.skipped > 0 { format!(", {} skipped", score.skipped) } else { String::new() };
     if score.answered > 0 {
         sentences.push(format!("You got {} of {} right{skipped}.", score.right, score.answered + score.skipped));
     }
-    // The percentage of right votes: in the first round of all questions, and in each round of those that had two.
-    let [first_round, before_discussion, after_discussion] =
-        [0, 1, 2].map(|index: usize| (score.hands_right[index] * 100).checked_div(score.hands[index]));
-    if let Some(first) = first_round {
+    if let Some(percent) = score.percent_right(Score::ALL_FIRST_ROUNDS) {
+        // Only the first sentence mentions the skipped questions.
         let skipped = if score.answered > 0 { "" } else { &skipped };
-        sentences.push(format!("The room got {first} % right{skipped}."));
+        sentences.push(format!("The room got {percent} % right{skipped}."));
     }
-    if let Some((before, after)) = before_discussion.zip(after_discussion) {
+    if let Some(before) = score.percent_right(Score::BEFORE_DISCUSSION)
+        && let Some(after) = score.percent_right(Score::AFTER_DISCUSSION)
+    {
         sentences.push(format!("Discussed questions: {before} % right before, {after} % after."));
     }
     sentences

@@ -8,6 +8,9 @@
 //!  Every tool took a key
 //!  ▌ 0.3%
 //! ```
+//!
+//! The values are in large type if there is space, and each bar is as thick as that type. A *font* is the size of one
+//! letter in cells: [`FULL`] is 8×8, [`QUARTER`] 4×4 and [`NORMAL`] 1×1.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
@@ -24,9 +27,14 @@ use crate::widgets::text_block::{Priority, TextBlock, prose};
 
 /// The size of a letter in normal type.
 const NORMAL: Size = Size::new(1, 1);
-/// The argument of [`Appearance::quarters`] for the left half of a cell.
+// The arguments of `Appearance::quarters`, which has one bit for each quadrant of a cell.
+const WHOLE_CELL: u8 = 0b1111;
 const LEFT_HALF: u8 = 0b0101;
-const ROLE: StyleRole = StyleRole::Request;
+
+const LABEL_ROWS: u16 = 1;
+/// The most columns between a bar and its value.
+const VALUE_GAP_MAX: u16 = 2;
+const BAR_ROLE: StyleRole = StyleRole::Request;
 
 pub(super) fn draw(
     frame: &mut Frame<'_>,
@@ -40,86 +48,108 @@ pub(super) fn draw(
     let area = area.inner(Margin::new(2, 0));
     let columns = usize::from(area.width);
 
-    let mut above = TextBlock::default();
+    let mut title_text = TextBlock::default();
     if let Some(title) = title {
-        above.add(Priority::Required, prose(appearance, StyleRole::Text, title, columns));
-        above.add_space();
+        title_text.add(Priority::Required, prose(appearance, StyleRole::Text, title, columns));
+        title_text.add_space();
     }
-    let mut below = TextBlock::default();
+    let mut footer_text = TextBlock::default();
     for sentence in input.lesson.narration() {
-        below.add(Priority::Required, prose(appearance, StyleRole::Text, sentence, columns));
+        footer_text.add(Priority::Required, prose(appearance, StyleRole::Text, sentence, columns));
     }
-    below.add(Priority::Required, link.map(|link| link_lines(appearance, link, columns)).unwrap_or_default());
+    footer_text.add(Priority::Required, link.map(|link| link_lines(appearance, link, columns)).unwrap_or_default());
 
-    let count = capped_u16(bars.len());
-    let room = area.height.saturating_sub(capped_u16(above.required_rows() + below.required_rows()));
-    let font = largest_font(appearance, bars, Size::new(area.width, room / count));
-    let mut spare = room.saturating_sub(count * (1 + font.height));
+    let bar_count = capped_u16(bars.len());
+    let chart_rows = area.height.saturating_sub(capped_u16(title_text.required_rows() + footer_text.required_rows()));
+    let font = largest_font(appearance, bars, Size::new(area.width, chart_rows / bar_count));
+    let spare_rows = chart_rows.saturating_sub(bar_count * (LABEL_ROWS + font.height));
+    let blank_rows = BlankRows::within(spare_rows, bar_count, font);
 
-    // The spare rows become blank rows, the most useful ones first.
-    let mut gap = take_rows(&mut spare, count, 1);
-    above.fit(capped_u16(above.required_rows()) + take_rows(&mut spare, 1, 1));
-    // Large type fills its top row, and would touch the label.
-    let below_label = take_rows(&mut spare, count, u16::from(font != NORMAL));
-    gap += take_rows(&mut spare, count + 1, 2);
+    title_text.fit(capped_u16(title_text.required_rows()) + blank_rows.below_title);
+    write_all(frame, area, title_text.lines());
 
-    write_all(frame, area, above.lines());
-    let mut rest = skip_rows(area, above.rows().into());
-    let longest = bars.iter().map(|bar| bar.thousandths).max().unwrap_or(0);
-    let full_columns = area.width.saturating_sub(value_columns(bars, font) + 2);
+    let largest_value = bars.iter().map(|bar| bar.thousandths).max().unwrap_or(0);
+    let full_columns = area.width.saturating_sub(value_columns(bars, font) + VALUE_GAP_MAX);
+    let mut remaining = skip_rows(area, title_text.rows().into());
     for bar in bars {
         let label = cut(appearance, &bar.label, columns);
-        write_all(
-            frame,
-            Rect { height: rest.height.min(1), ..rest },
-            prose(appearance, StyleRole::Title, &label, columns),
-        );
-        let band = skip_rows(rest, usize::from(1 + below_label));
-        let band = Rect { height: band.height.min(font.height), ..band };
-        draw_bar(frame, band, appearance, bar, font, half_columns(bar.thousandths, longest, full_columns));
-        rest = skip_rows(rest, usize::from(1 + below_label + font.height + gap));
+        let label_area = Rect { height: remaining.height.min(LABEL_ROWS), ..remaining };
+        write_all(frame, label_area, prose(appearance, StyleRole::Title, &label, columns));
+        remaining = skip_rows(remaining, usize::from(LABEL_ROWS + blank_rows.below_label));
+
+        let band = Rect { height: remaining.height.min(font.height), ..remaining };
+        draw_bar(frame, band, appearance, bar, font, half_columns(bar.thousandths, largest_value, full_columns));
+        remaining = skip_rows(remaining, usize::from(font.height + blank_rows.between_bars));
     }
-    write_all(frame, rest, below.lines());
+    write_all(frame, remaining, footer_text.lines());
 }
 
-/// Takes the same number of `spare` rows for each of several places, up to `most`. Returns the rows of one place.
-fn take_rows(spare: &mut u16, places: u16, most: u16) -> u16 {
-    let each = (*spare / places).min(most);
-    *spare -= each * places;
-    each
+/// The number of blank rows below the title, below each label and below each bar.
+struct BlankRows {
+    below_title: u16,
+    below_label: u16,
+    between_bars: u16,
 }
 
-/// The largest type in which a bar with its label fits in `room`, and keeps most of the width.
-fn largest_font(appearance: Appearance, bars: &[Bar], room: Size) -> Size {
-    // ASCII has no quadrants for the smaller font.
-    let fonts = [FULL, QUARTER].into_iter().filter(|font| *font == FULL || !appearance.ascii);
-    let mut fitting =
-        fonts.filter(|font| font.height + 2 <= room.height && 3 * value_columns(bars, *font) <= room.width);
-    fitting.next().unwrap_or(NORMAL)
+impl BlankRows {
+    /// Hands out the spare rows to the most useful places first.
+    fn within(mut spare: u16, bar_count: u16, font: Size) -> Self {
+        let first_gap = (spare / bar_count).min(1);
+        spare -= first_gap * bar_count;
+
+        let below_title = spare.min(1);
+        spare -= below_title;
+
+        // Large type fills its top row, and would touch the label.
+        let below_label = if font == NORMAL { 0 } else { (spare / bar_count).min(1) };
+        spare -= below_label * bar_count;
+
+        // The gaps grow by up to two more rows, as long as the bottom of the page keeps as many.
+        let extra_gap = (spare / (bar_count + 1)).min(2);
+        Self { below_title, below_label, between_bars: first_gap + extra_gap }
+    }
 }
 
+/// The largest font in which a bar fits in `space` with its label and a blank row. The value may take a third of the
+/// width.
+fn largest_font(appearance: Appearance, bars: &[Bar], space: Size) -> Size {
+    // `QUARTER` is drawn with quadrant characters, which ASCII lacks.
+    let large_fonts: &[Size] = if appearance.ascii { &[FULL] } else { &[FULL, QUARTER] };
+    for &font in large_fonts {
+        let rows = LABEL_ROWS + font.height + 1;
+        if rows <= space.height && 3 * value_columns(bars, font) <= space.width {
+            return font;
+        }
+    }
+    NORMAL
+}
+
+/// The width of the widest value, such as `0.3%`.
 fn value_columns(bars: &[Bar], font: Size) -> u16 {
     capped_u16(bars.iter().map(|bar| width(&bar.value())).max().unwrap_or(0)) * font.width
 }
 
-/// The length of a bar in half columns, if the `longest` value fills `full_columns`. It is at least 1 unless `value` is
-/// 0.
-fn half_columns(value: u32, longest: u32, full_columns: u16) -> u16 {
-    let longest = u64::from(longest.max(1));
-    let halves = (2 * u64::from(full_columns) * u64::from(value) + longest / 2) / longest;
-    u16::try_from(halves).unwrap_or(u16::MAX).max(u16::from(value > 0))
+/// The length of a bar, rounded to the nearest half column, if `largest_value` fills `full_columns`. Only the value 0
+/// has no bar at all.
+fn half_columns(value: u32, largest_value: u32, full_columns: u16) -> u16 {
+    if value == 0 {
+        return 0;
+    }
+    let largest_value = u64::from(largest_value.max(1));
+    let halves = (2 * u64::from(full_columns) * u64::from(value) + largest_value / 2) / largest_value;
+    u16::try_from(halves).unwrap_or(u16::MAX).max(1)
 }
 
 /// Draws a bar of `halves` half columns, and its number to the right. Both are as tall as `font`.
 fn draw_bar(frame: &mut Frame<'_>, band: Rect, appearance: Appearance, bar: &Bar, font: Size, halves: u16) {
     let whole = Rect { width: halves / 2, ..band };
     let half = Rect { x: whole.right(), width: halves % 2, ..band };
-    fill(frame, whole.intersection(band), &appearance.quarters(u8::MAX).to_string(), appearance.style(ROLE));
-    fill(frame, half.intersection(band), &appearance.quarters(LEFT_HALF).to_string(), appearance.style(ROLE));
+    fill(frame, whole.intersection(band), &appearance.quarters(WHOLE_CELL).to_string(), appearance.style(BAR_ROLE));
+    fill(frame, half.intersection(band), &appearance.quarters(LEFT_HALF).to_string(), appearance.style(BAR_ROLE));
 
     let value = bar.value();
     let style = appearance.style(StyleRole::Title);
-    let x = half.right() + font.width.min(2);
+    let x = half.right() + font.width.min(VALUE_GAP_MAX);
     let area = Rect { x, width: capped_u16(width(&value)) * font.width, ..band }.intersection(band);
     if font != NORMAL {
         letters::draw_centered(frame, area, appearance, font, &value, style);

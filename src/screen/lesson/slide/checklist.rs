@@ -16,21 +16,22 @@ use crate::widgets::text_block::prose;
 
 /// The columns of a name, with its checkbox.
 const NAME_COLUMNS: u16 = 14;
+const GAP_ROWS_MAX: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, roles: &Roles) {
     let columns = area.width.saturating_sub(NAME_COLUMNS + 1);
     let entries = roles.each().map(|(name, text)| (name, prose(appearance, StyleRole::Title, text, columns.into())));
-    let rows: usize = entries.iter().map(|(_, lines)| lines.len()).sum();
-    let gap = (usize::from(area.height).saturating_sub(rows) / entries.len()).min(2);
+
+    // The spare rows are shared evenly among the entries. The top margin is at most one row.
+    let text_rows: usize = entries.iter().map(|(_, lines)| lines.len()).sum();
+    let gap = (usize::from(area.height).saturating_sub(text_rows) / entries.len()).min(GAP_ROWS_MAX);
     let mut rest = skip_rows(area, gap.min(1));
+
     for (name, lines) in entries {
         let [name_area, text_area] = split(rest, NAME_COLUMNS);
         let checkbox = LineBuilder::new(appearance).text(StyleRole::Title, format!(" {} ", appearance.checkbox()));
-        write(
-            frame,
-            name_area,
-            &checkbox.styled_text(format!(" {name:<7} "), appearance.filled(StyleRole::Key)).line(),
-        );
+        let label = checkbox.styled_text(format!(" {name:<7} "), appearance.filled(StyleRole::Key));
+        write(frame, name_area, &label.line());
         write_all(frame, text_area, &lines);
         rest = skip_rows(rest, lines.len() + gap);
     }

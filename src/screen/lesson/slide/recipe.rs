@@ -8,6 +8,8 @@
 //! │ Anything else       ◆ ask a person        │
 //! ╰───────────────────────────────────────────╯
 //! ```
+//!
+//! Each row of the box is a *decision*: a *response* (`after`, with an optional `detail`) and its *result* (`then`).
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -23,14 +25,21 @@ use crate::widgets::geometry;
 use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, paragraph, skip_rows, write, write_all};
 use crate::widgets::outcome::outcome_style;
 use crate::widgets::pane::Border;
-use crate::widgets::text_block::{Priority, TextBlock, prose};
+use crate::widgets::text_block::{TextBlock, prose};
 
 const TITLE: &str = "After each attempt";
-/// The width in which a response and its result are still read as one row.
+/// In a wider box, it would be hard to see which result belongs to which response.
 const COLUMNS_MAX: u16 = 100;
-/// The columns between a response and its result, with the result's glyph.
-const GAP: usize = 4;
-/// The colours of the verbs: those of an operation ID, a key, a request and a person.
+/// The columns of a result's glyph, with a space on each side.
+const GLYPH_COLUMNS: usize = 3;
+/// The fewest columns between a response and its result.
+const GAP: usize = 1 + GLYPH_COLUMNS;
+/// The most columns by which a wide box increases that gap.
+const EXTRA_GAP_MAX: usize = 4;
+/// The columns of ` 1 ` before a step's verb, and of the space before its sentence.
+const NUMBER_COLUMNS: usize = 4;
+const BORDER_ROWS: usize = 2;
+/// The colours of the verbs, in order. Other screens use them for an operation ID, a key, a request and a person.
 const VERB_ROLES: [StyleRole; 4] = [StyleRole::Title, StyleRole::Other, StyleRole::Request, StyleRole::Unknown];
 
 pub(super) fn draw(
@@ -45,37 +54,40 @@ pub(super) fn draw(
     let columns = columns_in(area);
     let steps = step_lines(appearance, steps, columns);
 
-    let mut above = TextBlock::for_screen(frame.area().height);
-    above.add_space();
-    page::add_headline(&mut above, input, columns);
-    let mut below = TextBlock::default();
-    below.add_space();
-    page::add_sentences(&mut below, input, input.lesson.narration(), StyleRole::Text, columns);
+    let mut headline = TextBlock::for_screen(frame.area().height);
+    headline.add_space();
+    page::add_headline(&mut headline, input, columns);
+    let mut sentences = TextBlock::default();
+    sentences.add_space();
+    page::add_sentences(&mut sentences, input, input.lesson.narration(), StyleRole::Text, columns);
 
     let step_rows: usize = steps.iter().map(Vec::len).sum();
-    let needed = above.required_rows() + step_rows + decisions.len() + 1 + below.required_rows();
+    // Without its box, the table needs a row for the title and one for each decision.
+    let table_rows = 1 + decisions.len();
+    let needed = headline.required_rows() + step_rows + table_rows + sentences.required_rows();
     let spacing = Spacing::within(usize::from(area.height).saturating_sub(needed), steps.len(), decisions.len());
-    above.fit(capped_u16(above.required_rows() + spacing.around_headline));
-    below.fit(capped_u16(below.required_rows() + spacing.above_sentences));
+    headline.fit(capped_u16(headline.required_rows() + spacing.around_headline));
+    sentences.fit(capped_u16(sentences.required_rows() + spacing.above_sentences));
 
-    let mut text = TextBlock::default();
-    text.add(Priority::Required, above.lines().cloned());
+    let mut upper_lines: Vec<Line<'static>> = headline.lines().cloned().collect();
     for (index, lines) in steps.into_iter().enumerate() {
-        let gap = std::iter::repeat_n(Line::default(), if index == 0 { 0 } else { spacing.between_steps });
-        text.add(Priority::Required, gap.chain(lines));
+        if index > 0 {
+            upper_lines.extend(std::iter::repeat_n(Line::default(), spacing.between_steps));
+        }
+        upper_lines.extend(lines);
     }
-    let rest = paragraph(frame, skip_rows(area, spacing.above_all), &text.lines().cloned().collect::<Vec<_>>());
+    let rest = paragraph(frame, skip_rows(area, spacing.above_all), &upper_lines);
     let rest = draw_decisions(frame, skip_rows(rest, spacing.above_decisions), appearance, decisions, spacing);
-    paragraph(frame, rest, &below.lines().cloned().collect::<Vec<_>>());
+    paragraph(frame, rest, &sentences.lines().cloned().collect::<Vec<_>>());
 }
 
-/// The rows of each step: a chip with its number and its verb, and the rest of its sentence beside that.
+/// The rows of each step: a coloured label with its number and its verb, and the rest of its sentence beside that.
 fn step_lines(appearance: Appearance, steps: &[Step], columns: usize) -> Vec<Vec<Line<'static>>> {
     let verb_columns =
         steps.iter().filter_map(|step| step.verb.as_ref()).map(|verb| width(verb) + 1).max().unwrap_or(0);
-    let indent = verb_columns + 4;
+    let indent = NUMBER_COLUMNS + verb_columns;
 
-    let mut all = Vec::new();
+    let mut lines_by_step = Vec::new();
     for (index, step) in steps.iter().enumerate() {
         let verb = step.verb.as_deref().unwrap_or_default().to_uppercase();
         let role = if step.verb.is_some() { VERB_ROLES[index % VERB_ROLES.len()] } else { StyleRole::Key };
@@ -83,18 +95,18 @@ fn step_lines(appearance: Appearance, steps: &[Step], columns: usize) -> Vec<Vec
 
         let mut lines = prose(appearance, StyleRole::Title, &step.text, columns.saturating_sub(indent));
         for (row, line) in lines.iter_mut().enumerate() {
-            let mut start = LineBuilder::new(appearance);
+            let mut prefix = LineBuilder::new(appearance);
             if row == 0 {
-                start = start.styled_text(format!(" {} {verb}{padding}", index + 1), appearance.filled(role));
+                prefix = prefix.styled_text(format!(" {} {verb}{padding}", index + 1), appearance.filled(role));
             }
-            line.spans.splice(..0, start.pad_to(indent).line().spans);
+            line.spans.splice(..0, prefix.pad_to(indent).line().spans);
         }
-        all.push(lines);
+        lines_by_step.push(lines);
     }
-    all
+    lines_by_step
 }
 
-/// Returns the rest of the area.
+/// Draws the table of decisions, and returns the area below it.
 fn draw_decisions(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -105,71 +117,76 @@ fn draw_decisions(
     let inside = indented(area);
     if !spacing.has_box {
         write(frame, inside, &Line::styled(format!("{TITLE}:"), appearance.style(StyleRole::Dim)));
-        write_all(frame, skip_rows(inside, 1), rows(appearance, decisions, inside.width.into()));
+        write_all(frame, skip_rows(inside, 1), decision_lines(appearance, decisions, inside.width.into()));
         return skip_rows(area, decisions.len() + 1);
     }
 
     let padding = spacing.between_decisions;
-    let height = decisions.len() * (1 + padding) + padding + 2;
+    let height = decisions.len() * (1 + padding) + padding + BORDER_ROWS;
     let inner =
         Border::new(appearance, TITLE).draw(frame, Rect { height: capped_u16(height), ..inside }.intersection(area));
     let inner = inner.inner(Margin::new(1, capped_u16(padding)));
-    for (index, line) in rows(appearance, decisions, inner.width.into()).iter().enumerate() {
+    for (index, line) in decision_lines(appearance, decisions, inner.width.into()).iter().enumerate() {
         write(frame, skip_rows(inner, index * (1 + padding)), line);
     }
     skip_rows(area, height)
 }
 
-/// One row for each decision, in the longest words that fit all of them.
-fn rows(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Line<'static>> {
-    // The results are shortened first. Then the responses lose their details, and last of all they are cut.
-    let long_results = widest(decisions, |decision| width(decision.then.labels()[0]));
-    let short_results = widest(decisions, |decision| width(decision.then.labels()[1]));
-    let detailed = widest(decisions, |decision| width(&decision.after) + width(&decision.detail));
-    let has_details = detailed + GAP + short_results <= columns;
-    let whole_responses = if has_details { detailed } else { widest(decisions, |decision| width(&decision.after)) };
+/// One row for each decision. As the box gets narrower, the results are shortened first. Then the responses lose their
+/// details, and last of all the responses are truncated.
+fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Line<'static>> {
+    let result_labels = decisions.iter().map(|decision| decision.then.labels());
+    let long_result_columns = widest(result_labels.clone().map(|[long, _]| width(long)));
+    let short_result_columns = widest(result_labels.map(|[_, short]| width(short)));
+    let detailed_columns = widest(decisions.iter().map(|decision| width(&decision.after) + width(&decision.detail)));
 
-    let has_long_results = whole_responses + GAP + long_results <= columns;
-    let results = if has_long_results { long_results } else { short_results };
-    let responses = whole_responses.min(columns.saturating_sub(GAP + results));
-    let margin = (columns.saturating_sub(responses + GAP + results) / 2).min(GAP);
+    let has_details = detailed_columns + GAP + short_result_columns <= columns;
+    let widest_response =
+        if has_details { detailed_columns } else { widest(decisions.iter().map(|decision| width(&decision.after))) };
+    let has_long_results = widest_response + GAP + long_result_columns <= columns;
+    let result_columns = if has_long_results { long_result_columns } else { short_result_columns };
+    let response_columns = widest_response.min(columns.saturating_sub(GAP + result_columns));
 
-    let row = |decision: &RecipeDecision| {
+    let spare_columns = columns.saturating_sub(response_columns + GAP + result_columns);
+    let result_start = response_columns + GAP + (spare_columns / 2).min(EXTRA_GAP_MAX);
+
+    let lines = decisions.iter().map(|decision| {
         let [long_label, short_label] = decision.then.labels();
         let label = if has_long_results { long_label } else { short_label };
-        let (role, glyph) = mark(decision.then);
+        let (role, glyph) = result_style(decision.then);
         let line = LineBuilder::new(appearance)
-            .cut(StyleRole::Title, &decision.after, responses)
+            .cut(StyleRole::Title, &decision.after, response_columns)
             .text(StyleRole::Text, if has_details { decision.detail.to_string() } else { String::new() })
             .text(StyleRole::Text, " ");
         // The dots lead the eye across a wide row.
-        let dots = (responses + margin + GAP - 3).saturating_sub(line.width());
+        let dots = (result_start - GLYPH_COLUMNS).saturating_sub(line.width());
         line.text(StyleRole::Dim, appearance.glyph(Glyph::Dot).repeat(dots))
             .text(StyleRole::Text, " ")
             .glyph(role, glyph)
             .text(role, format!(" {label}"))
             .line()
-    };
-    decisions.iter().map(row).collect()
-}
-
-fn widest(decisions: &[RecipeDecision], columns_of: fn(&RecipeDecision) -> usize) -> usize {
-    decisions.iter().map(columns_of).max().unwrap_or(0)
-}
-
-/// A report looks as its outcome does on the other screens. Resending and asking have the colours of their steps.
-const fn mark(step: NextStep) -> (StyleRole, Glyph) {
-    let style = outcome_style(match step {
-        NextStep::Completed => OutcomeKind::Right,
-        NextStep::Failed => OutcomeKind::HonestFailure,
-        NextStep::Unknown => return (StyleRole::Unknown, Glyph::Honest),
-        NextStep::Resend => return (StyleRole::Key, Glyph::Resumed),
     });
-    (style.role, style.glyph)
+    lines.collect()
+}
+
+fn widest(widths: impl Iterator<Item = usize>) -> usize {
+    widths.max().unwrap_or(0)
+}
+
+/// The colour and the glyph of a result. "Completed" and "failed" look like those outcomes on the other screens.
+const fn result_style(result: NextStep) -> (StyleRole, Glyph) {
+    let completed = outcome_style(OutcomeKind::Right);
+    let failed = outcome_style(OutcomeKind::HonestFailure);
+    match result {
+        NextStep::Completed => (completed.role, completed.glyph),
+        NextStep::Failed => (failed.role, failed.glyph),
+        NextStep::Unknown => (StyleRole::Unknown, Glyph::Honest),
+        NextStep::Resend => (StyleRole::Key, Glyph::Resumed),
+    }
 }
 
 /// The use of the rows that the text does not need. Each number counts the extra rows at that position.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 struct Spacing {
     has_box: bool,
     above_decisions: usize,
@@ -182,31 +199,41 @@ struct Spacing {
 
 impl Spacing {
     /// Hands out the spare rows to the most useful places first.
-    fn within(mut spare: usize, steps: usize, decisions: usize) -> Self {
-        // Takes the rows and returns 1 if that many are left. Otherwise it returns 0.
-        let mut afford = |rows: usize| {
-            let is_affordable = rows <= spare;
-            if is_affordable {
-                spare -= rows;
-            }
-            usize::from(is_affordable)
-        };
-        let has_box = afford(1) == 1;
-        let above_decisions = afford(1);
-        let below_headline = afford(1);
-        let between_steps = afford(steps.saturating_sub(1));
-        let above_headline = afford(1);
-        let above_sentences = afford(1);
-        let between_decisions = afford(decisions + 1);
-        let tall_headline = 2 * afford(2);
-        Self {
-            has_box,
-            above_decisions: above_decisions + afford(1),
-            around_headline: below_headline + above_headline + tall_headline,
-            between_steps: between_steps + afford(steps.saturating_sub(1)),
-            above_sentences,
-            between_decisions,
-            above_all: spare / 3,
-        }
+    fn within(spare_rows: usize, steps: usize, decisions: usize) -> Self {
+        let mut spare = SpareRows(spare_rows);
+        let step_gaps = steps.saturating_sub(1);
+        let decision_gaps = decisions + 1;
+
+        // The box costs only its bottom border, because the top border takes the title's row.
+        let mut spacing = Self { has_box: spare.take(1) > 0, ..Self::default() };
+        spacing.above_decisions += spare.take(1);
+        spacing.around_headline += spare.take(1);
+        spacing.between_steps += spare.take_one_for_each(step_gaps);
+        spacing.around_headline += spare.take(1);
+        spacing.above_sentences += spare.take(1);
+        spacing.between_decisions += spare.take_one_for_each(decision_gaps);
+        // Two more rows let the headline's background grow from one row to three.
+        spacing.around_headline += spare.take(2);
+        spacing.above_decisions += spare.take(1);
+        spacing.between_steps += spare.take_one_for_each(step_gaps);
+
+        let SpareRows(unused) = spare;
+        Self { above_all: unused / 3, ..spacing }
+    }
+}
+
+struct SpareRows(usize);
+
+impl SpareRows {
+    /// Takes all of `rows` or none, and returns how many it took.
+    const fn take(&mut self, rows: usize) -> usize {
+        let taken = if rows <= self.0 { rows } else { 0 };
+        self.0 -= taken;
+        taken
+    }
+
+    /// Takes a row for every gap or for none, and returns the rows per gap: 1 or 0.
+    fn take_one_for_each(&mut self, gaps: usize) -> usize {
+        usize::from(self.take(gaps) == gaps)
     }
 }

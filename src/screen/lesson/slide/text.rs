@@ -1,5 +1,12 @@
 //! A text page: a title, paragraphs and a link, centred on the screen. The title is in large type if it fits, and a
 //! web address gets a QR code.
+//!
+//! ```text
+//!   T H A N K   Y O U         █▀▀▀█ ▄ █▀▀▀█
+//!                             █▄▄▄█ ▀ █▄▄▄█
+//!      A paragraph.           █▀▀▀█ ▄▀ ▄ ▀▄
+//!    example.com/talk         █▄▄▄█ ▀▄▀ ▄▄▀
+//! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
@@ -23,32 +30,33 @@ const BANNER_LINES_MAX: usize = 3;
 
 /// A title in large type.
 struct Banner {
+    /// The size of one letter, in cells.
     font: Size,
     lines: Vec<String>,
 }
 
 impl Banner {
-    /// The largest form that fits in `room`.
-    fn fitting(title: &str, appearance: Appearance, room: Size) -> Option<Self> {
+    /// The title in the largest font that fits in `space`. `None` if no font fits, or if that font would split a word.
+    fn fitting(title: &str, appearance: Appearance, space: Size) -> Option<Self> {
         if !letters::is_supported(title) {
             return None;
         }
 
-        // ASCII has no quadrants for the smaller font.
+        // The smaller font, `QUARTER`, is drawn with quadrant characters, which ASCII lacks.
         let fonts: &[Size] = if appearance.ascii { &[FULL] } else { &[FULL, QUARTER] };
         let mut banners =
-            fonts.iter().map(|&font| Self { font, lines: wrap(title, usize::from(room.width / font.width).max(1)) });
-        let banner = banners.find(|banner| banner.fits(room))?;
+            fonts.iter().map(|&font| Self { font, lines: wrap(title, usize::from(space.width / font.width).max(1)) });
+        let banner = banners.find(|banner| banner.fits(space))?;
         let has_whole_words = banner.lines.join(" ") == title;
         has_whole_words.then_some(banner)
     }
 
-    fn fits(&self, room: Size) -> bool {
-        let is_narrow_enough = self.lines.iter().all(|line| capped_u16(width(line)) * self.font.width <= room.width);
-        is_narrow_enough && self.lines.len() <= BANNER_LINES_MAX && self.rows() <= room.height
+    fn fits(&self, space: Size) -> bool {
+        let is_narrow_enough = self.lines.iter().all(|line| capped_u16(width(line)) * self.font.width <= space.width);
+        is_narrow_enough && self.lines.len() <= BANNER_LINES_MAX && self.rows() <= space.height
     }
 
-    /// With a blank row below.
+    /// The height, including a blank row below.
     fn rows(&self) -> u16 {
         capped_u16(self.lines.len()) * self.font.height + 1
     }
@@ -56,21 +64,23 @@ impl Banner {
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, title: Option<&str>, link: Option<&str>) {
     let appearance = input.view.appearance;
-    let mut area = area;
-    if let Some(code) = link.and_then(|link| qr_code_beside(area, input, title, link)) {
-        let code_area;
-        [area, code_area] = geometry::split(area, area.width - capped_u16(code[0].width()) - 1);
-        write_all(frame, skip_rows(code_area, (usize::from(area.height) - code.len()) / 2), code);
-    }
+    let area = match link.and_then(|link| largest_qr_code(area, input, title, link)) {
+        Some(qr_code) => {
+            let [text_area, qr_area] = split_for_qr_code(area, &qr_code);
+            let top_margin = (usize::from(area.height) - qr_code.len()) / 2;
+            write_all(frame, skip_rows(qr_area, top_margin), qr_code);
+            text_area
+        }
+        None => area,
+    };
 
+    // The title becomes a banner if that fits above the other text, with a row to spare. Otherwise it joins the text.
     let column = text_column(area);
-    let mut text = text(input, None, link, column.width);
-    let room = Size::new(area.width, area.height.saturating_sub(capped_u16(text.required_rows()) + 1));
-    let banner = title.and_then(|title| Banner::fitting(title, appearance, room));
+    let untitled_text = text_block(input, None, link, column.width);
+    let banner_space = Size::new(area.width, area.height.saturating_sub(capped_u16(untitled_text.required_rows()) + 1));
+    let banner = title.and_then(|title| Banner::fitting(title, appearance, banner_space));
     let banner_rows = banner.as_ref().map_or(0, Banner::rows);
-    if banner.is_none() {
-        text = self::text(input, title, link, column.width);
-    }
+    let mut text = if banner.is_some() { untitled_text } else { text_block(input, title, link, column.width) };
     text.fit(area.height - banner_rows);
 
     let top = usize::from(area.height.saturating_sub(text.rows() + banner_rows) / 2);
@@ -80,8 +90,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, tit
             letters::draw_centered(frame, row, appearance, font, line, appearance.style(StyleRole::Title));
         }
     }
+
     let column = skip_rows(column, top + usize::from(banner_rows));
     if text.rows() > column.height {
+        // Text that is too tall is aligned left, and ends with an ellipsis.
         return write_all(frame, column, text.lines());
     }
     for (line, row) in text.lines().zip(column.rows()) {
@@ -93,7 +105,7 @@ fn text_column(area: Rect) -> Rect {
     geometry::centered_columns(area, COLUMNS_MAX.min(area.width.saturating_sub(2)))
 }
 
-fn text(input: &PageInput<'_>, title: Option<&str>, link: Option<&str>, columns: u16) -> TextBlock {
+fn text_block(input: &PageInput<'_>, title: Option<&str>, link: Option<&str>, columns: u16) -> TextBlock {
     let appearance = input.view.appearance;
     let columns = usize::from(columns);
     let mut text = TextBlock::default();
@@ -111,30 +123,47 @@ fn text(input: &PageInput<'_>, title: Option<&str>, link: Option<&str>, columns:
     text
 }
 
-/// The largest QR code that leaves room for the text. `None` if the link is no web address.
-fn qr_code_beside(area: Rect, input: &PageInput<'_>, title: Option<&str>, link: &str) -> Option<Vec<Line<'static>>> {
-    let host = link.split('/').next().unwrap_or_default();
-    let is_web_address = link.contains("://") || (host.contains('.') && !host.starts_with('.'));
-    if link.contains(' ') || !is_web_address {
+/// The lines of the largest QR code that leaves space for the text. `None` if the link is not a web address.
+fn largest_qr_code(area: Rect, input: &PageInput<'_>, title: Option<&str>, link: &str) -> Option<Vec<Line<'static>>> {
+    if !is_web_address(link) {
         return None;
     }
-    let appearance = input.view.appearance;
-    qr_code::sizes(appearance, link).into_iter().find(|code| {
-        let [rest, _] = geometry::split(area, area.width.saturating_sub(capped_u16(code[0].width()) + 1));
-        let fits_text =
-            || text(input, title, Some(link), text_column(rest).width).required_rows() <= area.height.into();
-        capped_u16(code.len()) <= area.height && rest.width >= COLUMNS_MIN.max(area.width / 2) && fits_text()
+    qr_code::sizes(input.view.appearance, link).into_iter().find(|qr_code| {
+        let [text_area, _] = split_for_qr_code(area, qr_code);
+        let is_too_tall = capped_u16(qr_code.len()) > area.height;
+        let is_too_wide = text_area.width < COLUMNS_MIN.max(area.width / 2);
+        if is_too_tall || is_too_wide {
+            return false;
+        }
+        let text = text_block(input, title, Some(link), text_column(text_area).width);
+        text.required_rows() <= area.height.into()
     })
+}
+
+/// `https://example.com` and `example.com/talk` are web addresses. `docs/talk.md` and `./talk` are paths.
+fn is_web_address(link: &str) -> bool {
+    let host = link.split('/').next().unwrap_or_default();
+    let starts_with_domain = host.contains('.') && !host.starts_with('.');
+    !link.contains(' ') && (link.contains("://") || starts_with_domain)
+}
+
+/// The text's area on the left, and the QR code's on the right, with a margin of one column.
+fn split_for_qr_code(area: Rect, qr_code: &[Line<'_>]) -> [Rect; 2] {
+    let qr_columns = capped_u16(qr_code[0].width());
+    geometry::split(area, area.width.saturating_sub(qr_columns + 1))
 }
 
 /// People copy a link, so a long one continues on the next line instead of being cut.
 pub(crate) fn link_lines(appearance: Appearance, link: &str, columns: usize) -> Vec<Line<'static>> {
     let style = appearance.style(StyleRole::Key).add_modifier(Modifier::UNDERLINED);
-    let mut rest = link;
-    let next_part = || {
-        let part = fit(rest, columns, "");
-        rest = &rest[part.len()..];
-        (!part.is_empty()).then(|| Line::styled(part, style))
-    };
-    std::iter::from_fn(next_part).collect()
+    let mut lines = Vec::new();
+    let mut remaining = link;
+    loop {
+        let part = fit(remaining, columns, "");
+        if part.is_empty() {
+            return lines;
+        }
+        remaining = &remaining[part.len()..];
+        lines.push(Line::styled(part, style));
+    }
 }

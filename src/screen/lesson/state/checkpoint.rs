@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::poll::HANDS_MAX;
+use super::LessonState;
+use super::poll::{FIRST_ROUND, HANDS_MAX, SECOND_ROUND};
 use super::saved::SavedResults;
-use super::{LessonState, PageKind, Poll};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -13,6 +13,7 @@ pub(crate) struct LessonCheckpoint {
     pub(crate) page: usize,
     /// Whether a quiz has gone on from its results to its answers.
     shows_answers: bool,
+    /// Whether the talk has reached its end, after which phones may save the lesson.
     has_reached_ending: bool,
     is_locked: bool,
     /// One for each question.
@@ -25,14 +26,18 @@ pub(crate) struct LessonCheckpoint {
 struct PollCheckpoint {
     is_closed: bool,
     is_second_round: bool,
+    /// Whether phone votes are visible before the answer.
     is_shown: bool,
+    /// Raised hands, by option and round of voting.
     hands: Vec<[u16; 2]>,
 }
 
 impl LessonCheckpoint {
-    /// Whether the lesson has as many questions, each with as many options.
+    /// Whether `lesson` has the same number of questions as this checkpoint, each with the same number of options.
     pub(crate) fn has_polls_of(&self, lesson: &LessonState) -> bool {
-        self.polls.iter().map(|poll| poll.hands.len()).eq(lesson.items().map(|(.., poll)| poll.hands.len()))
+        let saved_option_counts = self.polls.iter().map(|poll| poll.hands.len());
+        let option_counts = lesson.items().map(|(.., poll)| poll.hands.len());
+        saved_option_counts.eq(option_counts)
     }
 
     /// The number of questions before the first one whose answer has not been shown.
@@ -43,42 +48,43 @@ impl LessonCheckpoint {
 
 impl LessonState {
     pub(crate) fn checkpoint(&self) -> LessonCheckpoint {
-        let of_poll = |poll: &Poll| PollCheckpoint {
+        let polls = self.items().map(|(.., poll)| PollCheckpoint {
             is_closed: poll.is_closed,
-            is_second_round: poll.count == 1,
+            is_second_round: poll.is_second_round(),
             is_shown: poll.is_shown,
             hands: poll.hands.clone(),
-        };
+        });
         LessonCheckpoint {
-            page: self.open,
-            shows_answers: self.pages[0].kind == PageKind::Results,
+            page: self.page_index,
+            shows_answers: self.is_reviewing_quiz(),
             has_reached_ending: self.has_reached_ending,
             is_locked: self.locked,
-            polls: self.items().map(|(.., poll)| of_poll(poll)).collect(),
-            saved: self.saved.clone(),
+            polls: polls.collect(),
+            saved: self.saved_results.clone(),
         }
     }
 
-    /// A lesson that has just been opened, moved on to a checkpoint. `None` if the checkpoint does not fit it.
+    /// Restores a checkpoint into a newly opened lesson. `None` if its page or its polls are invalid for this lesson.
     pub(crate) fn at_checkpoint(mut self, checkpoint: &LessonCheckpoint) -> Option<Self> {
         if checkpoint.shows_answers && self.is_quiz() {
-            self.lay_out_quiz(PageKind::Answer);
+            self.start_quiz_review();
         }
         if checkpoint.page >= self.pages.len() || !checkpoint.has_polls_of(&self) {
             return None;
         }
-        self.open = checkpoint.page;
+        self.page_index = checkpoint.page;
         self.has_reached_ending = checkpoint.has_reached_ending;
         self.locked = checkpoint.is_locked;
-        self.saved.clone_from(&checkpoint.saved);
+        self.saved_results.clone_from(&checkpoint.saved);
 
-        let asked = self.lesson.beats.iter().zip(&mut self.polls).filter(|(beat, _)| beat.question.is_some());
-        for ((_, poll), stored) in asked.zip(&checkpoint.polls) {
+        // The lesson has a poll for every beat (entry of its file), but the checkpoint only for those with a question.
+        let questions = self.lesson.beats.iter().zip(&mut self.polls).filter(|(beat, _)| beat.question.is_some());
+        for ((_, poll), stored) in questions.zip(&checkpoint.polls) {
             if stored.hands.iter().flatten().any(|hands| *hands > HANDS_MAX) {
                 return None;
             }
             poll.is_closed = stored.is_closed;
-            poll.count = stored.is_second_round.into();
+            poll.count = if stored.is_second_round { SECOND_ROUND } else { FIRST_ROUND };
             poll.is_shown = stored.is_shown;
             poll.hands.clone_from(&stored.hands);
         }

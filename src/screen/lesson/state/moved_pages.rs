@@ -3,6 +3,9 @@
 //! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, because page 15 now shows the
 //! answer.
+//!
+//! Votes are stored under a *round number*, which is made from the position of their question and the round of voting
+//! (first or second). So the votes of a question that has moved need a new number.
 
 use std::collections::BTreeSet;
 
@@ -22,45 +25,51 @@ impl QuestionBeats {
         Self((0..beats.len()).filter(|beat| beats[*beat].question.is_some()).collect())
     }
 
-    /// The lesson's questions that have any of these voting rounds.
+    /// The questions to which these round numbers belong. The rounds of a workshop's quizzes are ignored.
     pub fn of_rounds(numbers: impl Iterator<Item = u32>) -> Self {
         let beats: BTreeSet<usize> = numbers.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
         Self(beats.into_iter().collect())
     }
 
-    /// The number of a voting round after its question has moved. `None` if no question had that round.
-    pub fn moved_round(&self, number: u32, moved: &Self) -> Option<u32> {
-        // The rounds of a quiz stay as they are.
-        let Some((beat, round)) = beat_of_round(number) else { return Some(number) };
-        let question = self.0.binary_search(&beat).ok()?;
-        Some(round_number(None, *moved.0.get(question)?, round))
+    /// Converts a round number from these positions to `new_beats`. `None` if either list lacks the round's question.
+    pub fn moved_round(&self, number: u32, new_beats: &Self) -> Option<u32> {
+        // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
+        let Some((old_beat, round)) = beat_of_round(number) else { return Some(number) };
+        let question_index = self.0.binary_search(&old_beat).ok()?;
+        let new_beat = *new_beats.0.get(question_index)?;
+        Some(round_number(None, new_beat, round))
     }
 
     /// The index of each question's page. Every earlier question adds the page of its answer.
     fn pages(&self) -> impl Iterator<Item = usize> {
-        self.0.iter().enumerate().map(|(earlier, beat)| beat.saturating_add(earlier))
+        self.0.iter().enumerate().map(|(earlier_answers, beat)| beat.saturating_add(earlier_answers))
     }
 }
 
 impl LessonCheckpoint {
-    /// Keeps the page at its distance from the latest question, but passes no question whose answer is still hidden.
+    /// Moves the saved page to its place in the edited `lesson`. `saved` has the questions' positions before the edit.
     pub(crate) fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
         let current = QuestionBeats::of(lesson);
-        let reached = saved.pages().zip(current.pages()).take_while(|(was, _)| *was <= self.page);
-        let (was, is) = reached.last().unwrap_or((0, 0));
-        let page = is.saturating_add(self.page - was);
 
-        let last_main_page = lesson.advanced_from.unwrap_or(lesson.pages.len()) - 1;
-        let first_hidden = current.pages().nth(self.revealed_questions()).unwrap_or(last_main_page);
-        self.page = page.min(first_hidden).min(last_main_page);
+        // Keep the distance from the latest question, or from the first page if no question had been reached.
+        let reached_questions = saved.pages().zip(current.pages()).take_while(|(old_page, _)| *old_page <= self.page);
+        let (old_landmark, new_landmark) = reached_questions.last().unwrap_or((0, 0));
+        let moved_page = new_landmark.saturating_add(self.page - old_landmark);
+
+        // Never pass a question whose answer is still hidden, or the end of the main lesson.
+        let last_main_page = lesson.main_page_count() - 1;
+        let first_unrevealed_page = current.pages().nth(self.revealed_questions()).unwrap_or(last_main_page);
+        self.page = moved_page.min(first_unrevealed_page).min(last_main_page);
     }
 
-    /// Whether these are all the questions up to the open page, as far as the revealed answers tell.
+    /// Whether `questions` has one entry for each question that the talk had reached. Those are the revealed questions,
+    /// and one more if the talk was saved while asking it.
     pub(crate) fn has_reached_exactly(&self, questions: &QuestionBeats) -> bool {
+        let QuestionBeats(beats) = questions;
         let revealed = self.revealed_questions();
-        // The open page may be a question that is not revealed yet. Its index is its beat plus one for each earlier
-        // answer.
-        let is_on_last = questions.0.last().is_some_and(|beat| beat + revealed == self.page);
-        questions.0.len() == revealed + usize::from(is_on_last)
+        // The page index of a question is its beat, plus one for each answer page before it.
+        let was_asking_last = beats.last().is_some_and(|beat| beat + revealed == self.page);
+        let reached = if was_asking_last { revealed + 1 } else { revealed };
+        beats.len() == reached
     }
 }

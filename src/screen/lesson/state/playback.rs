@@ -30,7 +30,7 @@ impl LessonState {
         lesson::stop(self.staging()).map(|stop| &stop.say)
     }
 
-    /// The page's stop. Only that of a summary depends on `runs`.
+    /// The page's stop. `runs` is needed only for a summary, which stops when the last of its agents has reported.
     pub(crate) fn stop(&self, runs: &[&Trace]) -> Option<Stop> {
         match lesson::stop(self.staging())?.point {
             StopPoint::InRun { at, event_limit } => Some(Stop { at, event_limit }),
@@ -47,19 +47,25 @@ impl LessonState {
         lesson::has_lanes(self.staging())
     }
 
-    /// The time from which the page plays. It continues the previous page's run, unless that would skip its stop.
+    /// The simulated time from which the page plays. If the previous page showed the same run up to 00:30, this page
+    /// continues from there. Otherwise it starts at zero.
     pub(crate) fn page_start(&self) -> Time {
-        let staging = self.staging();
-        let is_one_diagram = self.beat().screen == View::Run && staging.versus.is_none() && staging.chat.is_none();
-        let (previous_run, reached) = match (self.page().kind, self.open.checked_sub(1)) {
-            (PageKind::Answer, _) => (self.beat_run(), self.beat().at),
-            (_, Some(previous)) => self.run_of(self.pages[previous]),
-            (_, None) => return Time::ZERO,
+        let (previous_run, previous_end) = if self.page().kind == PageKind::Answer {
+            // An answer continues from its question, which in a quiz is not the previous page.
+            (self.beat_run(), self.beat().at)
+        } else if self.is_first_page() {
+            return Time::ZERO;
+        } else {
+            self.run_of(self.pages[self.page_index - 1])
         };
-
         let (run, end) = self.run_of(self.page());
-        let is_stop_ahead = self.stop(&[]).is_none_or(|stop| reached < stop.at);
-        if is_one_diagram && previous_run == run && reached <= end && is_stop_ahead { reached } else { Time::ZERO }
+
+        // A page that compares runs, or that shows a run as a chat, always plays from the start.
+        let staging = self.staging();
+        let shows_one_stage = self.beat().screen == View::Run && staging.versus.is_none() && staging.chat.is_none();
+        let can_continue = shows_one_stage && previous_run == run && previous_end <= end;
+        let would_skip_stop = self.stop(&[]).is_some_and(|stop| stop.at <= previous_end);
+        if can_continue && !would_skip_stop { previous_end } else { Time::ZERO }
     }
 
     /// The playback of the page from `start`, given all runs that it shows. It takes no time if the page is a still.
@@ -84,12 +90,13 @@ impl LessonState {
             Span { start, end, is_agent_only: !staging.hide.is_empty(), stop: self.stop(runs) }
         };
         let schedule = Schedule::new(runs, pace, span);
+
+        // The setup sentence stays until the stop, or else until the end. Delay the run if that is too short.
         let setup_time = schedule.stop_time().unwrap_or(schedule.duration());
-        match SETUP_TIME_MIN.checked_sub(setup_time) {
-            Some(delay) if self.setup().is_some() && pace == Pace::PAGE => {
-                Schedule::new(runs, pace.delayed_by(delay), span)
-            }
-            _ => schedule,
+        let needs_reading_time = self.setup().is_some() && pace == Pace::PAGE;
+        if needs_reading_time && let Some(delay) = SETUP_TIME_MIN.checked_sub(setup_time) {
+            return Schedule::new(runs, pace.delayed_by(delay), span);
         }
+        schedule
     }
 }

@@ -1,15 +1,22 @@
-//! Answers to a lesson's questions: one person's picks, raised hands and phone votes, and the resulting score.
+//! Answers to a lesson's questions, and the resulting score.
 //!
-//! A room may vote in two *rounds*, before and after a discussion. So hands and votes are pairs of counts.
+//! A single user *picks* an option. A *room*, which is an audience, raises hands or votes by phone. A room may vote in
+//! two *rounds*, before and after a discussion, so each option has a pair of counts. For example, the hands
+//! `[[12, 4], [6, 14]]` mean that the first option fell from 12 to 4, and the second rose from 6 to 14.
 //!
-//! A *room* is an audience, as opposed to a single user. There is one poll for each *beat*, an entry of the lesson
-//! file.
+//! There is one [`Poll`] for each *beat*, an entry of the lesson file.
 
 use retryscope_core::lesson::{Choice, Pane, ResolvedQuestion};
 
 use super::{LessonState, PageKind};
 use crate::keys::step::{StepDirection, clamped_step};
 use crate::lesson::quiz_score::QuestionScore;
+
+// The values of `Poll::count`, and the indices into a pair of counts.
+pub(crate) const FIRST_ROUND: usize = 0;
+pub(crate) const SECOND_ROUND: usize = 1;
+
+pub(super) const HANDS_MAX: u16 = 9_999;
 
 /// The answers to one question.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,7 +25,7 @@ pub struct Poll {
     pub picked: Option<usize>,
     /// Whether the answer has been revealed, which makes `picked` final.
     pub is_closed: bool,
-    /// The option that hands are being counted for.
+    /// The index of the selected option. In a room, hands are counted for this option.
     pub choice: Option<usize>,
     /// The voting round: 0 before discussion, 1 after it.
     pub count: usize,
@@ -37,6 +44,7 @@ pub struct Score {
     pub right: usize,
     /// How many questions were skipped.
     pub skipped: usize,
+    /// How many questions the lesson has.
     pub all: usize,
     /// Vote totals: the first round of all questions, then the first and second rounds of those that had both.
     pub hands: [u32; 3],
@@ -44,13 +52,29 @@ pub struct Score {
     pub hands_right: [u32; 3],
 }
 
-pub(super) const HANDS_MAX: u16 = 9_999;
+impl Score {
+    // The indices of the three totals in `hands` and `hands_right`.
+    pub(crate) const ALL_FIRST_ROUNDS: usize = 0;
+    pub(crate) const BEFORE_DISCUSSION: usize = 1;
+    pub(crate) const AFTER_DISCUSSION: usize = 2;
+
+    /// The percentage of right votes in one of the three totals, or `None` if it has no votes.
+    pub(crate) const fn percent_right(&self, total: usize) -> Option<u32> {
+        (self.hands_right[total] * 100).checked_div(self.hands[total])
+    }
+
+    fn add_votes(&mut self, total: usize, option: &Choice, votes: u16) {
+        self.hands[total] += u32::from(votes);
+        if option.right {
+            self.hands_right[total] += u32::from(votes);
+        }
+    }
+}
 
 impl LessonState {
     /// The number of participants: 1, or in a room the highest turnout of any question.
     pub fn participants(&self) -> u32 {
-        let votes = |poll: &Poll| poll.counted().map(|votes| u32::from(votes[0])).sum();
-        if self.room { self.polls.iter().map(votes).max().unwrap_or(0) } else { 1 }
+        if self.room { self.polls.iter().map(|poll| poll.turnout(FIRST_ROUND)).max().unwrap_or(0) } else { 1 }
     }
 
     /// Whether any question has a pick, a hand or a vote.
@@ -60,18 +84,18 @@ impl LessonState {
 
     /// The answers to each question that a quiz counts. In a room, those are the votes of the first round.
     pub(crate) fn results(&self) -> Vec<QuestionScore> {
-        let result = |(_, question, poll): (_, &ResolvedQuestion, &Poll)| {
+        let scores = self.items().map(|(_, question, poll)| {
             if self.room {
-                let first_round: Vec<u32> = poll.counted().map(|votes| votes[0].into()).collect();
+                let first_round: Vec<u32> = poll.counted().map(|votes| votes[FIRST_ROUND].into()).collect();
                 QuestionScore { right: first_round[question.right], of: first_round.iter().sum() }
             } else {
                 QuestionScore { right: (poll.picked == Some(question.right)).into(), of: poll.picked.is_some().into() }
             }
-        };
-        self.items().map(result).collect()
+        });
+        scores.collect()
     }
 
-    /// The pane to highlight on an answer page.
+    /// The pane to highlight on an answer page, because it has the evidence about the option that is explained.
     pub fn pane(&self) -> Option<Pane> {
         if self.page().kind != PageKind::Answer {
             return None;
@@ -80,11 +104,11 @@ impl LessonState {
         self.reply(question)?.see
     }
 
-    /// The option to explain at the reveal: the user's pick or the room's latest favorite, otherwise the right one.
+    /// The option to explain at the reveal: the user's pick or the room's latest favourite, otherwise the right one.
     pub fn reply<'a>(&self, question: &'a ResolvedQuestion) -> Option<&'a Choice> {
         let poll = self.poll();
-        let given = if self.room { poll.favourite() } else { poll.picked };
-        question.options.get(given.unwrap_or(question.right))
+        let chosen = if self.room { poll.favourite() } else { poll.picked };
+        question.options.get(chosen.unwrap_or(question.right))
     }
 
     pub fn poll(&self) -> &Poll {
@@ -97,9 +121,8 @@ impl LessonState {
     }
 
     /// The current poll, if this is a question page.
-    pub(super) fn open_poll(&mut self) -> Option<&mut Poll> {
-        let is_asked = self.page().kind == PageKind::Question;
-        is_asked.then(|| self.poll_mut())
+    pub(super) fn asked_poll_mut(&mut self) -> Option<&mut Poll> {
+        if self.page().kind == PageKind::Question { Some(self.poll_mut()) } else { None }
     }
 
     /// Picks an option, or counts a hand for it in a room. With phone voting it only selects the option for
@@ -107,10 +130,10 @@ impl LessonState {
     pub fn pick(&mut self, option: usize) {
         let room = self.room;
         let phones = self.phones;
-        let Some(poll) = self.open_poll() else { return };
+        let Some(poll) = self.asked_poll_mut() else { return };
         poll.choice = Some(option);
         if !room {
-            poll.answer(option);
+            poll.pick_unless_closed(option);
         } else if !phones {
             self.count_hand(StepDirection::Forward);
         }
@@ -121,39 +144,50 @@ impl LessonState {
         self.page().kind == PageKind::Question && self.poll().is_closed && !self.room
     }
 
+    /// Whether the current page is a question that can still be answered.
+    pub(crate) fn has_open_question(&self) -> bool {
+        self.page().kind == PageKind::Question && !self.is_answered()
+    }
+
     /// Moves the selection. For a single user this also picks the option.
     pub fn choose(&mut self, way: StepDirection) {
         let room = self.room;
-        let Some(poll) = self.open_poll() else { return };
+        let Some(poll) = self.asked_poll_mut() else { return };
         let choice = poll.choice.map_or(0, |choice| clamped_step(choice, poll.hands.len(), way));
         poll.choice = Some(choice);
         if !room {
-            poll.answer(choice);
+            poll.pick_unless_closed(choice);
         }
     }
 
+    /// Adds (`Forward`) or removes (`Back`) one raised hand for the selected option.
     pub fn count_hand(&mut self, way: StepDirection) {
         if !self.room {
             return;
         }
-        let Some(poll) = self.open_poll() else { return };
-        let hands = &mut poll.hands[*poll.choice.get_or_insert(0)][poll.count];
+        let Some(poll) = self.asked_poll_mut() else { return };
+        let option = *poll.choice.get_or_insert(0);
+        let hands = poll.hands_mut(option);
         *hands = match way {
             StepDirection::Forward => HANDS_MAX.min(*hands + 1),
             StepDirection::Back => hands.saturating_sub(1),
         };
     }
 
-    /// Copies in the phone votes. `of` receives the beat index, the round and the number of options.
-    pub fn take_votes(&mut self, of: impl Fn(usize, usize, usize) -> Vec<u16>) {
+    /// Copies in the phone votes. `votes_of` receives the beat index, the round and the number of options, and returns
+    /// the votes for each option.
+    pub fn take_votes(&mut self, votes_of: impl Fn(usize, usize, usize) -> Vec<u16>) {
         for (beat, poll) in self.polls.iter_mut().enumerate() {
-            for count in [0, 1] {
-                let votes = of(beat, count, poll.votes.len());
-                poll.votes.iter_mut().zip(votes).for_each(|(stored, votes)| stored[count] = votes);
+            for round in [FIRST_ROUND, SECOND_ROUND] {
+                let votes_by_option = votes_of(beat, round, poll.votes.len());
+                for (stored, votes) in poll.votes.iter_mut().zip(votes_by_option) {
+                    stored[round] = votes;
+                }
             }
         }
     }
 
+    /// Shows the phone votes of the current question, or hides them again.
     pub fn show_votes(&mut self) {
         self.poll_mut().is_shown ^= true;
     }
@@ -162,14 +196,15 @@ impl LessonState {
     pub fn switch_round(&mut self) {
         let poll = self.poll_mut();
         poll.is_shown = false;
-        poll.count = 1 - poll.count;
+        poll.count = if poll.is_second_round() { FIRST_ROUND } else { SECOND_ROUND };
     }
 
     /// Whether more than half of the main lesson's questions were answered. A score says little otherwise.
     pub(crate) fn is_mostly_answered(&self) -> bool {
-        let main = &self.pages[..self.advanced_from.unwrap_or(self.pages.len())];
-        let polls = main.iter().filter(|page| page.kind == PageKind::Answer).map(|page| &self.polls[page.beat]);
-        2 * polls.clone().filter(|poll| poll.is_closed && !poll.is_unanswered()).count() > polls.count()
+        let main_pages = &self.pages[..self.main_page_count()];
+        let polls = main_pages.iter().filter(|page| page.kind == PageKind::Answer).map(|page| &self.polls[page.beat]);
+        let answered = polls.clone().filter(|poll| poll.is_closed && !poll.is_unanswered()).count();
+        2 * answered > polls.count()
     }
 
     /// The score over the questions revealed so far.
@@ -183,13 +218,13 @@ impl LessonState {
             score.answered += usize::from(poll.picked.is_some());
             score.skipped += usize::from(poll.is_unanswered());
             score.right += usize::from(poll.picked == Some(question.right));
-            let has_both_rounds = [0, 1].iter().all(|count: &usize| poll.counted().any(|hands| hands[*count] > 0));
-            for (option, hands) in question.options.iter().zip(poll.counted()) {
-                let [first, second] = hands.map(u32::from);
-                let compared = if has_both_rounds { [first, second] } else { [0; 2] };
-                for (n, hands) in std::iter::once(first).chain(compared).enumerate() {
-                    score.hands[n] += hands;
-                    score.hands_right[n] += if option.right { hands } else { 0 };
+
+            let was_discussed = poll.turnout(FIRST_ROUND) > 0 && poll.turnout(SECOND_ROUND) > 0;
+            for (option, [first_round, second_round]) in question.options.iter().zip(poll.counted()) {
+                score.add_votes(Score::ALL_FIRST_ROUNDS, option, first_round);
+                if was_discussed {
+                    score.add_votes(Score::BEFORE_DISCUSSION, option, first_round);
+                    score.add_votes(Score::AFTER_DISCUSSION, option, second_round);
                 }
             }
         }
@@ -205,11 +240,26 @@ impl Poll {
     /// Hands plus phone votes, by option and round.
     pub fn counted(&self) -> impl Iterator<Item = [u16; 2]> {
         let both = self.hands.iter().zip(&self.votes);
-        both.map(|(hands, votes)| [0, 1].map(|count: usize| hands[count].saturating_add(votes[count])))
+        both.map(|(hands, votes)| [FIRST_ROUND, SECOND_ROUND].map(|round| hands[round].saturating_add(votes[round])))
     }
 
+    /// The number of hands and phone votes in the current round.
     pub fn voted(&self) -> u32 {
-        self.counted().map(|hands| u32::from(hands[self.count])).sum()
+        self.turnout(self.count)
+    }
+
+    /// The number of hands and phone votes in a round.
+    pub(crate) fn turnout(&self, round: usize) -> u32 {
+        self.counted().map(|votes| u32::from(votes[round])).sum()
+    }
+
+    pub(crate) const fn is_second_round(&self) -> bool {
+        self.count == SECOND_ROUND
+    }
+
+    /// The raised hands for an option in the current round.
+    pub(super) fn hands_mut(&mut self, option: usize) -> &mut u16 {
+        &mut self.hands[option][self.count]
     }
 
     /// Whether there is no pick, hand or vote.
@@ -219,8 +269,7 @@ impl Poll {
 
     /// The option with the most votes in the latest round that has any. In a tie, the first option wins.
     fn favourite(&self) -> Option<usize> {
-        let has_second_round = self.counted().any(|votes| votes[1] > 0);
-        let round = usize::from(has_second_round);
+        let round = if self.turnout(SECOND_ROUND) > 0 { SECOND_ROUND } else { FIRST_ROUND };
         let most = self.counted().map(|votes| votes[round]).max()?;
         if most == 0 {
             return None;
@@ -228,8 +277,7 @@ impl Poll {
         self.counted().position(|votes| votes[round] == most)
     }
 
-    /// Records a pick, unless the answer has been revealed.
-    const fn answer(&mut self, option: usize) {
+    const fn pick_unless_closed(&mut self, option: usize) {
         if !self.is_closed {
             self.picked = Some(option);
         }

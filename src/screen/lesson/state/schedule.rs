@@ -1,7 +1,8 @@
 //! The speaker's schedule: when each page should be on screen, and how the talk timer compares with that.
 //!
-//! A lesson plans a duration for each chapter, which its pages share evenly. The talk timer starts when the first page
-//! is turned, because that page can stay up while people arrive, and so does the schedule.
+//! A lesson plans a duration for each chapter, which its pages share evenly. The first page can stay up while people
+//! arrive, so both the talk timer and the schedule start when that page is turned. For example, if the first chapter
+//! has three pages and 90 s, page 2 has the *slot* from 0:00 to 0:30, and page 3 from 0:30 to 1:00.
 
 use retryscope_core::internal::lesson::chapter_duration;
 use serde::{Deserialize, Serialize};
@@ -39,20 +40,22 @@ impl Slot {
 }
 
 impl LessonState {
-    /// The current page's place in the schedule. `None` before the timer starts, and if its chapter has no duration.
+    /// The current page's slot. The first page has none, nor do the optional advanced chapters or a chapter without a
+    /// duration.
     pub(crate) fn slot(&self) -> Option<Slot> {
         if self.is_first_page() || self.is_advanced() {
             return None;
         }
-        let own_ms = self.planned_ms(self.open)?;
-        let from_ms: u64 = (1..self.open).filter_map(|index| self.planned_ms(index)).sum();
-        Some(Slot { from_s: from_ms.div_ceil(1_000), until_s: (from_ms + own_ms).div_ceil(1_000) })
+        let duration_ms = self.planned_ms(self.page_index)?;
+        // Index 0 is the first page, which is not timed.
+        let from_ms: u64 = (1..self.page_index).filter_map(|index| self.planned_ms(index)).sum();
+        Some(Slot { from_s: from_ms.div_ceil(1_000), until_s: (from_ms + duration_ms).div_ceil(1_000) })
     }
 
     /// A page's share of its chapter's duration.
     fn planned_ms(&self, index: usize) -> Option<u64> {
         let beat = self.pages[index].beat;
-        let pages = self.pages_of(self.lesson.beats[beat].chapter).len();
+        let pages = self.pages_of_chapter(self.lesson.beats[beat].chapter).len();
         Some(chapter_duration(self.staging.get(beat)?)?.as_ms() / pages as u64)
     }
 }

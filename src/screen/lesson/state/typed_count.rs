@@ -1,4 +1,4 @@
-//! Typing the number of hands for each option, in a room that is too large for one press for each hand.
+//! Lets the speaker type how many people raised a hand for each option, instead of pressing a key once per hand.
 //!
 //! For example, `120 Enter 45 Enter 8 Enter` counts three options. Each digit takes effect at once, so a page turn
 //! loses nothing.
@@ -9,35 +9,42 @@ use super::LessonState;
 use super::poll::HANDS_MAX;
 use crate::keys;
 
+/// The count that is being typed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct TypedCount {
+    /// The index of the page on which typing began. On any other page, keys have their usual meaning.
     page: usize,
     option: usize,
-    /// Until a key changes the option's count, a digit replaces it.
+    /// Whether a key has changed this count. If so, a digit is appended. Otherwise it replaces the old count.
     is_edited: bool,
 }
 
 impl LessonState {
     pub(crate) fn start_typing_counts(&mut self) {
+        // From now on an audience answers, and not a single user.
         self.room = true;
-        self.type_count_of(0);
+        self.start_typing_option(0);
     }
 
     /// The index of the option whose count is being typed.
-    pub(crate) fn typed_option(&self) -> Option<usize> {
-        self.typed_count.filter(|typed| typed.page == self.open).map(|typed| typed.option)
+    pub(crate) fn option_being_counted(&self) -> Option<usize> {
+        self.typed_count.filter(|typed| typed.page == self.page_index).map(|typed| typed.option)
     }
 
-    /// Returns whether the key belongs to a count. Any other key ends the typing, and keeps its usual meaning.
+    /// Applies a key to the count that is being typed, and returns whether it used the key. An unused key ends the
+    /// typing, and keeps its usual meaning.
     pub(crate) fn type_count(&mut self, key: &KeyEvent) -> bool {
-        let Some(typed) = self.typed_count.take().filter(|typed| typed.page == self.open) else { return false };
-        let Some(poll) = self.open_poll() else { return false };
-        let hands = &mut poll.hands[typed.option][poll.count];
+        // Taking the state ends the typing, unless a branch below stores it again.
+        let Some(typed) = self.typed_count.take().filter(|typed| typed.page == self.page_index) else { return false };
+        let Some(poll) = self.asked_poll_mut() else { return false };
+        let hands = poll.hands_mut(typed.option);
         let edited = Some(TypedCount { is_edited: true, ..typed });
 
         if let Some(digit) = keys::digit(key).and_then(|digit| digit.to_digit(10)) {
-            let tens = if typed.is_edited { u32::from(*hands) } else { 0 };
-            *hands = u16::try_from(tens * 10 + digit).ok().filter(|count| *count <= HANDS_MAX).unwrap_or(*hands);
+            let typed_so_far = if typed.is_edited { u32::from(*hands) } else { 0 };
+            if let Ok(count @ ..=HANDS_MAX) = u16::try_from(typed_so_far * 10 + digit) {
+                *hands = count;
+            }
             self.typed_count = edited;
             return true;
         }
@@ -46,19 +53,19 @@ impl LessonState {
                 *hands /= 10;
                 self.typed_count = edited;
             }
-            KeyCode::Enter | KeyCode::Down | KeyCode::Char(' ') => self.type_count_of(typed.option + 1),
-            KeyCode::Up => self.type_count_of(typed.option.saturating_sub(1)),
+            KeyCode::Enter | KeyCode::Down | KeyCode::Char(' ') => self.start_typing_option(typed.option + 1),
+            KeyCode::Up => self.start_typing_option(typed.option.saturating_sub(1)),
             KeyCode::Esc => {}
             _ => return false,
         }
         true
     }
 
-    /// Does nothing beyond the last option.
-    fn type_count_of(&mut self, option: usize) {
-        if let Some(poll) = self.open_poll().filter(|poll| option < poll.hands.len()) {
+    /// Selects an option, and starts typing its count. Does nothing if there is no such option.
+    fn start_typing_option(&mut self, option: usize) {
+        if let Some(poll) = self.asked_poll_mut().filter(|poll| option < poll.hands.len()) {
             poll.choice = Some(option);
-            self.typed_count = Some(TypedCount { page: self.open, option, is_edited: false });
+            self.typed_count = Some(TypedCount { page: self.page_index, option, is_edited: false });
         }
     }
 }

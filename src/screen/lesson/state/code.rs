@@ -1,0 +1,80 @@
+//! Chooses the code that a lesson page shows.
+//!
+//! A *beat* is an entry of the lesson file. Its *staging* may ask for the speaker's own listing, or for code that is
+//! generated from the run: the harness's retry loop or the service's handler. The default is the harness.
+//!
+//! Generated code can be a diff from an earlier page. For example, if a naive retry is followed by a pinned key, the
+//! second page marks the lines that pin the key. A *policy* is a strategy together with its kind of key.
+
+use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_core::lesson::Code;
+use retryscope_core::model::Contract;
+use retryscope_core::model::strategy::KeyPolicy;
+use retryscope_core::trace::{Snapshot, Trace};
+
+use super::{LessonState, PageKind};
+use crate::explain::code::CodeView;
+
+impl LessonState {
+    /// The page's code. A question only shows code that it asks for, because any other could give the answer away.
+    pub(crate) fn code(&self, trace: &Trace, world: &Snapshot<'_>) -> Option<CodeView> {
+        let scenario = trace.scenario();
+        let policy = trace.spec().policy();
+        let staging = self.staging();
+        let code = match &staging.code {
+            Some(Code::Own(listing)) => CodeView::own(listing),
+            Some(Code::Service) => CodeView::service(trace, world, self.previous_contract(&scenario.contract)),
+            // `Code::Harness`. The enum is non-exhaustive.
+            Some(_) => CodeView::harness(trace, world, self.latest_run_with_other_policy(&policy).as_ref()),
+            None => {
+                let hides_answers = matches!(self.page().kind, PageKind::Question | PageKind::Results);
+                if hides_answers || staging.slide.is_some() {
+                    return None;
+                }
+                let diff_base =
+                    if self.shows_diff_by_default(&policy) { self.latest_run_with_other_policy(&policy) } else { None };
+                CodeView::harness(trace, world, diff_base.as_ref())
+            }
+        };
+
+        // A flaw is a note beside a harmful line, such as `no key`. It must not mention keys before the lesson does.
+        Some(if self.has_introduced_keys() { code } else { code.without_flaws() })
+    }
+
+    /// Whether the page may mention idempotency keys. A lesson waits until its first run with a key, if it has such a
+    /// run. A quiz never waits.
+    pub(crate) fn has_introduced_keys(&self) -> bool {
+        let first_with_key = self.lesson.beats.iter().position(|beat| beat.scenario.strategy.key != KeyPolicy::None);
+        self.has_results_page() || first_with_key.is_none_or(|beat| beat <= self.page().beat)
+    }
+
+    /// Whether a page that does not ask for code shows the harness as a diff from the previous policy.
+    fn shows_diff_by_default(&self, current: &Policy) -> bool {
+        // If any page asks for code, only such pages get a diff. The runs of a quiz are unrelated, so they get none.
+        let lesson_asks_for_code = self.staging.iter().any(|beat| beat.page.code.is_some());
+        if lesson_asks_for_code || self.is_reviewing_quiz() {
+            return false;
+        }
+
+        // Only a new policy gets a diff. In the sequence A, B, B, A, both pages of B do, and the return to A does not.
+        let mut earlier_policies = self.runs_so_far().map(|run| run.policy()).skip_while(|policy| policy == current);
+        earlier_policies.all(|policy| policy != *current)
+    }
+
+    fn latest_run_with_other_policy(&self, current: &Policy) -> Option<RunSpec> {
+        self.runs_so_far().find(|run| run.policy() != *current)
+    }
+
+    /// The runs of the beats so far, latest first.
+    fn runs_so_far(&self) -> impl Iterator<Item = RunSpec> {
+        (0..=self.page().beat).rev().map(|beat| self.run_of_beat(beat))
+    }
+
+    /// The latest contract in this chapter that differs from `current`. For example, a page with a fixed service is
+    /// compared with the faulty service before it.
+    fn previous_contract(&self, current: &Contract) -> Option<&Contract> {
+        let earlier = self.lesson.beats[..=self.page().beat].iter().rev();
+        let chapter = earlier.take_while(|beat| beat.chapter == self.beat().chapter);
+        chapter.map(|beat| &beat.scenario.contract).find(|contract| *contract != current)
+    }
+}

@@ -1,0 +1,73 @@
+//! The run that each page of a lesson shows.
+//!
+//! A *beat* is an entry of the lesson file. It names a run and a *moment*, the simulated time up to which its page
+//! plays. A question's answer page has a moment of its own, and may show another run. The beat's *staging* holds the
+//! full inputs of those runs, and says how the pages look.
+
+use retryscope_core::internal::circumstance::Rewording;
+use retryscope_core::internal::lesson::{self, tried_fix};
+use retryscope_core::internal::spec::{RunSpec, rewording_in};
+use retryscope_core::lesson::Pane;
+use retryscope_core::model::{Text, Time};
+use retryscope_core::trace::Trace;
+
+use super::{LessonState, Page, PageKind};
+
+impl LessonState {
+    /// A page's run and its moment.
+    pub(crate) fn run_of(&self, page: Page) -> (RunSpec, Time) {
+        let beat = &self.lesson.beats[page.beat];
+        let (PageKind::Answer, Some(question)) = (page.kind, &beat.question) else {
+            return (self.run_of_beat(page.beat), beat.at);
+        };
+
+        let staged_run = self.staging.get(page.beat).and_then(lesson::answer_run);
+        let answer_run = match (staged_run, &question.reveal_run) {
+            (Some(run), _) => run.clone(),
+            (None, Some(scenario)) => RunSpec::of(scenario.clone()),
+            (None, None) => self.run_of_beat(page.beat),
+        };
+        (answer_run, question.reveal_at)
+    }
+
+    /// The current page's moment, limited to the end of its run's `trace`.
+    pub(crate) fn page_time(&self, trace: &Trace) -> Time {
+        let (_, time) = self.run_of(self.page());
+        time.min(trace.end())
+    }
+
+    /// The run of the current beat.
+    pub(crate) fn beat_run(&self) -> RunSpec {
+        self.run_of_beat(self.page().beat)
+    }
+
+    /// The inputs of a beat's run. A lesson that was opened from a bare `Lesson` has no staging, so its scenario is
+    /// used.
+    pub(super) fn run_of_beat(&self, beat: usize) -> RunSpec {
+        let spec = self.staging.get(beat).and_then(lesson::run);
+        spec.cloned().unwrap_or_else(|| RunSpec::of(self.lesson.beats[beat].scenario.clone()))
+    }
+
+    /// The earlier pages that name a fix and show their ledger, in order: the name, the run and its moment.
+    pub(crate) fn earlier_fixes(&self) -> impl Iterator<Item = (&Text, RunSpec, Time)> {
+        self.pages[..self.page_index].iter().filter_map(|page| {
+            let staging = self.staging_of(*page);
+            let name = tried_fix(staging)?;
+            if staging.hide.contains(&Pane::Ledger) {
+                return None;
+            }
+            let (run, at) = self.run_of(*page);
+            Some((name, run, at))
+        })
+    }
+
+    /// How the model rewords a retry in this lesson, such as "Invoice for March" for "March invoice". It comes from the
+    /// first run that calls the current page's tool and has a rewording.
+    pub(crate) fn rewording(&self) -> Option<Rewording> {
+        let tool = &self.beat().scenario.task.tool;
+        let mut runs_of_tool = (0..self.lesson.beats.len())
+            .map(|beat| self.run_of_beat(beat))
+            .filter(|run| run.plain().task.tool == *tool);
+        runs_of_tool.find_map(|run| run.rewording().cloned().or_else(|| rewording_in(run.plain())))
+    }
+}

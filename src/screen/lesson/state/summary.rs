@@ -1,0 +1,51 @@
+//! Finds a lesson's last *summary*, a page with the table of all runs.
+//!
+//! A lesson has up to two *parts*: the main lesson, and the advanced chapters after it. Each may have several summaries
+//! or none. A page's *beat* is its entry in the lesson file, which says whether the page is a summary.
+
+use std::ops::Range;
+
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::lesson::View;
+
+use super::{LessonState, PageKind};
+
+impl LessonState {
+    /// Goes to the last summary of the main lesson, or else to its last page.
+    pub(crate) fn summary_page(&mut self) {
+        self.page_index = self.summary_index();
+    }
+
+    /// Whether this is the page that [`Self::summary_page`] goes to.
+    pub(crate) fn is_on_summary_page(&self) -> bool {
+        self.page_index == self.summary_index()
+    }
+
+    /// The index of the main lesson's last summary, or of its last page if it has no summary.
+    pub(super) fn summary_index(&self) -> usize {
+        let main_pages = 0..self.main_page_count();
+        self.last_summary_in(main_pages.clone()).unwrap_or(main_pages.end - 1)
+    }
+
+    /// The run of the main lesson's last summary, if it has one.
+    pub(crate) fn summary_run(&self) -> Option<RunSpec> {
+        let beat = self.pages[self.summary_index()].beat;
+        if self.lesson.beats[beat].screen == View::Summary { Some(self.run_of_beat(beat)) } else { None }
+    }
+
+    /// Whether this is the last summary of the current part, which points the audience to the recipe and the tools.
+    pub(crate) fn offers_next_steps(&self) -> bool {
+        self.page().kind != PageKind::Question
+            && self.last_summary_in(self.pages_of_current_part()) == Some(self.page_index)
+    }
+
+    /// Whether this is the last summary of the main lesson. Unlike [`Self::is_on_summary_page`], it is never true in a
+    /// lesson without a summary.
+    pub(crate) fn is_on_final_summary(&self) -> bool {
+        self.offers_next_steps() && !self.is_advanced()
+    }
+
+    fn last_summary_in(&self, mut pages: Range<usize>) -> Option<usize> {
+        pages.rfind(|index| self.lesson.beats[self.pages[*index].beat].screen == View::Summary)
+    }
+}
