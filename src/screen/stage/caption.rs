@@ -1,9 +1,15 @@
 //! The caption: a headline and one more sentence about the current event or, at the end, about the outcome.
 //!
-//! For example: "The charge exists, but the agent does not know. The response is lost." A run is *recorded* if it comes
-//! from a real client, and not from the simulator.
+//! The caption changes as the clock moves through a run. These are three moments of a run that loses a response:
 //!
-//! `trace` holds all the events of the run, and `world` is its state at the clock's time.
+//! | Time | Caption |
+//! |---|---|
+//! | 00:00 | The job is one charge: acme $49.00. The first response will be lost. |
+//! | 00:02 | The charge exists, but the agent does not know. The response is lost. |
+//! | 00:31 | The agent tries again. |
+//!
+//! `trace` holds all the events of the run, and `world` is its state at the clock's time. A run is *recorded* if it
+//! comes from a real client, and not from the simulator.
 
 use retryscope_core::internal::Argument;
 use retryscope_core::internal::names::{Vocabulary, headline_in, of_report};
@@ -29,53 +35,94 @@ pub(crate) struct Caption {
     pub(crate) details: Vec<String>,
 }
 
+impl Caption {
+    /// Splits the texts into sentences, and makes the first sentence the headline. An empty text adds nothing.
+    fn from_texts(role: StyleRole, texts: &[String]) -> Self {
+        let mut sentences =
+            texts.iter().flat_map(|text| text.split_inclusive(". ")).map(|sentence| sentence.trim_end().to_owned());
+        Self { role, headline: sentences.next().unwrap_or_default(), details: sentences.collect() }
+    }
+}
+
 /// The caption at the current time.
 pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     let Scene { trace, world, .. } = scene;
-    let history = History { trace, world };
+    if world.ended {
+        return at_end(scene);
+    }
+
     let is_lesson_page = scene.page_end.is_some();
-    if world.at == Time::ZERO && !world.ended && !is_recorded(scene) && !is_lesson_page {
+    if world.at == Time::ZERO && !is_recorded(scene) && !is_lesson_page {
         let headline = [opening::job(trace), opening::fault(trace)].join(" ").trim_end().to_owned();
         return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy(trace)] };
     }
+    if let Some(agent) = mistaken_agent(scene) {
+        return about_mistaken_agent(scene, agent);
+    }
+    if let Some(texts) = describe_request_after_report(scene) {
+        return Caption::from_texts(StyleRole::Title, &texts);
+    }
 
-    // The first case that applies: the outcome, the end of a run with an incomplete outcome, a belief that the ledger
-    // contradicts, a duplicate at such an end, a request that outlives the report, and else the current moment.
-    let (role, text) = if world.ended && trace.incomplete_outcome().is_none() {
-        let Explanation { headline, detail, .. } = history.explain();
-        // The reason for a duplicate is about keys, so a lesson omits it until it has introduced them.
-        let omits_reason = world.is_duplicate() && !scene.mentions_keys;
-        let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
-        (style.role, vec![headline, if omits_reason { String::new() } else { closing(scene, detail) }])
-    } else if world.ended && !world.is_duplicate() {
-        (StyleRole::Unknown, vec![history.explain().headline, event(scene)])
-    } else if let Some(agent) = turned_wrong(scene) {
-        // A live clock moves on by itself, so the cause of a real client's duplicate has to stay in view.
-        let cause = if is_recorded(scene) && world.is_duplicate() { history.explain().detail } else { String::new() };
-        (StyleRole::Bad, vec![wrong(scene, agent), cause, event(scene)])
-    } else if world.ended {
-        let Explanation { headline, detail, .. } = history.explain();
-        (StyleRole::Bad, vec![headline, detail])
-    } else if let Some(sentences) = outlived_report(scene) {
-        (StyleRole::Title, sentences)
-    } else if trace.events_at(world.at).is_empty() {
-        (StyleRole::Text, vec![event(scene), hidden(scene).unwrap_or_default(), late(scene).unwrap_or_default()])
+    let moment = describe_moment(scene);
+    let late_message = describe_late_message(scene).unwrap_or_default();
+    if trace.events_at(world.at).is_empty() {
+        let unseen_effect = describe_unseen_effect(scene).unwrap_or_default();
+        Caption::from_texts(StyleRole::Text, &[moment, unseen_effect, late_message])
     } else {
-        (StyleRole::Title, vec![event(scene), late(scene).unwrap_or_default()])
-    };
-
-    let mut sentences = text.iter().flat_map(|part| part.split_inclusive(". ")).map(|part| part.trim_end().to_owned());
-    Caption { role, headline: sentences.next().unwrap_or_default(), details: sentences.collect() }
+        Caption::from_texts(StyleRole::Title, &[moment, late_message])
+    }
 }
 
-/// The sentence below the outcome. After a duplicate, it names the request that took effect last, which may be the
-/// original and not its retry. `reason` says why the service did not recognise it.
-fn closing(scene: &Scene<'_>, reason: String) -> String {
+/// The caption's style, and its text wrapped to at most `rows` lines, with as many whole sentences as fit.
+pub(crate) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRole, Vec<String>) {
+    let Caption { role, headline, details } = of(scene);
+    let text = [headline, details.join(" ")].join(" ");
+    let fitting_sentences = sentences(text.trim_end(), |part| wrap(part, columns).len() <= rows);
+    let shown = if fitting_sentences.is_empty() { &text } else { fitting_sentences };
+    (role, lines::wrap_to_rows(scene.appearance, shown, columns, rows))
+}
+
+/// The caption of a run that has ended.
+fn at_end(scene: &Scene<'_>) -> Caption {
+    let Scene { trace, world, .. } = scene;
+    let history = History { trace, world };
+    if trace.incomplete_outcome().is_none() {
+        let Explanation { headline, detail, .. } = history.explain();
+        let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
+        // The reason for a duplicate is about keys, so a lesson omits the reason until it has introduced keys.
+        if world.is_duplicate() && !scene.mentions_keys {
+            return Caption::from_texts(style.role, &[headline]);
+        }
+        return Caption::from_texts(style.role, &[headline, with_duplicating_request(scene, detail)]);
+    }
+
+    // The ledger or the client's report is unknown, so only a duplicate is certain to be bad.
+    if !world.is_duplicate() {
+        return Caption::from_texts(StyleRole::Unknown, &[history.explain().headline, describe_moment(scene)]);
+    }
+    if let Some(agent) = mistaken_agent(scene) {
+        return about_mistaken_agent(scene, agent);
+    }
+    let Explanation { headline, detail, .. } = history.explain();
+    Caption::from_texts(StyleRole::Bad, &[headline, detail])
+}
+
+fn about_mistaken_agent(scene: &Scene<'_>, agent: AgentId) -> Caption {
+    let Scene { trace, world, .. } = scene;
+    // A live clock moves on by itself, so the cause of a real client's duplicate has to stay in view.
+    let shows_cause = is_recorded(scene) && world.is_duplicate();
+    let cause = if shows_cause { History { trace, world }.explain().detail } else { String::new() };
+    Caption::from_texts(StyleRole::Bad, &[describe_wrong_belief(scene, agent), cause, describe_moment(scene)])
+}
+
+/// Extends the `reason` for an outcome with the request that made the last duplicate, if there is a duplicate:
+/// `Without an idempotency key, request 2 made a second charge.` If request 1 arrives late, request 1 is named.
+fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
     let Scene { trace, world, .. } = scene;
     let Some(duplicate) = world.ledger.iter().rfind(|effect| effect.nth > 1) else { return reason };
-    let Some((request, original)) = duplicate.request.zip(History { trace, world }.original_of(duplicate)) else {
-        return reason;
-    };
+    let Some(request) = duplicate.request else { return reason };
+    let Some(original) = History { trace, world }.original_of(duplicate) else { return reason };
+
     let name = message_name(trace, trace.message(request));
     let noun = &trace.task_of(duplicate.agent).effect().noun;
     let result = if duplicate.nth == 2 { format!("a second {noun}") } else { format!("another {noun}") };
@@ -93,7 +140,7 @@ fn closing(scene: &Scene<'_>, reason: String) -> String {
 
 /// A sentence for the moments that decide a run: the service recognises a key, the response to a charge is lost, or a
 /// retry starts. The last two apply only to a run with one simulated agent.
-fn turning_point(scene: &Scene<'_>) -> Option<String> {
+fn describe_turning_point(scene: &Scene<'_>) -> Option<String> {
     let Scene { trace, world, .. } = scene;
     let events = trace.events_at(world.at);
     let noun = &trace.scenario().task.effect().noun;
@@ -120,11 +167,11 @@ fn turning_point(scene: &Scene<'_>) -> Option<String> {
     if has_commit && is_response_lost && world.charged() == 1 {
         return Some(format!("The {noun} exists, but the agent does not know. The response is lost."));
     }
-    starting_retry(scene)
+    describe_starting_retry(scene)
 }
 
 /// Describes a retry that starts at the clock's time: `The agent tries again, with the same key.`
-fn starting_retry(scene: &Scene<'_>) -> Option<String> {
+fn describe_starting_retry(scene: &Scene<'_>) -> Option<String> {
     let Scene { trace, world, .. } = scene;
     let mut attempts = world.attempts().rev();
     let retry = attempts.next().filter(|attempt| attempt.started_at == world.at && attempt.ended.is_none())?;
@@ -150,20 +197,20 @@ fn starting_retry(scene: &Scene<'_>) -> Option<String> {
 }
 
 /// What happens at the clock's time or, between events, what the agent is doing.
-fn event(scene: &Scene<'_>) -> String {
+fn describe_moment(scene: &Scene<'_>) -> String {
     let Scene { trace, world, .. } = scene;
-    let decision =
+    let person_decision =
         trace.agents().find_map(|agent| steps::decision(trace, agent, world.at).filter(|step| step.at == world.at));
-    if let Some(clause) = decision.and_then(|step| step.clause(trace)) {
+    if let Some(clause) = person_decision.and_then(|step| step.clause(trace)) {
         return format!("{}.", capital(&clause));
     }
-    if let Some(words) = turning_point(scene) {
+    if let Some(words) = describe_turning_point(scene) {
         return words;
     }
 
     let happening = trace.events_at(world.at);
     if happening.is_empty() {
-        return between_events(scene);
+        return describe_activity(scene);
     }
 
     // The client's last action is more informative than the end of the recording.
@@ -194,20 +241,22 @@ fn is_recorded(scene: &Scene<'_>) -> bool {
     scene.trace.observed().is_some()
 }
 
-/// An agent whose belief has just become wrong, or is still wrong at the end. In a recorded run, it counts for as long
-/// as it is wrong. A `Gap` says how an agent's belief differs from the ledger.
-fn turned_wrong(scene: &Scene<'_>) -> Option<AgentId> {
-    let world = &scene.world;
-    let before = world.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(scene.trace, Time::from_ms(ms)));
-    let turned = |agent: &AgentId| {
-        let was = before.as_ref().map(|before| before.gap_of(*agent));
-        world.gap_of(*agent) == Gap::Wrong && (was != Some(Gap::Wrong) || world.ended || is_recorded(scene))
-    };
-    scene.trace.agents().find(turned)
+/// The agent whose wrong belief the caption should point out, such as "one charge" when the ledger holds two.
+///
+/// In a simulation, a wrong belief is pointed out at the instant when it becomes wrong, and at the end. In a recorded
+/// run, it is pointed out for as long as it is wrong.
+fn mistaken_agent(scene: &Scene<'_>) -> Option<AgentId> {
+    let Scene { trace, world, .. } = scene;
+    let just_before = world.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(trace, Time::from_ms(ms)));
+    trace.agents().find(|&agent| {
+        let is_wrong = world.gap_of(agent) == Gap::Wrong;
+        let was_wrong = just_before.as_ref().is_some_and(|before| before.gap_of(agent) == Gap::Wrong);
+        is_wrong && (!was_wrong || world.ended || is_recorded(scene))
+    })
 }
 
 /// `The agent believes there is one charge, but the ledger holds 2 charges.`
-fn wrong(scene: &Scene<'_>, agent: AgentId) -> String {
+fn describe_wrong_belief(scene: &Scene<'_>, agent: AgentId) -> String {
     let effect = scene.trace.task_of(agent).effect();
     let truth = match scene.world.charged_for(agent) {
         0 => "the ledger holds none".to_owned(),
@@ -224,11 +273,11 @@ fn wrong(scene: &Scene<'_>, agent: AgentId) -> String {
 }
 
 /// Between events, describes the first agent that is still active.
-fn between_events(scene: &Scene<'_>) -> String {
+fn describe_activity(scene: &Scene<'_>) -> String {
     let trace = scene.trace;
     let world = &scene.world;
-    let idle = |agent: &AgentId| matches!(world.doing_of(*agent), Activity::Reported | Activity::Nothing);
-    let agent = trace.agents().find(|agent| !idle(agent)).unwrap_or_default();
+    let is_idle = |agent: &AgentId| matches!(world.doing_of(*agent), Activity::Reported | Activity::Nothing);
+    let agent = trace.agents().find(|agent| !is_idle(agent)).unwrap_or_default();
     let name = capital(&agent_name(trace, agent));
     match world.doing_of(agent) {
         Activity::Attempting(number) => format!("{name} waits for a response to request {number}."),
@@ -246,20 +295,22 @@ fn between_events(scene: &Scene<'_>) -> String {
     }
 }
 
-/// Describes a charge that the agent does not know about.
-fn hidden(scene: &Scene<'_>) -> Option<String> {
+/// `The ledger already holds a charge of $49.00, which the agent cannot see.`
+fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     let trace = scene.trace;
-    let unseen = |agent: &AgentId| scene.world.gap_of(*agent) == Gap::Unseen && scene.world.charged_for(*agent) == 1;
-    let agent = trace.agents().find(unseen)?;
+    let misses_effect =
+        |agent: &AgentId| scene.world.gap_of(*agent) == Gap::Unseen && scene.world.charged_for(*agent) == 1;
+    let agent = trace.agents().find(misses_effect)?;
     let task = trace.task_of(agent);
     let effect = task.effect();
-    let shown = Argument::texts(effect, &task.args);
-    let of = shown.last().map_or_else(String::new, |last| format!(" of {last}"));
-    Some(format!("The ledger already holds {}{of}, which {} cannot see.", effect.one(), agent_name(trace, agent)))
+    let arguments = Argument::texts(effect, &task.args);
+    let of_value = arguments.last().map_or_else(String::new, |last| format!(" of {last}"));
+    Some(format!("The ledger already holds {}{of_value}, which {} cannot see.", effect.one(), agent_name(trace, agent)))
 }
 
-/// Describes the time from a single agent's report until the next event, if one of its requests is still in flight.
-fn outlived_report(scene: &Scene<'_>) -> Option<Vec<String>> {
+/// Says that a request is still in flight although the run's only agent has reported. After the instant of the report,
+/// any other event takes precedence.
+fn describe_request_after_report(scene: &Scene<'_>) -> Option<Vec<String>> {
     let Scene { trace, world, .. } = scene;
     if trace.agents().len() != 1 {
         return None;
@@ -271,20 +322,14 @@ fn outlived_report(scene: &Scene<'_>) -> Option<Vec<String>> {
     if world.at == reported_at {
         return Some(vec![format!("The agent reports \"{}\", but {name} is still in flight.", of_report(report))]);
     }
-    let is_quiet = trace.events_at(world.at).is_empty();
-    is_quiet.then(|| vec![format!("{} is still in flight.", capital(&name)), between_events(scene)])
+    if !trace.events_at(world.at).is_empty() {
+        return None;
+    }
+    Some(vec![format!("{} is still in flight.", capital(&name)), describe_activity(scene)])
 }
 
 /// Describes a message that is in flight although the agent no longer waits for it.
-fn late(scene: &Scene<'_>) -> Option<String> {
-    let on_wire = scene.world.wire.iter().find(|on_wire| !on_wire.awaited)?;
-    Some(format!("{} is still in flight.", capital(&scene.trace.message_label(on_wire.message.id))))
-}
-
-/// The caption as plain text in at most `rows`, with as many whole sentences as fit.
-pub(crate) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRole, Vec<String>) {
-    let Caption { role, headline, details } = of(scene);
-    let text = [headline, details.join(" ")].join(" ");
-    let whole = sentences(text.trim_end(), |part| wrap(part, columns).len() <= rows);
-    (role, lines::wrap_to_rows(scene.appearance, if whole.is_empty() { &text } else { whole }, columns, rows))
+fn describe_late_message(scene: &Scene<'_>) -> Option<String> {
+    let in_flight = scene.world.wire.iter().find(|in_flight| !in_flight.awaited)?;
+    Some(format!("{} is still in flight.", capital(&scene.trace.message_label(in_flight.message.id))))
 }

@@ -1,4 +1,6 @@
 //! The words that name the circumstances in force, such as a restart or a reworded retry.
+//!
+//! `input.grid` holds a run for each pair of a strategy and a fault. The circumstances apply to all of those runs.
 
 use ratatui::text::Line;
 use retryscope_core::internal::names;
@@ -15,7 +17,8 @@ use crate::widgets::lines::{LineBuilder, best_fit};
 /// The title of a run, such as `naive retry × lost-ack`. If the run has circumstances but no fault, it names only the
 /// strategy: `× none` beside "the agent restarts" would seem to say that nothing goes wrong.
 pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
-    let has_no_fault = input.spec().plain().fault.plan == FaultPlan::default();
+    let without_circumstances = input.spec().plain();
+    let has_no_fault = without_circumstances.fault.plan == FaultPlan::default();
     if input.grid.has_circumstances() && has_no_fault {
         names::of_client(input.trace())
     } else {
@@ -28,24 +31,28 @@ pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
 /// It is the first of these forms that fits: all in full, all in brief, or the newest with a count of the others, as in
 /// `the agent restarts, and 2 more`.
 pub(crate) fn clause(input: &ViewInput<'_>, columns: usize) -> Option<String> {
-    let all = wording::circumstances(input.grid);
-    let task = &input.grid.base.task;
-    let circumstances = wording::simulated_circumstances(input.grid);
-    let mut short: Vec<String> = Vec::new();
-    for circumstance in &circumstances {
-        let [_, brief] = circumstance.kind().clauses(task);
-        short.push(brief.to_owned());
+    let full_clauses = wording::circumstances(input.grid);
+    if full_clauses.is_empty() {
+        return None;
     }
+    let brief_clauses: Vec<String> = wording::simulated_circumstances(input.grid)
+        .iter()
+        .map(|circumstance| circumstance.kind().clauses(&input.grid.base.task))
+        .map(|[_long, brief]| brief.to_owned())
+        .collect();
 
-    // The newest are named first, because the audience has just asked about them.
-    let shorter = (1..all.len()).map(|older| format!("{}, and {older} more", short[older..].join(", ")));
-    let forms: Vec<String> = [wording::listed(&all), wording::listed(&short)].into_iter().chain(shorter).collect();
-    (!all.is_empty()).then(|| best_fit(input.appearance, &forms, columns))
+    // The oldest circumstances are omitted first, because the audience has just asked about the newest.
+    let partial_lists =
+        (1..full_clauses.len()).map(|omitted| format!("{}, and {omitted} more", brief_clauses[omitted..].join(", ")));
+    let complete_lists = [wording::listed(&full_clauses), wording::listed(&brief_clauses)];
+    let forms: Vec<String> = complete_lists.into_iter().chain(partial_lists).collect();
+    Some(best_fit(input.appearance, &forms, columns))
 }
 
-/// The sentence that begins with `start` and names the circumstances, if there are any.
+/// `In each run, the agent restarts.`, if `start` is `In each run,`. `None` if there are no circumstances.
 pub(crate) fn line(input: &ViewInput<'_>, start: &str, columns: usize) -> Option<Line<'static>> {
-    let clause = clause(input, columns.saturating_sub(width(start) + 3))?;
+    let spaces_and_full_stop = 3;
+    let clause = clause(input, columns.saturating_sub(width(start) + spaces_and_full_stop))?;
     let line = LineBuilder::new(input.appearance).text(StyleRole::Text, format!(" {start} "));
     Some(line.text(StyleRole::Late, clause).text(StyleRole::Text, ".").line())
 }
@@ -56,16 +63,16 @@ pub(crate) fn line(input: &ViewInput<'_>, start: &str, columns: usize) -> Option
 /// that applies to one run only, so the viewer has to be told.
 pub(crate) fn unshared_change(input: &ViewInput<'_>, columns: usize) -> Option<Line<'static>> {
     let grid = input.grid;
-    let changes = |index: &usize| {
+    let changes_arguments = |index: &usize| {
         grid.strategies[*index].drift.is_some()
             && grid.run(Cell { strategy: *index, ..grid.chosen }).is_some_and(|run| wording::has_changed_call(run))
     };
-    let numbers: Vec<String> =
-        (0..grid.strategies.len()).filter(changes).map(|index| (index + 1).to_string()).collect();
-    if numbers.is_empty() || grid.has_rewording() {
+    let run_numbers: Vec<String> =
+        (0..grid.strategies.len()).filter(changes_arguments).map(|index| (index + 1).to_string()).collect();
+    if run_numbers.is_empty() || grid.has_rewording() {
         return None;
     }
-    let subject = if numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };
-    let sentence = capital(&format!("the arguments change only in {subject} {}.", wording::listed(&numbers)));
+    let subject = if run_numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };
+    let sentence = capital(&format!("the arguments change only in {subject} {}.", wording::listed(&run_numbers)));
     Some(LineBuilder::new(input.appearance).cut(StyleRole::Late, &format!(" {sentence}"), columns).line())
 }

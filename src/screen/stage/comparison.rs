@@ -1,4 +1,7 @@
 //! The words above runs that share a clock: how they differ, and since when.
+//!
+//! Below a headline, one sentence reads, for example: "Apart from their keys, the runs are identical until 00:31."
+//! Callers pass several wordings of that sentence, longest first, and the first that fits is drawn.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -22,30 +25,35 @@ use crate::widgets::text_block::{Priority, TextBlock};
 const PICTURE_ROWS: u16 = 19;
 const JUMP_HINT: &str = "] skips the wait.";
 
-/// A run as far as the clock. Only a lesson page can ask for its future.
+/// The scene of one compared run. Events after the clock are shown only if a lesson page asks for them.
 pub(crate) fn scene<'a>(input: &'a ViewInput<'a>, trace: &'a Trace) -> Scene<'a> {
     let scene = Scene::of(input, trace);
     Scene { future: scene.future && input.is_lesson_page(), until: trace.end(), ..scene }
 }
 
-/// Draws a headline, the first of the alternative sentences that fits, and any remarks. Returns the rest of the area.
+/// Draws a headline, the first of the `wordings` that fits, and any remarks. Returns the area below them.
 pub(crate) fn draw_text(
     frame: &mut Frame<'_>,
     area: Rect,
     input: &ViewInput<'_>,
     headline: &str,
-    sentences: &[String],
+    wordings: &[String],
     remarks: impl IntoIterator<Item = Line<'static>>,
 ) -> Rect {
     input.announce(Topic::Goal, headline);
     let columns = columns_in(area);
+
+    // During a long wait, the sentence names the key that skips it, because the key bar may have no room for that key.
+    let is_in_long_wait = input.clock.idle.is_some() && input.clock.at > Time::ZERO;
+    let wordings = if is_in_long_wait && !input.is_seat() {
+        wordings.iter().map(|wording| format!("{wording} {JUMP_HINT}")).chain([JUMP_HINT.to_owned()]).collect()
+    } else {
+        wordings.to_vec()
+    };
+
     let mut text = TextBlock::default();
     text.add_space();
-    // The key bar may have no room for the jump over a long wait.
-    let hinted = sentences.iter().map(|sentence| format!("{sentence} {JUMP_HINT}")).chain([JUMP_HINT.to_owned()]);
-    let offers_jump = input.clock.idle.is_some() && input.clock.at > Time::ZERO && !input.is_seat();
-    let sentences = if offers_jump { hinted.collect() } else { sentences.to_vec() };
-    text.add(Priority::Required, two_rows(input.appearance, headline, &sentences, columns));
+    text.add(Priority::Required, headline_and_sentence(input.appearance, headline, &wordings, columns));
     text.add(Priority::Required, circumstances::line(input, "In each run,", columns));
     text.add(Priority::Required, remarks);
     text.add(Priority::Low, [Line::default()]);
@@ -53,17 +61,19 @@ pub(crate) fn draw_text(
     paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
-/// A headline, and below it the first sentence that fits. A long headline takes both rows.
-pub(crate) fn two_rows(
+/// Two rows: a headline, and the first of the `wordings` that fits. A long headline takes both rows.
+fn headline_and_sentence(
     appearance: Appearance,
     headline: &str,
-    sentences: &[String],
+    wordings: &[String],
     columns: usize,
 ) -> Vec<Line<'static>> {
     let mut lines = headline::lines(appearance, headline, columns);
-    let fitting = sentences.iter().any(|sentence| width(sentence) < columns);
-    let sentence = if fitting { format!(" {}", best_fit(appearance, sentences, columns - 1)) } else { String::new() };
     if lines.len() < 2 {
+        // The sentence is indented by one column.
+        let any_fits = wordings.iter().any(|wording| width(wording) < columns);
+        let sentence =
+            if any_fits { format!(" {}", best_fit(appearance, wordings, columns - 1)) } else { String::new() };
         lines.extend(styled(appearance, StyleRole::Text, vec![sentence]));
     }
     lines
@@ -79,19 +89,25 @@ pub(crate) fn sentences(input: &ViewInput<'_>, runs: &Runs) -> Vec<String> {
     vec![format!("{identical} Run {number}: {event}"), identical]
 }
 
-/// How long the runs are alike. A divergence after the clock is not mentioned.
+/// The sentence that says how long the runs are identical. A divergence after the clock is not mentioned.
 pub(crate) fn identical(input: &ViewInput<'_>, runs: &Runs) -> String {
-    // `parts` is the earliest point at which any run differs from the first one.
-    let until = match runs.parts {
-        Some((_, divergence)) if divergence.at <= input.clock.at => format!("until {}", divergence.at),
-        _ if input.clock.at < input.clock.end => "so far".to_owned(),
-        _ => "to the end".to_owned(),
+    let first_divergence = runs.parts.as_ref().map(|(_run, divergence)| divergence.at);
+    let until = if let Some(diverged_at) = first_divergence
+        && diverged_at <= input.clock.at
+    {
+        format!("until {diverged_at}")
+    } else if input.clock.at < input.clock.end {
+        "so far".to_owned()
+    } else {
+        "to the end".to_owned()
     };
+
     let mut faults = runs.traces().map(|trace| &trace.scenario().fault.plan);
     let first = faults.next();
+    let share_one_fault = faults.all(|fault| Some(fault) == first);
     // A bare "identical" would contradict the picture, which shows a different key or a delayed message before that has
     // any consequence.
-    if faults.all(|fault| Some(fault) == first) {
+    if share_one_fault {
         format!("Apart from their keys, the runs are identical {until}.")
     } else {
         format!("For the agent and the service, the runs are identical {until}.")

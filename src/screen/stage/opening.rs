@@ -1,4 +1,7 @@
-//! The first caption of a simulated run: its job, its fault and its strategy, in plain words.
+//! The first caption of a simulated run: its job, its fault and its strategy.
+//!
+//! For example: "The job is one charge: acme $49.00. The first response will be lost. After a timeout, the agent sends
+//! the request again."
 
 use retryscope_core::internal::Argument;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
@@ -21,19 +24,22 @@ pub(super) fn job(trace: &Trace) -> String {
     }
 }
 
-/// `The first response will be lost.` A plan that one short sentence cannot hold is given as its file states it.
+/// `The first response will be lost.` More complex faults are listed as the scenario's file states them.
 pub(super) fn fault(trace: &Trace) -> String {
     let plan = &trace.scenario().fault.plan;
-    let is_one_call = plan.len() == 1 && plan.pauses.is_empty();
-    match plan.call(1).filter(|_| is_one_call).and_then(fault_of_first_call) {
-        Some(sentence) => sentence,
-        None if !plan.is_empty() => format!("{}.", capital(&wording::faults(plan))),
-        // A circumstance may still make something fail, and the screen names it.
-        None if trace.spec().circumstances().is_empty() => "No message will be lost or late.".to_owned(),
-        None => String::new(),
+    let has_single_fault = plan.len() == 1 && plan.pauses.is_empty();
+    if has_single_fault && let Some(sentence) = plan.call(1).and_then(fault_of_first_call) {
+        return sentence;
     }
+    if !plan.is_empty() {
+        return format!("{}.", capital(&wording::faults(plan)));
+    }
+
+    // A circumstance, such as a restart, may still make something fail. Another line of the screen names it.
+    if trace.spec().circumstances().is_empty() { "No message will be lost or late.".to_owned() } else { String::new() }
 }
 
+/// `None` if no short sentence describes the fault, as when both the request and the response are late.
 fn fault_of_first_call(fault: &CallFault) -> Option<String> {
     use MessageDelivery::{Delayed, Delivered, Lost};
     use RequestDelivery::{Copied, Once};
@@ -53,33 +59,38 @@ fn fault_of_first_call(fault: &CallFault) -> Option<String> {
 
 /// What distinguishes the strategy: its key, or else what it does after a timeout.
 pub(super) fn strategy(trace: &Trace) -> String {
-    const KEY: &str = "An idempotency key lets the service spot a repeat.";
-    let strategy = &trace.scenario().strategy;
-    let source = match trace.spec().key() {
+    const KEY_DEFINITION: &str = "An idempotency key lets the service spot a repeat.";
+
+    let key_use = match trace.spec().key() {
         KeySource::None => return after_timeout(trace),
         KeySource::Pinned(pin) if pin.sends_once() => return "The agent sends its request only once.".to_owned(),
-        _ if !trace.scenario().contract.stores_keys() => {
-            return "The agent sends an idempotency key, but this service stores none.".to_owned();
-        }
-        _ if strategy.max_attempts.get() == 1 => "The agent sends it once.",
         KeySource::PerAttempt => "Each try gets a new one.",
         KeySource::PerIntent | KeySource::Pinned(_) => "All tries share one.",
         KeySource::PerRun => "A restart may lose it.",
         KeySource::AfterFirst => "The first try has none.",
         KeySource::Hashed | KeySource::HashedWithId => "This one is a hash.",
     };
-    format!("{KEY} {source}")
+
+    // How the key changes between tries matters only if the service stores keys and the agent may retry.
+    if !trace.scenario().contract.stores_keys() {
+        return "The agent sends an idempotency key, but this service stores none.".to_owned();
+    }
+    if trace.scenario().strategy.max_attempts.get() == 1 {
+        return format!("{KEY_DEFINITION} The agent sends it once.");
+    }
+    format!("{KEY_DEFINITION} {key_use}")
 }
 
 fn after_timeout(trace: &Trace) -> String {
     let strategy = &trace.scenario().strategy;
     let noun = &trace.scenario().task.effect().noun;
     let may_retry = strategy.max_attempts.get() > 1;
+    let verifies = strategy.verify != Verify::None;
     let action = match strategy.on_timeout {
-        Reaction::Retry if strategy.verify != Verify::None && may_retry => {
+        Reaction::Retry if verifies && may_retry => {
             format!("looks for the {noun} before it retries")
         }
-        Reaction::Retry if strategy.verify != Verify::None => format!("looks for the {noun}"),
+        Reaction::Retry if verifies => format!("looks for the {noun}"),
         Reaction::Retry if may_retry => "sends the request again".to_owned(),
         Reaction::Retry => "does not retry".to_owned(),
         Reaction::Fail => "reports \"failed\"".to_owned(),

@@ -1,5 +1,8 @@
 //! Why the count in a ledger is not final yet.
 //!
+//! For example, the agent has reported "completed" and the ledger holds one charge, but a late request is still in
+//! flight. The status then reads "1 charge so far".
+//!
 //! The answer uses only the events up to the clock. A request is pending even if the service will recognise its key,
 //! because anything else would give the outcome away.
 
@@ -26,9 +29,11 @@ impl Pending {
     /// A lesson page can stop between two events that have the same time, which sets `event_limit`. The later event is
     /// then still to come, so the count is not final.
     pub(crate) fn in_scene(scene: &Scene<'_>) -> Option<Self> {
-        Self::in_run(scene.trace, &scene.world).or(scene.event_limit.map(|_| Self::Operation))
+        let pending = Self::in_run(scene.trace, &scene.world);
+        if pending.is_none() && scene.event_limit.is_some() { Some(Self::Operation) } else { pending }
     }
 
+    /// `None` if the count is final in `world`, the state of the run at the clock's time.
     pub(crate) fn in_run(trace: &Trace, world: &Snapshot<'_>) -> Option<Self> {
         if world.ended {
             return None;
@@ -36,8 +41,8 @@ impl Pending {
         if let Some(request) = requests_in_flight(world).next() {
             return Some(Self::Request(request));
         }
-        let is_open = trace.agents().any(|agent| is_at_work(trace, world, agent))
-            || is_processing(trace, world)
+        let is_open = trace.agents().any(|agent| is_agent_working(trace, world, agent))
+            || is_service_processing(trace, world)
             || awaits_person(trace, world);
         is_open.then_some(Self::Operation)
     }
@@ -51,17 +56,17 @@ pub(crate) fn requests_in_flight(world: &Snapshot<'_>) -> impl Iterator<Item = M
         .map(|message| message.id)
 }
 
-fn is_at_work(trace: &Trace, world: &Snapshot<'_>, agent: AgentId) -> bool {
+fn is_agent_working(trace: &Trace, world: &Snapshot<'_>, agent: AgentId) -> bool {
     match world.doing_of(agent) {
         Activity::Reported => false,
         Activity::Nothing if world.report_of(agent).is_some() => false,
-        // A real client may never report.
+        // A real client may never report, so an idle one counts as working only while it does not know the result.
         Activity::Nothing if trace.observed().is_some() => world.belief_of(agent) == Belief::Unknown,
         _ => true,
     }
 }
 
-fn is_processing(trace: &Trace, world: &Snapshot<'_>) -> bool {
+fn is_service_processing(trace: &Trace, world: &Snapshot<'_>) -> bool {
     let mut recent = (0..events_until(trace, world.at)).rev().take(RECENT).filter_map(|index| trace.event(index));
     recent.any(|event| matches!(event.what, EventKind::Began { until, .. } if until > world.at))
 }

@@ -12,10 +12,12 @@ use crate::theme::Appearance;
 use crate::widgets::geometry;
 use crate::widgets::lines::{paragraph, skip_rows};
 
-/// The rows from which the status is shown.
-const WITH_STATUS: u16 = 9;
-/// The area that a finished run needs to be worth showing, and the most rows that it can use.
+/// The height from which the status is shown below the stage.
+const STATUS_FROM_HEIGHT: u16 = 9;
+const STATUS_ROWS: u16 = 1;
+/// The area that a finished run needs to be worth showing.
 pub(crate) const FINISHED_MIN: Size = Size::new(54, 7);
+/// The most rows that a preview uses.
 const ROWS_MAX: u16 = 30;
 
 /// Draws a finished run, if the area has room for one.
@@ -33,25 +35,26 @@ pub(crate) fn below(
     text: &[Line<'_>],
     trace: Option<&Trace>,
 ) {
-    let rest = paragraph(frame, area, text);
+    let below_text = paragraph(frame, area, text);
     if let Some(trace) = trace {
-        draw(frame, skip_rows(rest, 1), appearance, trace);
+        draw(frame, skip_rows(below_text, 1), appearance, trace);
     }
 }
 
 /// The rows that a finished run needs, with its status.
 pub(crate) fn heights(scene: &Scene<'_>) -> Heights {
     let stage = Stage::heights(scene, ROWS_MAX).unwrap_or(Heights { point: ROWS_MAX, whole: ROWS_MAX });
-    let with_status = |rows: u16| (rows + 1).clamp(WITH_STATUS, ROWS_MAX);
+    let with_status = |rows: u16| (rows + STATUS_ROWS).clamp(STATUS_FROM_HEIGHT, ROWS_MAX);
     Heights { point: with_status(stage.point), whole: with_status(stage.whole) }
 }
 
 /// Draws a run at the current time.
 pub(crate) fn draw_current(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let area = geometry::content(Rect { height: area.height.min(ROWS_MAX), ..area });
-    let height = area.height - u16::from(area.height >= WITH_STATUS);
-    let stage = Stage::new(Rect { height, ..area }, scene);
-    if stage.draw(frame) {
-        status::draw(frame, skip_rows(area, height.into()), stage.columns(), scene, status::Emphasis::Bar);
+    let stage_height = if area.height >= STATUS_FROM_HEIGHT { area.height - STATUS_ROWS } else { area.height };
+    let stage = Stage::new(Rect { height: stage_height, ..area }, scene);
+    let was_drawn = stage.draw(frame);
+    if was_drawn {
+        status::draw(frame, skip_rows(area, stage_height.into()), stage.columns(), scene, status::Emphasis::Bar);
     }
 }

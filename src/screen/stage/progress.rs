@@ -4,6 +4,8 @@
 //!                       timeout  charge
 //!  ▮▮ paused ━━━━━━━━━━━━━━━━━◷━━■━━━━━━●──────────────── 01:32
 //! ```
+//!
+//! The *playhead* (`●`) is the clock's position. A click on the bar moves the clock.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -36,12 +38,127 @@ enum Mark {
 }
 
 impl Mark {
-    const fn look(self, appearance: Appearance) -> (&'static str, StyleRole) {
+    fn of_event(trace: &Trace, event: EventKind) -> Option<Self> {
+        match event {
+            EventKind::TimedOut { .. } => Some(Self::Timeout),
+            EventKind::Committed { charge, .. } if trace.ledger()[charge.index()].nth > 1 => Some(Self::Duplicate),
+            EventKind::Committed { .. } => Some(Self::Effect),
+            _ => None,
+        }
+    }
+
+    /// The pane of the stage that shows the same event. If a lesson page hides that pane, the mark is hidden too.
+    const fn pane(self) -> Pane {
+        match self {
+            Self::Timeout => Pane::Agent,
+            Self::Effect | Self::Duplicate => Pane::Ledger,
+        }
+    }
+
+    const fn symbol_and_role(self, appearance: Appearance) -> (&'static str, StyleRole) {
         match self {
             Self::Timeout => (appearance.glyph(Glyph::TimedOut), StyleRole::Unknown),
             Self::Effect => (appearance.effect_mark(), StyleRole::Good),
             Self::Duplicate => (appearance.glyph(Glyph::Failed), StyleRole::Bad),
         }
+    }
+}
+
+/// Draws a run's bar up to `end` in the last row of an area. With a row above it, the first marks get their names.
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, scene: &Scene<'_>, end: Time) {
+    let Some(scale) = Scale::new(area, end) else { return };
+    let hidden_panes = &scene.staging.hide;
+    let mut marks = scale.marks(scene.trace, scene.settled());
+    marks.retain(|(_, mark)| !hidden_panes.contains(&mark.pane()));
+
+    let playhead = if scene.is_finished() { None } else { Some(scene.motion) };
+    let label = if input.is_lesson_page() { String::new() } else { titles::playback(input) };
+    draw_bar(frame, &scale, input.appearance, &label, &marks, playhead);
+    if area.height > 1 {
+        draw_names(frame, &scale, scene, &marks);
+    }
+
+    // A click that snapped to a hidden event would show its time.
+    let snap_to = if hidden_panes.is_empty() { Some(scene.trace) } else { None };
+    input.add_targets(click_targets(&scale, snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(scene.until)))));
+}
+
+/// Draws one bar for several runs that play on one clock.
+pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, runs: &[&Trace], now: Time) {
+    let Some(end) = runs.iter().map(|run| run.end()).max() else { return };
+    let Some(scale) = Scale::new(Rect { height: area.height.min(1), ..area }, end) else { return };
+    let mut marks: Vec<(u16, Mark)> = runs.iter().flat_map(|run| scale.marks(run, now)).collect();
+    // The marks of all runs would merge into clumps, so only timeouts and duplicates get one.
+    marks.retain(|(_, mark)| *mark != Mark::Effect);
+    marks.sort_unstable();
+
+    let hurry_sign = if input.clock.is_hurried { input.appearance.hurry() } else { "" };
+    draw_bar(frame, &scale, input.appearance, &format!("{} {hurry_sign}", tick_at_or_before(now)), &marks, Some(now));
+    input.add_targets(click_targets(&scale, None).map(|(cell, at)| (cell, Click::Seek(at))));
+}
+
+/// Each cell of the bar, with the time that a click on it seeks to.
+fn click_targets(scale: &Scale, snap_to: Option<&Trace>) -> impl Iterator<Item = (Rect, Time)> {
+    scale.area.columns().zip(0..).map(move |(cell, column)| (cell, scale.seek_time(column, snap_to)))
+}
+
+/// `marks` are sorted by column, and then by importance. Without a playhead, the run has ended and the bar is full.
+fn draw_bar(
+    frame: &mut Frame<'_>,
+    scale: &Scale,
+    appearance: Appearance,
+    label: &str,
+    marks: &[(u16, Mark)],
+    playhead: Option<Time>,
+) {
+    let Rect { x, y, width, .. } = scale.area;
+    let past = appearance.style(StyleRole::Dim);
+    // The label has a space on either side.
+    put(frame, (x - LABEL_COLUMNS + 1, y), label, (LABEL_COLUMNS - 2).into(), past);
+    put(frame, (x + width + 1, y), &scale.end.to_string(), usize::MAX, past);
+
+    let playhead_column = playhead.map(|at| scale.column(at));
+    fill(frame, scale.area, appearance.glyph(Glyph::Horizontal), appearance.border());
+    let played = Rect { width: playhead_column.unwrap_or(width), ..scale.area };
+    fill(frame, played, appearance.stroke_of(Stroke::Heavy, LEFT | RIGHT), past);
+
+    // The playhead would hide a mark in its own column, so that mark moves one column to the left. If another mark is
+    // there, that one moves left too.
+    let mut occupied = playhead_column;
+    for in_one_column in marks.chunk_by(|(left, _), (right, _)| left == right).rev() {
+        let Some(&(exact_column, mark)) = in_one_column.last() else { continue };
+        let column = if Some(exact_column) == occupied { exact_column.saturating_sub(1) } else { exact_column };
+        occupied = if column == exact_column { playhead_column } else { Some(column) };
+        let (symbol, role) = mark.symbol_and_role(appearance);
+        put(frame, (x + column, y), symbol, 1, appearance.line_style(role));
+    }
+    if let Some(playhead_column) = playhead_column {
+        put(frame, (x + playhead_column, y), appearance.glyph(Glyph::OnItsWay), 1, appearance.style(StyleRole::Title));
+    }
+}
+
+/// Names the first mark of each kind in the row above the bar, as far as the names do not collide.
+fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[(u16, Mark)]) {
+    let mut named = Vec::new();
+    let mut first_free = 0;
+    for (column, mark) in marks {
+        let name = match mark {
+            Mark::Timeout => "timeout",
+            Mark::Effect => &scene.trace.scenario().task.effect().noun,
+            Mark::Duplicate => "duplicate",
+        };
+        // A timeout's name ends at its mark, because an effect often follows closely.
+        let columns = capped_u16(width(name));
+        let preferred_start = if *mark == Mark::Timeout { (column + 1).saturating_sub(columns) } else { *column };
+        let start = preferred_start.min(scale.area.width.saturating_sub(columns)).max(first_free);
+        let fits_above_mark = start <= *column && start + columns <= scale.area.width;
+        if named.contains(mark) || !fits_above_mark {
+            continue;
+        }
+        let (_, role) = mark.symbol_and_role(scene.appearance);
+        put(frame, (scale.area.x + start, scale.area.y - 1), name, columns.into(), scene.appearance.quiet(role));
+        named.push(*mark);
+        first_free = start + columns + 1;
     }
 }
 
@@ -54,8 +171,11 @@ struct Scale {
 impl Scale {
     /// The bar in the last row of an area. `None` if there is no room for it.
     fn new(area: Rect, end: Time) -> Option<Self> {
+        // Times are divided by `end`, so it must not be zero.
         let end = if end == Time::ZERO { end + TICK } else { end };
-        let width = area.width.checked_sub(LABEL_COLUMNS + capped_u16(end.to_string().len()) + 2)?;
+        // The end time follows the bar, with a space on either side.
+        let end_columns = capped_u16(end.to_string().len()) + 2;
+        let width = area.width.checked_sub(LABEL_COLUMNS + end_columns)?;
         let area = Rect { x: area.x + LABEL_COLUMNS, width, ..area.rows().next_back()? };
         (width >= COLUMNS_MIN).then_some(Self { area, end })
     }
@@ -73,15 +193,20 @@ impl Scale {
         Time::from_ms(next_ms - 1).min(self.end)
     }
 
-    /// The time that a click in a column seeks to: that of its last event. In a column without one, it is the latest
-    /// whole second or earlier event.
-    fn stop_in(&self, column: u16, events: Option<&Trace>) -> Time {
-        let last = self.last_instant(column);
-        if column == 0 || last == self.end {
-            return if column == 0 { Time::ZERO } else { last };
+    /// The time that a click in a column seeks to. The click snaps to the last event of `snap_to` in that column. If
+    /// there is none, it goes back to the nearest whole second or earlier event.
+    fn seek_time(&self, column: u16, snap_to: Option<&Trace>) -> Time {
+        if column == 0 {
+            return Time::ZERO;
         }
-        let event = events.and_then(|trace| trace.event_before(last + SimDuration::ms(1))).unwrap_or_default();
-        if self.column(event) == column { event } else { event.max(tick_at_or_before(last)) }
+        let column_end = self.last_instant(column);
+        if column_end == self.end {
+            return self.end;
+        }
+
+        let event_at =
+            snap_to.and_then(|trace| trace.event_before(column_end + SimDuration::ms(1))).unwrap_or_default();
+        if self.column(event_at) == column { event_at } else { event_at.max(tick_at_or_before(column_end)) }
     }
 
     /// The marks of a run up to `now`, from left to right, each with its column.
@@ -90,112 +215,14 @@ impl Scale {
         let mut index = 0;
         while let Some(first) = trace.event(index).filter(|event| event.at <= now.min(self.end)) {
             let column = self.column(first.at);
-            let next = events_until(trace, self.last_instant(column).clamp(first.at, now));
-            let events = (index..next).rev().take(EVENTS_PER_COLUMN).filter_map(|index| trace.event(index));
-            let mark = events.filter_map(|event| match event.what {
-                EventKind::TimedOut { .. } => Some(Mark::Timeout),
-                EventKind::Committed { charge, .. } if trace.ledger()[charge.index()].nth > 1 => Some(Mark::Duplicate),
-                EventKind::Committed { .. } => Some(Mark::Effect),
-                _ => None,
-            });
-            marks.extend(mark.max().map(|mark| (column, mark)));
-            index = next;
+            let next_column_start = events_until(trace, self.last_instant(column).clamp(first.at, now));
+            let events =
+                (index..next_column_start).rev().take(EVENTS_PER_COLUMN).filter_map(|index| trace.event(index));
+            if let Some(most_important) = events.filter_map(|event| Mark::of_event(trace, event.what)).max() {
+                marks.push((column, most_important));
+            }
+            index = next_column_start;
         }
         marks
-    }
-}
-
-/// Draws a run's bar up to `end` in the last row of an area. With a row above it, the first marks get their names.
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, scene: &Scene<'_>, end: Time) {
-    let Some(scale) = Scale::new(area, end) else { return };
-    let hidden = &scene.staging.hide;
-    let mut marks = scale.marks(scene.trace, scene.settled());
-    marks.retain(|(_, mark)| !hidden.contains(if *mark == Mark::Timeout { &Pane::Agent } else { &Pane::Ledger }));
-
-    let playhead = (!scene.is_finished()).then_some(scene.motion);
-    let label = if input.is_lesson_page() { String::new() } else { titles::playback(input) };
-    draw_bar(frame, &scale, input.appearance, &label, &marks, playhead);
-    if area.height > 1 {
-        draw_names(frame, &scale, scene, &marks);
-    }
-
-    // A click that snapped to a hidden event would show its time.
-    let events = hidden.is_empty().then_some(scene.trace);
-    input.add_targets(targets(&scale, events).map(|(cell, at)| (cell, Click::Seek(at.min(scene.until)))));
-}
-
-/// Draws one bar for several runs that play on one clock.
-pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, runs: &[&Trace], now: Time) {
-    let Some(end) = runs.iter().map(|run| run.end()).max() else { return };
-    let Some(scale) = Scale::new(Rect { height: area.height.min(1), ..area }, end) else { return };
-    let mut marks: Vec<(u16, Mark)> = runs.iter().flat_map(|run| scale.marks(run, now)).collect();
-    // The marks of all runs would merge into clumps, so only timeouts and duplicates get one.
-    marks.retain(|(_, mark)| *mark != Mark::Effect);
-    marks.sort_unstable();
-
-    let state = if input.clock.is_hurried { input.appearance.hurry() } else { "" };
-    draw_bar(frame, &scale, input.appearance, &format!("{} {state}", tick_at_or_before(now)), &marks, Some(now));
-    input.add_targets(targets(&scale, None).map(|(cell, at)| (cell, Click::Seek(at))));
-}
-
-fn targets(scale: &Scale, events: Option<&Trace>) -> impl Iterator<Item = (Rect, Time)> {
-    scale.area.columns().zip(0..).map(move |(cell, column)| (cell, scale.stop_in(column, events)))
-}
-
-/// Without a playhead, the run has ended and the bar is full.
-fn draw_bar(
-    frame: &mut Frame<'_>,
-    scale: &Scale,
-    appearance: Appearance,
-    label: &str,
-    marks: &[(u16, Mark)],
-    playhead: Option<Time>,
-) {
-    let Rect { x, y, width, .. } = scale.area;
-    let past = appearance.style(StyleRole::Dim);
-    put(frame, (x - LABEL_COLUMNS + 1, y), label, (LABEL_COLUMNS - 2).into(), past);
-    put(frame, (x + width + 1, y), &scale.end.to_string(), usize::MAX, past);
-
-    let head = playhead.map(|at| scale.column(at));
-    fill(frame, scale.area, appearance.glyph(Glyph::Horizontal), appearance.border());
-    let played = Rect { width: head.unwrap_or(width), ..scale.area };
-    fill(frame, played, appearance.stroke_of(Stroke::Heavy, LEFT | RIGHT), past);
-
-    // The playhead would hide a mark in its own column, so that mark moves one column to the left. If another mark is
-    // there, that one moves left too.
-    let mut taken = head;
-    for same in marks.chunk_by(|one, next| one.0 == next.0).rev() {
-        let Some((own_column, mark)) = same.last() else { continue };
-        let column = if Some(*own_column) == taken { own_column.saturating_sub(1) } else { *own_column };
-        taken = Some(column).filter(|column| column != own_column).or(head);
-        let (symbol, role) = mark.look(appearance);
-        put(frame, (x + column, y), symbol, 1, appearance.line_style(role));
-    }
-    if let Some(head) = head {
-        put(frame, (x + head, y), appearance.glyph(Glyph::OnItsWay), 1, appearance.style(StyleRole::Title));
-    }
-}
-
-/// Names the first mark of each kind in the row above the bar, as far as the names do not collide.
-fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[(u16, Mark)]) {
-    let mut named = Vec::new();
-    let mut first_free = 0;
-    for (column, mark) in marks {
-        let name = match mark {
-            Mark::Timeout => "timeout",
-            Mark::Effect => &scene.trace.scenario().task.effect().noun,
-            Mark::Duplicate => "duplicate",
-        };
-        // A timeout's name ends at its mark, because an effect often follows closely.
-        let columns = capped_u16(width(name));
-        let start = if *mark == Mark::Timeout { (column + 1).saturating_sub(columns) } else { *column };
-        let start = start.min(scale.area.width.saturating_sub(columns)).max(first_free);
-        if named.contains(mark) || start > *column || start + columns > scale.area.width {
-            continue;
-        }
-        let (_, role) = mark.look(scene.appearance);
-        put(frame, (scale.area.x + start, scale.area.y - 1), name, columns.into(), scene.appearance.quiet(role));
-        named.push(*mark);
-        first_free = start + columns + 1;
     }
 }

@@ -45,21 +45,24 @@ impl Setting {
     }
 
     /// The words that follow "Run 5 has".
-    fn contrast(self, own: &Strategy, usual: &Strategy) -> String {
+    fn contrast(self, exception: &Strategy, usual: &Strategy) -> String {
         match self {
-            Self::Timeout => format!("a timeout of {} (not {})", own.timeout.human(), usual.timeout.human()),
-            Self::Attempts => match own.max_attempts.get() {
+            Self::Timeout => format!("a timeout of {} (not {})", exception.timeout.human(), usual.timeout.human()),
+            Self::Attempts => match exception.max_attempts.get() {
                 1 => format!("only 1 attempt (not {})", usual.max_attempts.get()),
                 most => format!("up to {most} attempts (not {})", usual.max_attempts.get()),
             },
-            Self::Backoff => format!("a backoff of {} (not {})", own.backoff.human(), usual.backoff.human()),
-            Self::SdkRetries if own.transport.is_some() => "SDK retries with their own timeout".to_owned(),
+            Self::Backoff => format!("a backoff of {} (not {})", exception.backoff.human(), usual.backoff.human()),
+            Self::SdkRetries if exception.transport.is_some() => "SDK retries with their own timeout".to_owned(),
             Self::SdkRetries => "no SDK retries".to_owned(),
         }
     }
 }
 
-/// `runs` are in the order of the screen, which calls each a `noun`. A run that is too long to simulate is `None`.
+/// The line, or `None` if there is nothing to say.
+///
+/// `runs` are in their order on the screen, and a run that is too long to simulate is `None`. `noun` is the word before
+/// a number, as in "Run 5".
 pub(crate) fn line<'a>(
     appearance: Appearance,
     noun: &str,
@@ -77,21 +80,31 @@ pub(crate) fn line<'a>(
     }
     let (_, first) = strategies.first()?;
 
-    let mut forms = differences(noun, first, &strategies);
-    let is_shared = strategies.iter().all(|(_, other)| other.timeout == first.timeout);
-    if is_shared && first.timeout != Policy::recipe().strategy.timeout {
+    let differences = differences(noun, first, &strategies);
+    let is_timeout_shared = strategies.iter().all(|(_, other)| other.timeout == first.timeout);
+    // The usual timeout, which the 16 runs have, needs no mention.
+    let forms = if is_timeout_shared && first.timeout != Policy::recipe().strategy.timeout {
         // The timeout of a recorded client is not known.
         let subject = if has_recorded_run { "Every simulated timeout" } else { "Every timeout" };
-        let shared = format!("{subject} is {}.", first.timeout.human());
-        let with_shared = forms.iter().map(|form| format!("{shared} {form}")).collect();
-        forms = if forms.is_empty() { vec![shared] } else { [with_shared, forms].concat() };
-    }
+        with_timeout_sentence(format!("{subject} is {}.", first.timeout.human()), differences)
+    } else {
+        differences
+    };
     if forms.is_empty() {
         return None;
     }
 
     let text = best_fit(appearance, &forms, columns.saturating_sub(1));
     Some(Line::styled(format!(" {text}"), appearance.style(StyleRole::Late)))
+}
+
+/// Puts `timeout` before each form of the `differences`. The forms without it follow, for a line that is too short.
+fn with_timeout_sentence(timeout: String, differences: Vec<String>) -> Vec<String> {
+    if differences.is_empty() {
+        return vec![timeout];
+    }
+    let with_timeout = differences.iter().map(|form| format!("{timeout} {form}")).collect();
+    [with_timeout, differences].concat()
 }
 
 /// The ways to say how numbered strategies differ from the `first`, longest first. Empty if they do not differ.
@@ -104,11 +117,12 @@ fn differences(noun: &str, first: &Strategy, strategies: &[(usize, &Strategy)]) 
     let names: Vec<String> = settings.iter().map(|setting| setting.plural().to_owned()).collect();
     let general = format!("{} differ.", capital(&listed(&names)));
 
+    // The values are given only if a single strategy differs.
     let mut exceptions = strategies.to_vec();
     exceptions.retain(|(_, other)| settings.iter().any(|setting| setting.differs(first, other)));
-    let [(number, own)] = exceptions[..] else { return vec![general] };
+    let [(number, exception)] = exceptions[..] else { return vec![general] };
 
-    let contrasts: Vec<String> = settings.iter().map(|setting| setting.contrast(own, first)).collect();
+    let contrasts: Vec<String> = settings.iter().map(|setting| setting.contrast(exception, first)).collect();
     vec![
         format!("{noun} {number} has {}.", listed(&contrasts)),
         format!("{noun} {number} differs in its {}.", listed(&names)),

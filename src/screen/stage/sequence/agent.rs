@@ -1,7 +1,14 @@
 //! The words of the Agent column. It shows only what the agent can know.
 //!
-//! Typical rows are `attempt 1`, `waits 30 s` and `timed out`. Each text is a [`Label`] with several *forms*, of which
-//! the longest that fits is drawn. A *chip* is a short text on a solid background, such as `key 25D8`.
+//! ```text
+//! attempt 1  key 25D8    an *entry*, with its key as a *chip*: a short text on a solid background
+//! ┃ waits 30 s           the label of a wait, indented beside the wait's bar
+//! ◷ timed out            another entry
+//! ```
+//!
+//! Each text is a [`Label`]: a list of fields, each with several *forms*, of which the longest that fits is drawn. If
+//! the column is too narrow, optional fields are dropped, lowest [`Rank`] first. A `label` parameter is the start of
+//! the row, which holds the agent's name if the run has several agents. An `index` is that of a row of the diagram.
 //!
 //! A trace is *observed* if it was recorded from a real client, and not simulated.
 
@@ -25,57 +32,15 @@ use crate::widgets::outcome::reported;
 /// A real client's key is shown in full up to this width.
 const FULL_KEY_MAX: usize = 40;
 
-/// The words for a repeated turn, in which a later step fails and the agent runs its whole turn again. The trace
-/// records that as a crash and a restart, but `crashes` would mislead.
-pub(super) const fn turn_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static str]) {
-    match event {
-        EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["a later step fails", "step fails"]),
-        _ => (Glyph::Resumed, StyleRole::Title, &["the turn repeats", "repeats"]),
-    }
-}
-
 impl Stage<'_> {
-    pub(super) fn label(&self) -> Label {
-        Label::new(self.scene.appearance)
-    }
-
-    /// Adds a key as a chip. Successive keys alternate in colour.
-    pub(super) fn with_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
-        label.with_styled(rank, self.chip_style(key), self.chip_forms(key))
-    }
-
-    pub(super) fn chip_forms(&self, key: Key) -> impl Iterator<Item = String> {
-        let trace = self.scene.trace;
-        let name = key_name(trace, key);
-        // Users recognise the keys of their own client, so those are shown in full if they fit.
-        let is_own = trace.observed().is_some() && matches!(key, Key::Given(_));
-        let own_text = if is_own { Some(trace.key_text(key)) } else { None };
-        let full = own_text.filter(|text| width(text) <= FULL_KEY_MAX).map(|text| format!(" key {text} "));
-
-        let usual = [format!(" key {name} "), format!(" {name} ")];
-        let unpadded = if self.columns.is_for_phone { Some(name) } else { None };
-        full.into_iter().chain(usual).chain(unpadded)
-    }
-
-    pub(super) fn chip_style(&self, key: Key) -> Style {
-        let number = match key {
-            Key::Intent(args) => args.index(),
-            Key::Attempt(agent, number) => agent.index() + number as usize + 1,
-            Key::Run(agent, number) => agent.index() + usize::from(number) + 1,
-            Key::Given(id) => id.index(),
-        };
-        // A page that compares arguments shows operation IDs in the colour of every second key, so those keys take
-        // another.
-        let is_beside_ids = self.highlight == Highlight::Arguments && number % 2 == 1;
-        if is_beside_ids { self.scene.appearance.filled(StyleRole::Late) } else { self.scene.appearance.chip(number) }
-    }
-
     pub(super) fn draw_agent(&self, frame: &mut Frame<'_>) {
         let column = self.columns.agent_text();
         for (index, row) in self.rows() {
             if let Some(label) = self.agent_label(index, row) {
                 let label = self.toned(label, index);
-                if !self.draw_record_row(frame, index, row, &label) {
+                // The rows of a pinned key's saved record are drawn inside a box.
+                let is_drawn_in_box = self.draw_record_row(frame, index, row, &label);
+                if !is_drawn_in_box {
                     let label = self.numbered(label, index, Pane::Agent);
                     write(frame, self.line_of(column, index), &self.with_countdown(label, index, column.width).line());
                 }
@@ -86,11 +51,10 @@ impl Stage<'_> {
         }
     }
 
-    /// The label of a row's own entry.
+    /// The label of a row's entry, if the clock has reached the entry and it is worth showing.
     fn agent_label(&self, index: usize, row: &Row) -> Option<Label> {
         let cell = row.agent.filter(|cell| cell.at <= self.scene.revealed())?;
-        // An entry that is a cause of the outcome carries that cause's number, so it stays even if it repeats the
-        // arrow.
+        // The causes of the outcome are numbered on the stage. An entry with such a number is always shown.
         let is_numbered = self.number_in(index, Pane::Agent).is_some();
         if self.only_repeats_arrow(cell) && !is_numbered { None } else { self.entry_label(row, cell) }
     }
@@ -110,8 +74,10 @@ impl Stage<'_> {
     fn indented_label(&self, index: usize, row: &Row) -> Option<Label> {
         let above = self.diagram.rows.get(index.checked_sub(1)?)?;
         if let Some((args, cell)) = above.resent_arguments().zip(above.agent) {
-            let is_sent = cell.at <= self.scene.revealed();
-            return is_sent.then(|| self.toned(self.saved_arguments_label(cell.agent, args), index - 1));
+            if cell.at > self.scene.revealed() {
+                return None;
+            }
+            return Some(self.toned(self.saved_arguments_label(cell.agent, args), index - 1));
         }
         if !row.has_wait_label() {
             return None;
@@ -124,9 +90,10 @@ impl Stage<'_> {
         row.is_some_and(|row| self.agent_label(index, row).is_some() || self.indented_label(index, row).is_some())
     }
 
-    /// What the agent did between two of its own entries, once that is over.
+    /// `waits 30 s`: what the agent did between two of its entries. `None` until that period is over.
     ///
-    /// Events that it cannot see may divide that time into several waits. The last of them has the label for all.
+    /// An event that the agent cannot see, such as a charge, divides the period into two waits of the diagram. Only the
+    /// last wait gets a label, which covers the whole period.
     fn wait_label(&self, index: usize) -> Option<Label> {
         let (verb, since) = match self.diagram.rows[index].agents.activity {
             Activity::Idle => return None,
@@ -172,7 +139,6 @@ impl Stage<'_> {
 
     fn entry_label(&self, row: &Row, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
         let label = self.label_of(agent);
-        let shows_key = !self.has_key_on_arrow(row);
         Some(match entry {
             AgentEntry::Call { call, previous } if self.scene.trace.observed().is_some() => {
                 self.call_label(label, agent, call.args, previous)
@@ -185,19 +151,13 @@ impl Stage<'_> {
             AgentEntry::Arguments { args, previous } => self.arguments_label(agent, args, previous),
             AgentEntry::Record(row) => self.record_label(agent, at, row),
             AgentEntry::SkippedOperation => self.operation_label(agent, entry),
+            // A page that compares operations shows `invoice-8 acme $49.00` in place of `attempt 1`.
             AgentEntry::Attempt { .. } if self.is_operation(entry) => self.operation_label(agent, entry),
-            AgentEntry::Attempt { origin: Origin::Record { is_new, .. }, key, .. } => {
-                // A new record is drawn just above this row, and already shows the key.
-                self.with_key(self.sending_label(label, is_new), key, shows_key && !is_new && key.is_some())
-            }
-            AgentEntry::Attempt { number, key, origin } => {
-                // The words of a pinned attempt say if it has no key.
-                let shows_key = shows_key && (key.is_some() || !matches!(origin, Origin::Pinned { .. }));
-                let label = self.with_key(self.attempt_label(label, number, key, origin), key, shows_key);
-                self.with_operation(label, agent)
-            }
-            AgentEntry::Sent(id) => self.sent_label(label, id, shows_key),
+            AgentEntry::Attempt { number, key, origin } => self.attempt_label(label, row, agent, number, key, origin),
+            AgentEntry::Sent(id) => self.sent_label(label, id, row),
             AgentEntry::Received(id) => self.received_label(label, id),
+            // If the model writes the retry, show what it sees: `model reads "Error: timed out"`. A page about the
+            // saved record leaves this out, so that it does not compete with the record.
             AgentEntry::Event(event @ EventKind::TimedOut { attempt, .. })
                 if self.model_retries_after(agent, attempt) && !self.is_about_record() =>
             {
@@ -214,43 +174,75 @@ impl Stage<'_> {
         })
     }
 
-    fn attempt_label(&self, label: Label, number: u32, key: Option<Key>, origin: Origin) -> Label {
-        let label = match origin {
-            Origin::Pinned { is_new } => return self.pinned_attempt_label(label, key, is_new),
-            // Nothing says that a real client has a model.
-            _ if origin == Origin::Unstated || self.scene.trace.observed().is_some() => label.with(
-                StyleRole::Title,
-                [format!("attempt {number}"), if number == 1 { "sends".to_owned() } else { format!("try {number}") }],
-            ),
-            Origin::SavedCall => {
-                label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["resends"])
+    /// The row from which a request leaves. `origin` says where the request's arguments come from.
+    fn attempt_label(
+        &self,
+        label: Label,
+        row: &Row,
+        agent: AgentId,
+        number: u32,
+        key: Option<Key>,
+        origin: Origin,
+    ) -> Label {
+        match origin {
+            Origin::Record { is_new, .. } => {
+                let label = self.sending_label(label, is_new);
+                // A new record is drawn just above this row, and already shows the key.
+                if is_new || key.is_none() { label } else { self.with_key_unless_on_arrow(label, key, row) }
             }
-            // Words such as `makes a key` are added below, in place of `sends it`.
-            _ if self.source_of_key(number, key).is_some() => label.with(StyleRole::Title, ["harness"]),
-            _ => label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["sends it"]),
-        };
-        let source = self.source_of_key(number, key).unwrap_or_default();
-        label.with_optional(Rank::High, StyleRole::Text, source.iter().copied())
-    }
-
-    /// Adds the key of a request or the lack of one, if this column has to show that.
-    fn with_key(&self, label: Label, key: Option<Key>, is_shown: bool) -> Label {
-        match key {
-            Some(key) if is_shown => self.with_chip(label, Rank::High, key),
-            None if is_shown && self.scene.mentions_keys => {
-                label.with_optional(Rank::High, StyleRole::Text, ["no key"])
+            Origin::Pinned { is_new } => {
+                // A pinned attempt without a key has words of its own, so `no key` is not added.
+                let label = self.pinned_attempt_label(label, key, is_new);
+                let label = if key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label };
+                self.with_operation(label, agent)
             }
-            _ => label,
+            Origin::Unstated | Origin::Call | Origin::SavedCall => {
+                let label = self.with_attempt_words(label, number, key, origin);
+                self.with_operation(self.with_key_unless_on_arrow(label, key, row), agent)
+            }
         }
     }
 
-    fn sent_label(&self, label: Label, id: MessageId, shows_key: bool) -> Label {
+    /// Adds `attempt 2` or, below the call of a simulated model, what the harness does: `harness sends it`.
+    fn with_attempt_words(&self, label: Label, number: u32, key: Option<Key>, origin: Origin) -> Label {
+        // A page that compares keys says how each key is made, as in `makes a new key`.
+        let key_source = self.source_of_key(number, key);
+        // A real client may have no model, and so no harness.
+        let names_harness = origin != Origin::Unstated && self.scene.trace.observed().is_none();
+
+        let label = if !names_harness {
+            let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
+            label.with(StyleRole::Title, [format!("attempt {number}"), short])
+        } else if origin == Origin::SavedCall {
+            label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["resends"])
+        } else if key_source.is_some() {
+            label.with(StyleRole::Title, ["harness"])
+        } else {
+            label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["sends it"])
+        };
+        label.with_optional(Rank::High, StyleRole::Text, key_source.unwrap_or_default().iter().copied())
+    }
+
+    /// Adds the key of the row's request, or `no key`, unless the request's arrow shows that already.
+    fn with_key_unless_on_arrow(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
+        if self.has_key_on_arrow(row) {
+            return label;
+        }
+        match key {
+            Some(key) => self.with_chip(label, Rank::High, key),
+            None if self.scene.mentions_keys => label.with_optional(Rank::High, StyleRole::Text, ["no key"]),
+            None => label,
+        }
+    }
+
+    fn sent_label(&self, label: Label, id: MessageId, row: &Row) -> Label {
         let trace = self.scene.trace;
         let message = trace.message(id);
         match message.payload {
+            // A request that starts no attempt is a retry by the SDK.
             Payload::Request { key, .. } => {
                 let retry = self.with_glyph(Glyph::More, ["the SDK retries", "SDK retry", "SDK"]);
-                self.with_key(label.with(StyleRole::Title, retry), key, shows_key)
+                self.with_key_unless_on_arrow(label.with(StyleRole::Title, retry), key, row)
             }
             Payload::Lookup { .. } => {
                 let noun = &trace.task_of(message.agent).effect().noun;
@@ -292,22 +284,8 @@ impl Stage<'_> {
 
     fn event_label(&self, label: Label, event: EventKind) -> Label {
         let (role, glyph, forms): (_, _, &[&str]) = match event {
-            EventKind::Reported(report) => {
-                let (role, glyph) = reported(report);
-                let forms = match report {
-                    Report::UnknownEscalate => {
-                        ["unknown: asks a person", "reports: unknown", "unknown"].map(str::to_owned).into()
-                    }
-                    Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
-                    // An operation ID can take most of a narrow column.
-                    Report::Completed if self.operation_name(AgentId::default()).is_some() => {
-                        vec![report.to_string(), "done".to_owned()]
-                    }
-                    Report::Completed | Report::Failed => vec![report.to_string()],
-                };
-                return label.with(role, self.with_glyph(glyph, forms.iter().map(String::as_str)));
-            }
-            // The meaning of a timeout could be the answer to a question.
+            EventKind::Reported(report) => return self.with_report(label, report),
+            // The word "unknown" could give away the answer to a question.
             EventKind::TimedOut { .. } if self.scene.is_question => {
                 (StyleRole::Unknown, Glyph::TimedOut, &["timed out"])
             }
@@ -327,10 +305,75 @@ impl Stage<'_> {
         label.with(role, self.with_glyph(glyph, forms.iter().copied()))
     }
 
+    fn with_report(&self, label: Label, report: Report) -> Label {
+        let (role, glyph) = reported(report);
+        let forms = match report {
+            Report::UnknownEscalate => {
+                ["unknown: asks a person", "reports: unknown", "unknown"].map(str::to_owned).into()
+            }
+            Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
+            // An operation ID can take most of a narrow column.
+            Report::Completed if self.operation_name(AgentId::default()).is_some() => {
+                vec![report.to_string(), "done".to_owned()]
+            }
+            Report::Completed | Report::Failed => vec![report.to_string()],
+        };
+        label.with(role, self.with_glyph(glyph, forms.iter().map(String::as_str)))
+    }
+
     /// Puts a glyph before each form. As a last resort, the shortest goes without.
     pub(super) fn with_glyph<'f>(&self, glyph: Glyph, forms: impl IntoIterator<Item = &'f str>) -> Vec<String> {
         let forms: Vec<&str> = forms.into_iter().collect();
         let marked = forms.iter().map(|form| format!("{} {form}", self.scene.appearance.glyph(glyph)));
         marked.chain(forms.last().map(|form| (*form).to_owned())).collect()
+    }
+
+    /// An empty label.
+    pub(super) fn label(&self) -> Label {
+        Label::new(self.scene.appearance)
+    }
+
+    /// Adds a key as a chip. Successive keys alternate in colour.
+    pub(super) fn with_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
+        label.with_styled(rank, self.chip_style(key), self.chip_forms(key))
+    }
+
+    pub(super) fn chip_forms(&self, key: Key) -> impl Iterator<Item = String> {
+        let trace = self.scene.trace;
+        let name = key_name(trace, key);
+        // Users recognise the keys of their own client, so those are shown in full if they fit.
+        let is_from_real_client = trace.observed().is_some() && matches!(key, Key::Given(_));
+        let client_text = if is_from_real_client { Some(trace.key_text(key)) } else { None };
+        let full = client_text.filter(|text| width(text) <= FULL_KEY_MAX).map(|text| format!(" key {text} "));
+
+        let usual = [format!(" key {name} "), format!(" {name} ")];
+        let unpadded = if self.columns.is_for_phone { Some(name) } else { None };
+        full.into_iter().chain(usual).chain(unpadded)
+    }
+
+    pub(super) fn chip_style(&self, key: Key) -> Style {
+        // The colour alternates with this number.
+        let number = match key {
+            Key::Intent(args) => args.index(),
+            Key::Attempt(agent, number) => agent.index() + number as usize + 1,
+            Key::Run(agent, number) => agent.index() + usize::from(number) + 1,
+            Key::Given(id) => id.index(),
+        };
+        // A page that compares arguments uses the colour of odd keys for operation IDs, so odd keys change colour.
+        let clashes_with_ids = self.highlight == Highlight::Arguments && number % 2 == 1;
+        if clashes_with_ids {
+            self.scene.appearance.filled(StyleRole::Late)
+        } else {
+            self.scene.appearance.chip(number)
+        }
+    }
+}
+
+/// The words for a repeated turn, in which a later step fails and the agent runs its whole turn again. The trace
+/// records that as a crash and a restart, but `crashes` would mislead.
+pub(super) const fn turn_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static str]) {
+    match event {
+        EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["a later step fails", "step fails"]),
+        _ => (Glyph::Resumed, StyleRole::Title, &["the turn repeats", "repeats"]),
     }
 }

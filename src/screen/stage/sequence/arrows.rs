@@ -10,6 +10,9 @@
 //! ```
 //!
 //! The lanes are on the left. Labels stay to the right of them, and a line that crosses one passes behind it.
+//!
+//! A [`Lane`] is the whole vertical path, and a [`Track`] is the part of it that the clock has revealed. An `index` is
+//! that of a row of the diagram.
 
 mod horizontal;
 
@@ -29,6 +32,8 @@ use crate::widgets::lines::{capped_u16, put, time_left, write};
 const LABEL_COLUMNS: u16 = 12;
 /// The further columns for `agent 2:`.
 const AGENT_NAME_COLUMNS: u16 = 9;
+/// The distance between neighbouring lanes, and from the last lane to the labels.
+const LANE_PITCH: u16 = 2;
 
 /// The part of a lane that is drawn now.
 pub(super) struct Track<'a> {
@@ -56,7 +61,7 @@ pub(super) fn turns_at(trace: &Trace, message: &Message) -> Time {
 
 /// The part of a line to the right of the tracks that pass it.
 fn beside_tracks(line: Rect, passing: &[&Track<'_>]) -> Rect {
-    let x = passing.iter().map(|track| track.x + 2).max().unwrap_or(line.x + 1).min(line.right());
+    let x = passing.iter().map(|track| track.x + LANE_PITCH).max().unwrap_or(line.x + 1).min(line.right());
     Rect { x, width: line.right() - x, ..line }
 }
 
@@ -78,15 +83,15 @@ impl Stage<'_> {
             }
 
             // If a lane starts or ends in this row, the arrow has drawn its corner.
-            let turning = match row.and_then(|row| row.wire) {
+            let turning_lane = match row.and_then(|row| row.wire) {
                 Some(wire) if has_arrow => self.lane_of(wire),
                 _ => None,
             };
-            let turn_x = turning.map(|lane| self.track_x(lane));
+            let turn_x = turning_lane.map(|lane| self.track_x(lane));
             for track in passing.iter().filter(|track| Some(track.x) != turn_x) {
                 self.draw_track(frame, line, index, track);
             }
-            if let Some(lane) = turning {
+            if let Some(lane) = turning_lane {
                 self.draw_junction(frame, line.y, index, lane, &passing);
             }
         }
@@ -94,22 +99,30 @@ impl Stage<'_> {
 
     /// The part of a row of the In flight column that is free for words, if the row has neither an arrow nor a remark.
     pub(super) fn free_part(&self, index: usize) -> Option<Rect> {
-        self.diagram.rows.get(index).filter(|row| row.wire.is_none() && self.in_view().contains(&index))?;
+        let has_arrow = self.diagram.rows.get(index)?.wire.is_some();
+        if has_arrow || !self.in_view().contains(&index) {
+            return None;
+        }
+
         let tracks = self.tracks(|lane| self.track_x(lane));
         let passing: Vec<&Track<'_>> = tracks.iter().filter(|track| track.passes(index)).collect();
-        let is_free = self.remark(index, &passing).is_none();
-        is_free.then(|| beside_tracks(self.line_of(self.columns.in_flight_rows(), index), &passing))
+        if self.remark(index, &passing).is_some() {
+            return None;
+        }
+        Some(beside_tracks(self.line_of(self.columns.in_flight_rows(), index), &passing))
     }
 
-    /// Keeps a shared track unbroken in a row in which one of its lanes starts or ends.
+    /// Replaces the corner of `lane` with a tee (`┣`) if an overlapping lane continues below it. A corner (`┗`) would
+    /// cut that other lane in two.
     fn draw_junction(&self, frame: &mut Frame<'_>, y: u16, index: usize, lane: &Lane, passing: &[&Track<'_>]) {
         let x = self.track_x(lane);
-        let goes_on = |track: &&Track<'_>| track.x == x && track.lane != lane && track.end > index;
-        if passing.iter().any(goes_on) {
+        let overlaps_and_continues = |track: &&Track<'_>| track.x == x && track.lane != lane && track.end > index;
+        if passing.iter().any(overlaps_and_continues) {
             let appearance = self.scene.appearance;
             let is_departure = lane.top == Some(index);
-            // The line joins from the agent's side if a request leaves or a response lands.
-            let side = if is_departure == self.scene.trace.message(lane.message).is_outbound() { LEFT } else { RIGHT };
+            let goes_to_service = self.scene.trace.message(lane.message).is_outbound();
+            let (sender_side, receiver_side) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
+            let side = if is_departure { sender_side } else { receiver_side };
             let (role, stroke) = self.lane_style(lane);
             put(frame, (x, y), appearance.tee(stroke, side), 1, appearance.line_style(role));
         }
@@ -124,28 +137,30 @@ impl Stage<'_> {
 
     fn track_x(&self, lane: &Lane) -> u16 {
         let area = self.columns.in_flight;
-        // Lanes start a seventh of the way across, and are two columns apart.
-        let first = (area.width / 7).max(1);
-        let name = if self.has_full_agent_names() { AGENT_NAME_COLUMNS } else { 0 };
-        let last = area.width.saturating_sub(first + name + LABEL_COLUMNS + 2) / 2;
-        area.x + first + 2 * capped_u16(lane.track).min(last)
+        // Lanes start a seventh of the way across.
+        let indent = (area.width / 7).max(1);
+        let name_columns = if self.has_full_agent_names() { AGENT_NAME_COLUMNS } else { 0 };
+        let lane_columns = area.width.saturating_sub(indent + LANE_PITCH + name_columns + LABEL_COLUMNS);
+        let position = capped_u16(lane.track).min(lane_columns / LANE_PITCH);
+        area.x + indent + LANE_PITCH * position
     }
 
-    /// The lanes in view, at most one for each position and stretch of rows.
+    /// The revealed parts of the lanes in view. `x_of` gives the screen column of a lane.
     pub(super) fn tracks(&self, x_of: impl Fn(&Lane) -> u16) -> Vec<Track<'_>> {
         let in_view = self.in_view();
         let mut tracks: Vec<Track<'_>> = Vec::new();
         for lane in &self.diagram.lanes {
             let message = self.scene.trace.message(lane.message);
-            if !self.scene.shows_departure(message) || lane.bottom.is_some_and(|bottom| bottom < in_view.start) {
+            let ends_above_view = lane.bottom.is_some_and(|bottom| bottom < in_view.start);
+            if !self.scene.shows_departure(message) || ends_above_view {
                 continue;
             }
 
             let has_turned = lane.bottom.is_some_and(|bottom| self.has_turned(message, bottom));
-            let head = self.reach().max(lane.top.map_or(0, |top| top + 1));
             let end = match lane.bottom {
                 Some(bottom) if has_turned => bottom,
-                _ => head,
+                // The lane grows with the clock. Its `▼` is at least one row below its departure.
+                _ => self.reach().max(lane.row_below_departure()),
             };
             let x = x_of(lane);
 
@@ -163,10 +178,14 @@ impl Stage<'_> {
     /// Whether a message has left its lane towards the receiver, in row `bottom`. It may start to cross before the
     /// clock reaches that row, but only if no other event comes first.
     fn has_turned(&self, message: &Message, bottom: usize) -> bool {
-        // `front` is the first row that is not fully drawn yet.
-        let rows_between = self.diagram.rows.get(self.front..bottom).unwrap_or_default();
-        let is_next = rows_between.iter().all(|row| !row.is_event());
-        bottom < self.front || (is_next && turns_at(self.scene.trace, message) < self.scene.revealed_smoothly())
+        let first_unfinished_row = self.front;
+        if bottom < first_unfinished_row {
+            return true;
+        }
+
+        let rows_between = self.diagram.rows.get(first_unfinished_row..bottom).unwrap_or_default();
+        let is_next_event = rows_between.iter().all(|row| !row.is_event());
+        is_next_event && turns_at(self.scene.trace, message) < self.scene.revealed_smoothly()
     }
 
     pub(super) fn lane_style(&self, lane: &Lane) -> (StyleRole, Stroke) {
@@ -183,7 +202,7 @@ impl Stage<'_> {
         let (role, stroke) = self.lane_style(track.lane);
         let style = appearance.line_style(role);
         if track.lane.top == Some(index) {
-            // A copy branches off from its original.
+            // The network's copy of a request branches off from the arrow of the original.
             put(frame, (track.x, line.y), appearance.branch(stroke), 1, style);
             return;
         }
@@ -192,7 +211,7 @@ impl Stage<'_> {
         put(frame, (track.x, line.y), symbol, 1, style);
     }
 
-    /// How long a delayed message has been in flight.
+    /// The remark beside a lane in this row, such as `90 s in flight`.
     fn remark(&self, index: usize, passing: &[&Track<'_>]) -> Option<Label> {
         let track = self.track_with_remark(index, passing)?;
         let message = self.scene.trace.message(track.lane.message);
@@ -201,12 +220,18 @@ impl Stage<'_> {
         let age = time_left(duration);
 
         // In a game, the player can hold a message back. Any other slow message there has been released.
-        let forms = match (self.scene.held.contains(&message.id), self.scene.is_game) {
-            (true, _) if duration.is_zero() => vec!["held".to_owned()],
-            (true, _) => vec![format!("held for {age}"), "held".to_owned()],
-            (false, true) => vec![if track.has_turned { "was held" } else { "released" }.to_owned()],
-            (false, false) if duration.is_zero() => return None,
-            (false, false) => vec![format!("{age} in flight"), age],
+        let forms = if self.scene.held.contains(&message.id) {
+            if duration.is_zero() {
+                vec!["held".to_owned()]
+            } else {
+                vec![format!("held for {age}"), "held".to_owned()]
+            }
+        } else if self.scene.is_game {
+            vec![if track.has_turned { "was held" } else { "released" }.to_owned()]
+        } else if duration.is_zero() {
+            return None;
+        } else {
+            vec![format!("{age} in flight"), age]
         };
         Some(self.label().with(StyleRole::Late, forms))
     }
@@ -214,16 +239,16 @@ impl Stage<'_> {
     /// The track whose remark is in this row. Each delayed message takes the first free row beside its lane.
     fn track_with_remark<'t>(&self, index: usize, passing: &[&'t Track<'t>]) -> Option<&'t Track<'t>> {
         let mut taken_rows = Vec::new();
-        let mut departures = Vec::new();
+        let mut departure_times = Vec::new();
         for track in passing.iter().filter(|track| track.lane.is_delayed) {
             // Copies that left together share one remark, except in a game.
             let sent_at = self.scene.trace.message(track.lane.message).sent_at;
-            if departures.contains(&sent_at) && !self.scene.is_game {
+            if departure_times.contains(&sent_at) && !self.scene.is_game {
                 continue;
             }
-            departures.push(sent_at);
+            departure_times.push(sent_at);
 
-            let below_top = track.lane.top.map_or(0, |top| top + 1).max(self.top);
+            let below_top = track.lane.row_below_departure().max(self.top);
             let free_row = (below_top..=index).find(|row| {
                 let has_arrow = self.diagram.rows.get(*row).is_some_and(|row| row.wire.is_some());
                 !has_arrow && !taken_rows.contains(row)

@@ -25,6 +25,8 @@ use crate::widgets::lines::{capped_u16, put};
 pub(super) const ROOMY_FROM: u16 = 70;
 /// The columns around a time: a margin on both sides, and the `»` that appears while playback hurries through a wait.
 const MARGINS: u16 = 4;
+/// The column for the `»`, which even a narrow stage has.
+const HURRY_SIGN: u16 = 1;
 /// The columns of `.000`.
 const FRACTION: u16 = 4;
 /// A narrow stage shows the times of a run shorter than this as `0.125`. In whole seconds, many would read `00:00`.
@@ -34,11 +36,16 @@ const EVENTS_SAMPLED: usize = 64;
 
 /// The width of the times, with their margins. It does not depend on the part of a long run that is laid out.
 pub(super) fn width(diagram: &Diagram, scene: &Scene<'_>, stage_columns: u16) -> u16 {
-    let seconds = capped_u16(whole_seconds(scene.until).to_string().len());
+    let time_width = whole_seconds_width(scene);
     if stage_columns < ROOMY_FROM {
-        return seconds + 1;
+        return time_width + HURRY_SIGN;
     }
-    seconds + MARGINS + if needs_fractions(diagram, scene) { FRACTION } else { 0 }
+    time_width + MARGINS + if needs_fractions(diagram, scene) { FRACTION } else { 0 }
+}
+
+/// The width of the run's latest time without a fraction: 5 for `01:32`.
+fn whole_seconds_width(scene: &Scene<'_>) -> u16 {
+    capped_u16(whole_seconds(scene.until).to_string().len())
 }
 
 /// Whether the axis needs fractions of a second.
@@ -73,7 +80,7 @@ impl Stage<'_> {
     pub(super) fn draw_axis(&self, frame: &mut Frame<'_>, x: u16) {
         let appearance = self.scene.appearance;
         let gutter = self.columns.gutter();
-        let title = if gutter.width > 8 { "Timeline" } else { "Time" };
+        let title = if usize::from(gutter.width) > "Timeline".len() { "Timeline" } else { "Time" };
         // `Pane::Ladder` is this axis.
         let style = if self.scene.is_focused(Pane::Ladder) {
             appearance.filled(StyleRole::Key)
@@ -83,21 +90,23 @@ impl Stage<'_> {
         put(frame, (gutter.x, gutter.y - 1), title, gutter.width.into(), style);
 
         let past = appearance.style(StyleRole::Dim);
-        let reach = self.reach();
-        let mut previous = None;
-        for (index, row) in self.rows().take_while(|(index, _)| *index <= reach) {
-            let is_new = previous.is_none_or(|previous| self.time_text(previous) != self.time_text(row.at));
+        let last_reached_row = self.reach();
+        let mut last_shown_time = None;
+        for (index, row) in self.rows().take_while(|(index, _)| *index <= last_reached_row) {
+            // Events that share a time show it once, but the start of an attempt shows it again.
+            let is_new_time = last_shown_time.is_none_or(|shown| self.time_text(shown) != self.time_text(row.at));
             let time = match row.kind {
-                RowKind::Event if is_new || row.starts_attempt() => Some(row.at),
+                RowKind::Event if is_new_time || row.starts_attempt() => Some(row.at),
                 RowKind::Wait(wait) => wait.round_time,
                 RowKind::Event | RowKind::Filler => None,
             };
             if let Some(time) = time.filter(|time| *time <= self.scene.revealed()) {
                 self.draw_time(frame, index, time, past);
-                previous = Some(time);
+                last_shown_time = Some(time);
             }
-            // The margin above the first event is no part of the run.
-            if previous.is_some() || row.kind != RowKind::Filler {
+
+            let is_top_margin = last_shown_time.is_none() && row.kind == RowKind::Filler;
+            if !is_top_margin {
                 let stroke = if row.wait().is_some() { Stroke::Dashed } else { Stroke::Heavy };
                 put(frame, (x, self.line_of(gutter, index).y), appearance.stroke_of(stroke, UP | DOWN), 1, past);
             }
@@ -115,8 +124,9 @@ impl Stage<'_> {
             return;
         }
         let time = self.time_text(self.scene.world.at);
-        let state = if self.scene.is_hurried { appearance.hurry() } else { " " };
-        let text = if self.gutter_margin() > 0 { format!(" {time} {state}") } else { format!("{time}{state}") };
+        let hurry_sign = if self.scene.is_hurried { appearance.hurry() } else { " " };
+        let text =
+            if self.gutter_margin() > 0 { format!(" {time} {hurry_sign}") } else { format!("{time}{hurry_sign}") };
         put(frame, (line.x, line.y), &text, line.width.into(), appearance.line_style(StyleRole::Cursor));
         put(frame, (x, line.y), appearance.glyph(Glyph::OnItsWay), 1, appearance.style(StyleRole::Title));
     }
@@ -134,10 +144,9 @@ impl Stage<'_> {
         }
     }
 
-    /// A time with the precision of the axis.
+    /// A time with the precision that the gutter has room for: `00:01.250`, `1.250` or `00:01`.
     pub(super) fn time_text(&self, at: Time) -> String {
-        let seconds_columns = capped_u16(whole_seconds(self.scene.until).to_string().len());
-        if self.columns.gutter().width >= seconds_columns + MARGINS + FRACTION {
+        if self.columns.gutter().width >= whole_seconds_width(self.scene) + MARGINS + FRACTION {
             return at.to_string();
         }
         let is_short = self.scene.until < SECONDS_ONLY_BELOW && at < SECONDS_ONLY_BELOW;
@@ -147,7 +156,9 @@ impl Stage<'_> {
         whole_seconds(at).to_string()
     }
 
+    /// The blank columns before a time: one, or none on a narrow stage.
     pub(super) fn gutter_margin(&self) -> u16 {
-        u16::from(self.columns.gutter().width > capped_u16(whole_seconds(self.scene.until).to_string().len()) + 1)
+        let has_margins = self.columns.gutter().width > whole_seconds_width(self.scene) + HURRY_SIGN;
+        has_margins.into()
     }
 }

@@ -1,7 +1,13 @@
 //! The rows of a real client's tool call: its tool, and the arguments that it sent.
 //!
-//! A retry shows only the arguments that changed. Each text is a [`Label`] with several *forms*, of which the longest
-//! that fits is drawn.
+//! A call takes two rows. A retry, which has `previous` arguments, shows only what changed:
+//!
+//! | Row | First call | Retry |
+//! |---|---|---|
+//! | [`Stage::call_label`] | `create_charge` | `≠ changes description` |
+//! | [`Stage::arguments_label`] | `acme $49.00` | `"Invoice for March"` |
+//!
+//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,15 +32,15 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let Some(previous) = previous else {
             let (tool, _) = trace.tool_call_of(agent);
-            // MCP clients put the server's name before the tool's.
-            let own_name = tool.rsplit_once("__").map(|(_, name)| name.to_owned());
+            // MCP clients put the server's name before the tool's, as in `billing__create_charge`.
+            let without_server = tool.rsplit_once("__").map(|(_, name)| name.to_owned());
             return label.with(
                 StyleRole::Text,
-                [tool.clone()].into_iter().chain(abbreviations(appearance, &own_name.unwrap_or(tool))),
+                [tool.clone()].into_iter().chain(abbreviations(appearance, &without_server.unwrap_or(tool))),
             );
         };
         let label = label.with(StyleRole::Title, self.with_glyph(Glyph::Differs, ["changes"]));
-        changes(trace.args(previous), trace.args(args)).iter().fold(label, |label, change| {
+        changed_arguments(trace.args(previous), trace.args(args)).iter().fold(label, |label, change| {
             label.with_optional(Rank::High, StyleRole::Title, abbreviations(appearance, &change.name))
         })
     }
@@ -45,13 +51,13 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let args = trace.args(args);
         let values: Vec<Vec<String>> = match previous {
-            Some(previous) => changes(trace.args(previous), args)
+            Some(previous) => changed_arguments(trace.args(previous), args)
                 .iter()
                 .map(|change| distinct(appearance, change.new.as_deref().unwrap_or("left out"), change.old.as_deref()))
                 .collect(),
             None => Argument::all(trace.task_of(agent).effect(), args)
                 .iter()
-                .map(|it| argument_forms(appearance, it))
+                .map(|argument| argument_forms(appearance, argument))
                 .collect(),
         };
         values.into_iter().fold(self.label(), |label, forms| label.with_optional(Rank::High, StyleRole::Text, forms))
@@ -65,7 +71,7 @@ struct ChangedArgument {
     new: Option<String>,
 }
 
-fn changes(previous: &Args, args: &Args) -> Vec<ChangedArgument> {
+fn changed_arguments(previous: &Args, args: &Args) -> Vec<ChangedArgument> {
     let [old, new] = [previous, args].map(flattened);
     let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     let changed = names.into_iter().filter(|name| old.get(*name) != new.get(*name)).take(FIELDS_MAX);
@@ -74,7 +80,8 @@ fn changes(previous: &Args, args: &Args) -> Vec<ChangedArgument> {
         .collect()
 }
 
-/// The arguments by name, with those of an object listed one by one.
+/// The arguments by name. The fields of an object are listed one by one, so `{"card": {"id": 7}}` gives `card.id`. An
+/// MCP call wraps its own arguments in an object called `arguments`, whose fields get no prefix.
 fn flattened(args: &Args) -> BTreeMap<String, String> {
     let field = |name: &str, value| (Text::new(name).to_string(), quoted(name, value, args));
     let mut fields = BTreeMap::new();
@@ -103,13 +110,15 @@ pub(super) fn quoted(name: &str, value: &Value, call: &Args) -> String {
     if value.is_string() { format!("\"{text}\"") } else { text }
 }
 
-/// The forms of a text. The shortened ones start near its first difference from `other`, so that they show it.
+/// The forms of a text, longest first. The shortened forms keep its first difference from `other` visible: beside "will
+/// arrive on Monday", "will arrive on Tuesday" becomes "…Tuesday".
 pub(super) fn distinct(appearance: Appearance, text: &str, other: Option<&str>) -> Vec<String> {
     /// A difference within this many bytes of the start is visible in every form.
     const NEAR_START: usize = 6;
 
     let pairs = text.chars().zip(other.unwrap_or_default().chars());
-    let common_bytes: usize = pairs.take_while(|(own, other)| own == other).map(|(own, _)| own.len_utf8()).sum();
+    let common_bytes: usize =
+        pairs.take_while(|(left, right)| left == right).map(|(shared, _)| shared.len_utf8()).sum();
     let mut forms = abbreviations(appearance, text);
     if common_bytes <= NEAR_START || other == Some(text) {
         return forms;

@@ -1,8 +1,14 @@
 //! The positions of the stage's columns, and their borders and titles.
 //!
-//! From the left, they are the *gutter* with the times, Agent, In flight, Ledger and, in some runs, Person.
-//! [`Columns::new`] is the usual layout. Constants that end in `_COLUMNS` are widths in terminal cells, and those that
-//! end in `_FROM` are the widths from which a rule applies.
+//! ```text
+//! Timeline ╭ Agent ─────╮  In flight  ╭ Ledger ─────╮ ╭ Person ──╮
+//!  00:00   │ attempt 1  ├─── req 1 ──▶│▌ ch_1 $49   │ │          │
+//!          ╰────────────╯             ╰─────────────╯ ╰──────────╯
+//!  gutter                                              in some runs
+//! ```
+//!
+//! [`Columns::new`] is the usual layout, and three other constructors vary it. Widths are in terminal cells. A constant
+//! that ends in `_FROM` is the width from which a rule applies.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -20,36 +26,41 @@ use crate::widgets::pane::Border;
 
 /// The width from which text keeps its distance from the right border too.
 const PADDED_FROM: u16 = 34;
-/// The columns that a title takes on a top border.
-const TITLE_COLUMNS: u16 = 13;
+/// The cells that a title takes on a top border.
+const TITLE_WIDTH: u16 = 13;
 
 /// The width from which every run has the same columns, which have room for the model's words and for large keys.
-const UNIFORM_FROM: u16 = 100;
+const WIDE_STAGE_FROM: u16 = 100;
 /// The width of an Agent column that holds `model reads "Error: timed out"`.
-const WORDING_COLUMNS: u16 = 33;
+const WORDING_WIDTH: u16 = 33;
 /// The least width that In flight and Ledger keep together, if the Agent column widens to quote the model's call, or to
 /// show the record of a pinned key.
 const BESIDE_WORDING_MIN: u16 = 38;
 const BESIDE_RECORD_MIN: u16 = 27;
 /// The width of an In flight column that holds a large key with both ends of its arrow.
 pub(super) const CARD_LANE_COLUMNS: u16 = 31;
-/// The width of a Ledger column that holds `ch_2 $49 DUPLICATE 00:33`, and what the Agent column keeps beside it.
-const DUPLICATE_COLUMNS: u16 = 28;
-const AGENT_COLUMNS_MIN: u16 = 24;
+/// The width of a Ledger column that holds `ch_2 $49 DUPLICATE 00:33`.
+const DUPLICATE_WIDTH: u16 = 28;
+/// The Agent column does not shrink below this width to make room for a duplicate.
+const AGENT_WIDTH_MIN: u16 = 24;
+/// On a wide stage, the Ledger column may shrink to this width to make room for the model's words.
+const WIDE_STAGE_LEDGER_WIDTH_MIN: u16 = DUPLICATE_WIDTH - 2;
 /// Each effect draws a bar (`▌`) down the left of the Ledger column. From this width, the text leaves room for all
 /// bars. In a narrower column, it starts directly after the bars so far.
 const FIXED_BARS_FROM: u16 = 26;
 /// The width of a Ledger column that has room for a third bar.
 const THREE_BARS_FROM: u16 = 44;
 
-/// The fewest and the most columns of the person, and what the others need together with the time axis.
-const PERSON_COLUMNS: std::ops::RangeInclusive<u16> = 13..=28;
+const PERSON_WIDTH: std::ops::RangeInclusive<u16> = 13..=28;
+/// There is no Person column unless this width remains for the gutter and the other columns.
 const BESIDE_PERSON_MIN: u16 = 45;
 
-/// On a phone: the widths that hold `harness 8C4B` to `harness resends 8C4B`, `─ req 1 ▶`, and `ch_1  00:02`.
-const PHONE_AGENT_COLUMNS: std::ops::RangeInclusive<u16> = 15..=23;
-const PHONE_IN_FLIGHT_COLUMNS: u16 = 10;
-const PHONE_LEDGER_COLUMNS: u16 = 14;
+/// From the width of `harness 8C4B` to that of `harness resends 8C4B`.
+const PHONE_AGENT_WIDTH: std::ops::RangeInclusive<u16> = 15..=23;
+/// Holds `─ req 1 ▶`.
+const PHONE_IN_FLIGHT_WIDTH: u16 = 10;
+/// Holds `ch_1  00:02`.
+const PHONE_LEDGER_WIDTH: u16 = 14;
 
 /// The areas include the borders.
 #[derive(Clone, Copy, Debug)]
@@ -65,59 +76,69 @@ pub(crate) struct Columns {
 }
 
 impl Columns {
-    pub(crate) fn new(area: Rect, gutter_columns: u16) -> Self {
-        let [_, rest] = split(area, gutter_columns);
-        let is_uniform = area.width >= UNIFORM_FROM;
-        let in_flight_columns =
-            if is_uniform { CARD_LANE_COLUMNS.max(rest.width * 10 / 32) } else { rest.width * 9 / 32 };
-        let sides = rest.width.saturating_sub(in_flight_columns);
-        let agent_columns = if is_uniform {
-            (sides / 2).max(WORDING_COLUMNS.min(sides.saturating_sub(DUPLICATE_COLUMNS - 2)))
+    /// The usual layout. In flight takes nearly a third of the width, and Agent and Ledger share the rest.
+    pub(crate) fn new(area: Rect, gutter_width: u16) -> Self {
+        let [_, rest] = split(area, gutter_width);
+        let is_wide = area.width >= WIDE_STAGE_FROM;
+        let in_flight_width = if is_wide { CARD_LANE_COLUMNS.max(rest.width * 10 / 32) } else { rest.width * 9 / 32 };
+
+        let agent_and_ledger = rest.width.saturating_sub(in_flight_width);
+        let agent_width = if is_wide {
+            // Agent gets half, or more if the model's words need it and Ledger can spare it.
+            let available = agent_and_ledger.saturating_sub(WIDE_STAGE_LEDGER_WIDTH_MIN);
+            (agent_and_ledger / 2).max(WORDING_WIDTH.min(available))
         } else {
-            sides.div_ceil(2).min(sides.saturating_sub(DUPLICATE_COLUMNS).max(AGENT_COLUMNS_MIN))
+            // Agent gets half, or less if Ledger needs the room to show a duplicate.
+            let available = agent_and_ledger.saturating_sub(DUPLICATE_WIDTH);
+            agent_and_ledger.div_ceil(2).min(available.max(AGENT_WIDTH_MIN))
         };
 
-        let [agent, rest] = split(rest, agent_columns);
-        let [in_flight, ledger] = split(rest, in_flight_columns);
+        let [agent, rest] = split(rest, agent_width);
+        let [in_flight, ledger] = split(rest, in_flight_width);
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: false }
     }
 
     /// The columns for a run that quotes the model. The Agent column takes room from the others, if they can spare it.
-    pub(super) fn for_wording(area: Rect, gutter_columns: u16, has_record: bool) -> Self {
-        let usual = Self::new(area, gutter_columns);
-        let [_, rest] = split(area, gutter_columns);
-        let beside = if has_record { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
-        let agent_columns = WORDING_COLUMNS.min(rest.width.saturating_sub(beside));
-        if agent_columns <= usual.agent.width || area.width >= UNIFORM_FROM {
+    pub(super) fn for_wording(area: Rect, gutter_width: u16, has_record: bool) -> Self {
+        let usual = Self::new(area, gutter_width);
+        let [_, rest] = split(area, gutter_width);
+        let others_width_min = if has_record { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
+        let agent_width = WORDING_WIDTH.min(rest.width.saturating_sub(others_width_min));
+        if agent_width <= usual.agent.width || area.width >= WIDE_STAGE_FROM {
             return usual;
         }
 
-        let [agent, rest] = split(rest, agent_columns);
+        let [agent, rest] = split(rest, agent_width);
+        // In flight gets a little under half of what remains.
         let [in_flight, ledger] = split(rest, rest.width * 14 / 32);
         Self { agent, in_flight, ledger, ..usual }
     }
 
     /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart.
-    pub(super) fn for_phone(area: Rect, gutter_columns: u16, has_wording: bool) -> Self {
-        let [_, rest] = split(area, gutter_columns);
-        // With one more column, `req 2` fits beside the vertical line of a slow message. If the Agent column quotes the
-        // model, it needs that column more.
-        let in_flight_columns = PHONE_IN_FLIGHT_COLUMNS + u16::from(!has_wording);
-        let spare = rest.width.saturating_sub(in_flight_columns + PHONE_LEDGER_COLUMNS);
-        let [agent, rest] = split(rest, spare.clamp(*PHONE_AGENT_COLUMNS.start(), *PHONE_AGENT_COLUMNS.end()));
-        let [in_flight, ledger] = split(rest, rest.width.saturating_sub(PHONE_LEDGER_COLUMNS));
+    pub(super) fn for_phone(area: Rect, gutter_width: u16, quotes_model: bool) -> Self {
+        let [_, rest] = split(area, gutter_width);
+        // With one more cell, `req 2` fits beside the vertical line of a slow message. If the Agent column quotes the
+        // model, it needs that cell more.
+        let in_flight_width = if quotes_model { PHONE_IN_FLIGHT_WIDTH } else { PHONE_IN_FLIGHT_WIDTH + 1 };
+        let spare = rest.width.saturating_sub(in_flight_width + PHONE_LEDGER_WIDTH);
+        let [agent, rest] = split(rest, spare.clamp(*PHONE_AGENT_WIDTH.start(), *PHONE_AGENT_WIDTH.end()));
+        let [in_flight, ledger] = split(rest, rest.width.saturating_sub(PHONE_LEDGER_WIDTH));
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: true }
     }
 
     /// The columns with one for a person on the right, if there is room for it.
-    pub(super) fn with_person(area: Rect, gutter_columns: u16) -> Option<Self> {
-        let person_columns = (area.width * 7 / 32).clamp(*PERSON_COLUMNS.start(), *PERSON_COLUMNS.end());
-        // The gap holds the arrow with which the person reads the ledger.
+    pub(super) fn with_person(area: Rect, gutter_width: u16) -> Option<Self> {
+        let person_width = (area.width * 7 / 32).clamp(*PERSON_WIDTH.start(), *PERSON_WIDTH.end());
+        // The gap holds the arrow with which the person reads the ledger. It grows by 2 cells for every 100.
         let gap = 1 + area.width / 100 * 2;
-        let others = area.width.checked_sub(person_columns + gap).filter(|others| *others >= BESIDE_PERSON_MIN)?;
-        let [others, rest] = split(area, others);
+        let others_width = area.width.saturating_sub(person_width + gap);
+        if others_width < BESIDE_PERSON_MIN {
+            return None;
+        }
+
+        let [others, rest] = split(area, others_width);
         let [_, person] = split(rest, gap);
-        Some(Self { area, person: Some(person), ..Self::new(others, gutter_columns) })
+        Some(Self { area, person: Some(person), ..Self::new(others, gutter_width) })
     }
 
     /// The rows between the borders, across the whole stage.
@@ -133,12 +154,14 @@ impl Columns {
         text_area(self.agent)
     }
 
-    /// The columns at the left of the Ledger pane that can hold the bars of effects.
+    /// The strip at the left of the Ledger column that holds the bars of effects.
     pub(super) fn effect_bars(&self) -> Rect {
-        split(self.ledger.inner(Margin::new(1, 1)), if self.ledger.width >= THREE_BARS_FROM { 3 } else { 2 })[0]
+        let bars_max = if self.ledger.width >= THREE_BARS_FROM { 3 } else { 2 };
+        let [bars, _] = split(self.ledger.inner(Margin::new(1, 1)), bars_max);
+        bars
     }
 
-    /// The text of the Ledger pane, in rows at which there are this many effects.
+    /// The area for the Ledger's text, in rows that have a bar for each of this many `effects`.
     pub(super) fn ledger_text(&self, effects: usize) -> Rect {
         let bars = self.effect_bars().width;
         let indent =
@@ -147,9 +170,10 @@ impl Columns {
         text.inner(Margin::new(self.ledger_padding(), 0))
     }
 
-    /// The blank columns on either side of the Ledger pane's text.
+    /// The blank cells on either side of the Ledger's text: one or none.
     pub(super) fn ledger_padding(&self) -> u16 {
-        u16::from(self.ledger.width >= DUPLICATE_COLUMNS + 2)
+        let has_two_spare_cells = self.ledger.width >= DUPLICATE_WIDTH + 2;
+        has_two_spare_cells.into()
     }
 
     pub(crate) const fn in_flight_rows(&self) -> Rect {
@@ -162,7 +186,7 @@ impl Columns {
         for (pane, title, area) in [(Pane::Agent, "Agent", self.agent), (Pane::Ledger, "Ledger", self.ledger)] {
             Border { is_highlighted: scene.is_focused(pane), ..Border::new(appearance, title) }.draw(frame, area);
         }
-        if scene.is_focused(Pane::Wire) && self.in_flight.width >= TITLE_COLUMNS {
+        if scene.is_focused(Pane::Wire) && self.in_flight.width >= TITLE_WIDTH {
             let title = format!(" {} In flight ", appearance.glyph(Glyph::Chosen));
             centered(frame, self.in_flight, &title, appearance.filled(StyleRole::Key));
         } else {
@@ -182,13 +206,13 @@ impl Columns {
             [format!("{arrow} {counted} earlier"), format!("{arrow} {count} earlier"), format!("{arrow} {count}")]
         };
         if attempts > 0 {
-            note(frame, self.agent, scene.appearance, &forms(counted(attempts, "attempt"), attempts));
+            write_on_top_border(frame, self.agent, scene.appearance, &forms(counted(attempts, "attempt"), attempts));
         } else {
-            note(frame, self.agent, scene.appearance, &[format!("{arrow} earlier"), arrow.to_owned()]);
+            write_on_top_border(frame, self.agent, scene.appearance, &[format!("{arrow} earlier"), arrow.to_owned()]);
         }
         if effects > 0 {
             let counted = scene.trace.scenario().task.effect().counted(effects);
-            note(frame, self.ledger, scene.appearance, &forms(counted, effects));
+            write_on_top_border(frame, self.ledger, scene.appearance, &forms(counted, effects));
         }
     }
 
@@ -199,29 +223,32 @@ impl Columns {
     }
 }
 
+/// The inside of a column's border, less one cell on the left and, in a wide column, one on the right.
 pub(crate) fn text_area(column: Rect) -> Rect {
     let inside = column.inner(Margin::new(1, 1));
-    let padding = 1 + u16::from(column.width >= PADDED_FROM);
+    let padding = if column.width >= PADDED_FROM { 2 } else { 1 };
     Rect { x: inside.x + 1, width: inside.width.saturating_sub(padding), ..inside }
 }
 
 /// Writes the first form that fits at the right end of a column's top border.
-fn note(frame: &mut Frame<'_>, column: Rect, appearance: Appearance, forms: &[String]) {
-    let room = usize::from(column.width.saturating_sub(TITLE_COLUMNS));
+fn write_on_top_border(frame: &mut Frame<'_>, column: Rect, appearance: Appearance, forms: &[String]) {
+    let room = usize::from(column.width.saturating_sub(TITLE_WIDTH));
     if let Some(text) = first_fitting(forms, room) {
-        let x = column.right() - 3 - capped_u16(width(text));
+        let corner_x = column.right() - 1;
+        let padded_width = capped_u16(width(text)) + 2;
+        let x = corner_x - padded_width;
         put(frame, (x, column.y), &format!(" {text} "), room + 2, appearance.style(StyleRole::Text));
     }
 }
 
-/// A question mark in the middle of an area, as large as fits.
+/// Draws a question mark in the middle of an area, in the largest font that takes at most half of the height.
 pub(crate) fn draw_question_mark(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
-    let below = |rows: u16| skip_rows(area, usize::from(area.height.saturating_sub(rows) / 2));
+    let centered_area = |rows: u16| skip_rows(area, usize::from(area.height.saturating_sub(rows) / 2));
     let style = appearance.style(StyleRole::Unknown);
     match [FULL, QUARTER].into_iter().find(|font| 2 * font.height <= area.height && font.width <= area.width) {
         Some(font) if !appearance.ascii => {
-            letters::draw_centered(frame, below(font.height), appearance, font, "?", style);
+            letters::draw_centered(frame, centered_area(font.height), appearance, font, "?", style);
         }
-        _ => centered(frame, below(1), "?", style),
+        _ => centered(frame, centered_area(1), "?", style),
     }
 }

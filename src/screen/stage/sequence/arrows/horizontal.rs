@@ -1,8 +1,18 @@
 //! The horizontal part of a message's path. It grows as the message travels, and carries its label along.
 //!
-//! A quick message crosses the *whole* column in one row. A slow one has two horizontal parts: its *departure* from the
-//! sender to a vertical lane, and its *landing* from that lane to the receiver. `span` is one row of the In flight
-//! column, and `label_area` is the part of it to the right of the lanes.
+//! A quick message crosses the whole In flight column in one row. A slow one has two horizontal parts, which a vertical
+//! *lane* joins:
+//!
+//! ```text
+//! ┝━━┓ req 1 no key   │   `Wire::Departure`: from the sender to the lane, with the label beside the line
+//! ├──┃─ req 2 no key ▶│   `Wire::Whole`: a quick message, with the label inside the line
+//! │  ┃ × response lost┤   `Wire::Whole`: a lost message stops short of its receiver
+//! │  ┗━━ request 1 ━━▶│   `Wire::Landing`: from the lane to the receiver
+//!  └───── span ──────┘
+//!      └ label_area ─┘    the part of the row to the right of the lanes
+//! ```
+//!
+//! An *outbound* message goes right, from the agent to the service. A *copy* is a request that the network duplicates.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -24,6 +34,9 @@ use crate::widgets::pane::fill;
 /// The width of a label's area from which some of the line always stays visible beside the label.
 const LINE_BESIDE_LABEL_FROM: u16 = 20;
 
+/// A label inside a line has a space on either side.
+const LABEL_PADDING: u16 = 2;
+
 /// The progress of a line that is fully drawn.
 const COMPLETE: u64 = 1_000;
 
@@ -34,7 +47,7 @@ struct Segment {
     /// The symbols at `from` and at `to`, such as `├` and `▶`.
     tail: &'static str,
     head: &'static str,
-    /// Whether the message is lost. Its label says so at once, and so does its head.
+    /// A lost message has its final head (`×`) from the start. Any other has an arrowhead while it travels.
     is_lost: bool,
     /// How much of it is drawn, in thousandths.
     progress: u64,
@@ -42,8 +55,15 @@ struct Segment {
     stroke: Stroke,
 }
 
+impl Segment {
+    /// Scales a distance by the progress: halfway, 10 cells become 5.
+    fn travelled_part_of(&self, cells: u16) -> u16 {
+        u16::try_from(u64::from(cells) * self.progress / COMPLETE).unwrap_or(cells)
+    }
+}
+
 impl Stage<'_> {
-    /// Draws the row's arrow, with its label inside `label_area`. Returns whether there is one yet.
+    /// Draws the arrow of the diagram's row `index`, and returns whether there was an arrow to draw.
     pub(super) fn draw_horizontal(
         &self,
         frame: &mut Frame<'_>,
@@ -54,150 +74,157 @@ impl Stage<'_> {
     ) -> bool {
         let (Some(wire), Some(id)) = (row.wire, self.diagram.message_in(row)) else { return false };
         let message = self.scene.trace.message(id);
-        let is_drawn = match wire {
-            Wire::Landing(_) => self.has_turned(message, index),
-            // It appears once it has moved, or the clock has reached its row.
-            Wire::Whole(_) => {
-                turns_at(self.scene.trace, message) < self.scene.revealed_smoothly() || row.at <= self.scene.revealed()
-            }
-            Wire::Departure(_) => true,
-        };
-        if !is_drawn || !self.scene.shows_departure(message) || self.is_withheld(message) {
+        if !self.is_arrow_visible(message, wire, index, row) {
             return false;
         }
 
         let segment = match wire {
-            Wire::Whole(_) => self.whole(span, label_area, message),
-            Wire::Departure(lane) => self.departure(span, message, lane),
-            Wire::Landing(lane) => self.landing(span, message, lane),
+            Wire::Whole(_) => self.whole_segment(span, label_area, message),
+            Wire::Departure(lane) => self.departure_segment(span, message, lane),
+            Wire::Landing(lane) => self.landing_segment(span, message, lane),
         };
 
-        let has_sender = row.agent.is_some_and(|cell| cell.agent == message.agent);
-        let is_lost = message.arrives_at().is_none();
-        // A request's departure ends at its lane, so its label stands beside the line: `┝━━┓ req 1`.
-        let is_beside = segment.from.max(segment.to) < label_area.x;
-        let mut taken = if is_beside { 0 } else { self.columns_around_label(message, &segment, label_area) };
-        let mut label = self.message_label(message, wire, segment.role, has_sender).whole_or_nothing();
-        if !is_lost {
+        // A request's departure ends at its lane, so its label is beside the line: `┝━━┓ req 1`.
+        let is_label_beside_line = segment.from.max(segment.to) < label_area.x;
+        let mut reserved_columns =
+            if is_label_beside_line { 0 } else { self.columns_around_label(message, &segment, label_area) };
+        let row_shows_agent = row.agent.is_some_and(|cell| cell.agent == message.agent);
+        let mut label = self.message_label(message, wire, segment.role, row_shows_agent).whole_or_nothing();
+
+        // The causes of the outcome are numbered on the stage. The number is usually part of the label. For a lost
+        // message, it goes in the gap between the end of the line and the receiver.
+        if message.arrives_at().is_some() {
             label = self.numbered(label, index, Pane::Wire);
         } else if let Some(number) = self.number_in(index, Pane::Wire) {
-            // The number refers to the list of the outcome's causes. A lost message's line stops short, which leaves
-            // room for it.
             let x = if message.is_outbound() { span.right() - NUMBER_COLUMNS } else { span.x };
-            put(
-                frame,
-                (x, span.y),
-                &format!(" {number} "),
-                NUMBER_COLUMNS.into(),
-                self.scene.appearance.filled(StyleRole::Late),
-            );
-            taken += NUMBER_COLUMNS;
+            let style = self.scene.appearance.filled(StyleRole::Late);
+            put(frame, (x, span.y), &format!(" {number} "), NUMBER_COLUMNS.into(), style);
+            reserved_columns += NUMBER_COLUMNS;
         }
-        let label = label.fit(label_area.width.saturating_sub(taken));
 
-        if is_beside {
+        let label = label.fit(label_area.width.saturating_sub(reserved_columns));
+        if is_label_beside_line {
             self.draw_segment(frame, span.y, &segment, segment.to);
             write(frame, label_area, &label.line());
         } else {
             self.draw_labelled(frame, label_area, &segment, label);
         }
         if let (Wire::Whole(_), Payload::Request { copy_of: Some(original), .. }) = (wire, message.payload) {
-            self.draw_branch(frame, index, original, &segment);
+            self.join_copy_to_original(frame, index, original, &segment);
         }
         true
     }
 
+    fn is_arrow_visible(&self, message: &Message, wire: Wire, index: usize, row: &Row) -> bool {
+        let has_started = match wire {
+            Wire::Departure(_) => true,
+            Wire::Landing(_) => self.has_turned(message, index),
+            Wire::Whole(_) => {
+                let has_moved = turns_at(self.scene.trace, message) < self.scene.revealed_smoothly();
+                has_moved || row.at <= self.scene.revealed()
+            }
+        };
+        // A request is withheld if its key would give away the answer to a lesson's question.
+        has_started && self.scene.shows_departure(message) && !self.is_withheld(message)
+    }
+
     /// The columns of `label_area` that a label inside its line has to leave free.
     fn columns_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
-        const PADDING: u16 = 2;
         const VISIBLE_LINE: u16 = 2;
 
         // The name of a lost message, a resend or a copy needs all the room.
         let has_long_name = message.arrives_at().is_none() || names::is_repeat(self.scene.trace, message.id);
-        let mut columns = PADDING;
+        let mut columns = LABEL_PADDING;
         if label_area.width >= LINE_BESIDE_LABEL_FROM && !has_long_name {
             columns += VISIBLE_LINE;
         }
         if message.is_outbound() {
-            // The head, and everything up to the tail. The head of a message to the agent is outside the area.
-            columns += 1 + (segment.from + 1).saturating_sub(label_area.x);
+            // The head of an outbound arrow is in the area. The tail may be there too, as that of a copy is.
+            let head = 1;
+            let up_to_tail = (segment.from + 1).saturating_sub(label_area.x);
+            columns += head + up_to_tail;
         }
         if is_connection_refusal(message) {
-            // Its line starts within the column.
+            // The tail is in the area's last cell, and not on the Ledger's border.
             columns += 1;
         }
         columns
     }
 
     /// The line of a quick or a lost message. It is dashed if the message is *unseen*: only one end was recorded.
-    fn whole(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
+    fn whole_segment(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
         let appearance = self.scene.appearance;
         let trace = self.scene.trace;
         let is_unseen = trace.is_unseen(message.id);
         let stroke = if is_unseen { Stroke::Dashed } else { Stroke::Light };
-        let mut segment = Segment {
-            from: self.sender_x(message),
-            to: receiver_x(span, message),
-            tail: appearance.tee(stroke, direction(message)),
-            head: self.head(message),
-            is_lost: message.arrives_at().is_none(),
-            progress: COMPLETE,
-            role: self.message_role(message),
-            stroke,
+        let role = self.message_role(message);
+        let tail_on_border = appearance.tee(stroke, direction(message));
+        let receiver_x = receiver_x(span, message);
+
+        let Some(arrival) = message.arrives_at() else {
+            // A message that never arrives travels for half the usual latency, and stops short of its receiver.
+            let travel_time = SimDuration::ms(trace.scenario().network.latency.as_ms() / 2);
+            let short_by = span.width / 4;
+            return Segment {
+                from: self.sender_x(message),
+                to: if message.is_outbound() { receiver_x - short_by } else { label_area.x.max(receiver_x + short_by) },
+                tail: tail_on_border,
+                head: appearance.glyph(if is_unseen { Glyph::Unsure } else { Glyph::Lost }),
+                is_lost: true,
+                progress: self.progress(message.sent_at, (message.sent_at + travel_time).min(self.scene.until)),
+                role,
+                stroke,
+            };
         };
 
-        if let Some(arrival) = message.arrives_at() {
-            segment.progress = self.progress(turns_at(self.scene.trace, message), arrival);
-            if is_unseen {
-                segment.from = if message.is_outbound() { span.x } else { span.right() - 1 };
-                segment.tail = appearance.glyph(Glyph::Unsure);
-            } else if is_connection_refusal(message) {
-                // The error does not come from the service.
-                segment.from = span.right() - 1;
-                segment.tail = appearance.stroke_of(stroke, LEFT | RIGHT);
-            } else if matches!(message.payload, Payload::Request { copy_of: Some(_), .. }) {
-                // The network makes a copy, not the agent.
-                segment.from = (label_area.x - 1).max(span.x + span.width / 8);
-                segment.tail = appearance.glyph(Glyph::More);
-            }
+        // The line touches the sender's border only if the message is known to come from there.
+        let (from, tail) = if is_unseen {
+            let beside_sender = if message.is_outbound() { span.x } else { span.right() - 1 };
+            (beside_sender, appearance.glyph(Glyph::Unsure))
+        } else if is_connection_refusal(message) {
+            // The error does not come from the service.
+            (span.right() - 1, appearance.stroke_of(stroke, LEFT | RIGHT))
+        } else if is_copy(message) {
+            // A copy starts in the network: to the right of the lanes, and at least an eighth of the way across.
+            ((label_area.x - 1).max(span.x + span.width / 8), appearance.glyph(Glyph::More))
         } else {
-            // A message that never arrives travels for half the usual latency, and stops short of its receiver.
-            let halfway = SimDuration::ms(trace.scenario().network.latency.as_ms() / 2);
-            segment.progress = self.progress(message.sent_at, (message.sent_at + halfway).min(self.scene.until));
-            segment.head = appearance.glyph(if is_unseen { Glyph::Unsure } else { Glyph::Lost });
-            let short_by = span.width / 4;
-            segment.to =
-                if message.is_outbound() { segment.to - short_by } else { label_area.x.max(segment.to + short_by) };
-        }
-        segment
+            (self.sender_x(message), tail_on_border)
+        };
+        let progress = self.progress(turns_at(trace, message), arrival);
+        Segment { from, to: receiver_x, tail, head: self.head_symbol(message), is_lost: false, progress, role, stroke }
     }
 
     /// Joins a copy to its original, if that is the arrow directly above.
-    fn draw_branch(&self, frame: &mut Frame<'_>, index: usize, original: MessageId, copy: &Segment) {
+    fn join_copy_to_original(&self, frame: &mut Frame<'_>, index: usize, original: MessageId, copy: &Segment) {
         let appearance = self.scene.appearance;
-        let above = self.diagram.rows[..index].iter().rposition(|row| row.kind != RowKind::Filler);
-        let Some(top) = above.filter(|top| self.diagram.rows[*top].wire == Some(Wire::Whole(original))) else { return };
+        let rows_above = &self.diagram.rows[..index];
+        let Some(original_row) = rows_above.iter().rposition(|row| row.kind != RowKind::Filler) else { return };
+        if rows_above[original_row].wire != Some(Wire::Whole(original)) {
+            return;
+        }
+
         let corner = self.line_of(self.columns.in_flight_rows(), index);
         put(frame, (copy.from, corner.y), appearance.junction(UP | RIGHT), 1, appearance.line_style(copy.role));
-        for row in top..index {
+        for row in original_row..index {
             let span = self.line_of(self.columns.in_flight_rows(), row);
             let is_on_line = frame
                 .buffer_mut()
                 .cell((copy.from, span.y))
                 .is_some_and(|cell| cell.symbol() == appearance.junction(LEFT | RIGHT));
             // In the original's row, the branch is left out if it would overwrite the label.
-            if row > top || is_on_line {
-                let symbol = if row == top { appearance.branch(copy.stroke) } else { appearance.junction(UP | DOWN) };
+            if row > original_row || is_on_line {
+                let symbol =
+                    if row == original_row { appearance.branch(copy.stroke) } else { appearance.junction(UP | DOWN) };
                 put(frame, (copy.from, span.y), symbol, span.width.into(), appearance.line_style(copy.role));
             }
         }
     }
 
-    fn departure(&self, span: Rect, message: &Message, lane: usize) -> Segment {
+    fn departure_segment(&self, span: Rect, message: &Message, lane: usize) -> Segment {
         let appearance = self.scene.appearance;
         let lane = &self.diagram.lanes[lane];
         let (role, stroke) = self.lane_style(lane);
-        let is_copy = matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+        let is_copy = is_copy(message);
         Segment {
             from: if is_copy { span.x } else { self.sender_x(message) },
             to: self.track_x(lane),
@@ -210,14 +237,14 @@ impl Stage<'_> {
         }
     }
 
-    fn landing(&self, span: Rect, message: &Message, lane: usize) -> Segment {
+    fn landing_segment(&self, span: Rect, message: &Message, lane: usize) -> Segment {
         let lane = &self.diagram.lanes[lane];
         let (role, stroke) = self.lane_style(lane);
         Segment {
             from: self.track_x(lane),
             to: receiver_x(span, message),
             tail: self.scene.appearance.stroke_of(stroke, UP | direction(message)),
-            head: self.head(message),
+            head: self.head_symbol(message),
             is_lost: false,
             progress: message
                 .arrives_at()
@@ -233,7 +260,7 @@ impl Stage<'_> {
     }
 
     /// An arrowhead, or a mark that stops short of an agent that no longer listens.
-    fn head(&self, message: &Message) -> &'static str {
+    fn head_symbol(&self, message: &Message) -> &'static str {
         let appearance = self.scene.appearance;
         if self.is_unread(message) { appearance.glyph(Glyph::Never) } else { appearance.arrowhead(direction(message)) }
     }
@@ -248,26 +275,31 @@ impl Stage<'_> {
 
     /// Draws as much of a segment as the message has covered, but always enough to hold the label.
     fn draw_labelled(&self, frame: &mut Frame<'_>, area: Rect, segment: &Segment, label: LineBuilder) {
-        let length = if label.width() == 0 { 0 } else { capped_u16(label.width()) + 2 };
-        let covered = |cells: u16| u16::try_from(u64::from(cells) * segment.progress / COMPLETE).unwrap_or(cells);
-        // `tip` is the cell of the head, which starts at `nearest`. The label is centred between `left` and `right`.
-        let (tip, left, right) = if segment.from < segment.to {
+        let label_width = if label.width() == 0 { 0 } else { capped_u16(label.width()) + LABEL_PADDING };
+
+        // The head starts just beyond the label, and moves from there to the end of the segment.
+        let points_right = segment.from < segment.to;
+        let (tip, between_ends) = if points_right {
             let left = area.x.max(segment.from + 1);
-            let nearest = (left + length).min(area.right() - 1);
-            let tip = nearest + covered(segment.to.saturating_sub(nearest));
-            (tip, left, tip)
+            let first_tip = (left + label_width).min(area.right() - 1);
+            let tip = first_tip + segment.travelled_part_of(segment.to.saturating_sub(first_tip));
+            (tip, left..tip)
         } else {
             let right = area.right().min(segment.from);
-            let nearest = right.saturating_sub(length + 1);
-            let tip = nearest - covered(nearest.saturating_sub(segment.to));
-            (tip, area.x.max(tip + 1), right)
+            let first_tip = right.saturating_sub(label_width + 1);
+            let tip = first_tip - segment.travelled_part_of(first_tip.saturating_sub(segment.to));
+            (tip, area.x.max(tip + 1)..right)
         };
         self.draw_segment(frame, area.y, segment, tip);
 
-        let x = left + right.saturating_sub(left + length) / 2;
-        write(frame, Rect { x, width: length.min(area.right().saturating_sub(x)), ..area }, &label.padded().line());
+        // The label is centred between the tail and the head.
+        let spare_columns = between_ends.end.saturating_sub(between_ends.start + label_width);
+        let x = between_ends.start + spare_columns / 2;
+        let width = label_width.min(area.right().saturating_sub(x));
+        write(frame, Rect { x, width, ..area }, &label.padded().line());
     }
 
+    /// Draws a segment from its tail to `tip`, the screen column that its head has reached.
     fn draw_segment(&self, frame: &mut Frame<'_>, y: u16, segment: &Segment, tip: u16) {
         let appearance = self.scene.appearance;
         let style = appearance.line_style(segment.role);
@@ -278,6 +310,10 @@ impl Stage<'_> {
         let is_under_way = segment.progress < COMPLETE && !segment.is_lost;
         put(frame, (tip, y), if is_under_way { moving } else { segment.head }, 1, style);
     }
+}
+
+const fn is_copy(message: &Message) -> bool {
+    matches!(message.payload, Payload::Request { copy_of: Some(_), .. })
 }
 
 const fn direction(message: &Message) -> u8 {

@@ -1,8 +1,16 @@
 //! The diagrams of several runs on one time axis. A row has the same time in all of them.
 //!
 //! Each run is first laid out alone. The shared *axis* then gives each instant as many rows as the busiest run needs,
-//! and every run's rows move to their places on it. If one run has two rows at 00:31 and another has one, the second
-//! gets a blank row there.
+//! and every run's rows move to their places on it:
+//!
+//! ```text
+//! axis    run 1           run 2
+//! 00:30   timed out       timed out
+//! 00:31   model rewords   attempt 2
+//! 00:31   attempt 2                     run 2 needs only one row at 00:31, so this one is blank
+//! ```
+//!
+//! Of a long run, only a part is laid out. Its diagram then has `earlier` rows missing, or `continues` after its end.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -11,8 +19,9 @@ use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{Payload, Trace};
 
 use super::builder::Builder;
+use super::fit::events_around;
 use super::spacing::{Spacing, longest_pause};
-use super::{AgentEntry, Agents, Diagram, Request, Row, RowKind, Script, Wire, window};
+use super::{AgentActivities, AgentEntry, Diagram, LayoutInput, Row, RowKind, RowOptions, Wire};
 use crate::runs::clock::events_until;
 
 /// Side by side, most events get a row of their own, so this many events per row are enough to fill the height.
@@ -25,7 +34,7 @@ pub(in crate::stage::sequence) struct Aligned {
 }
 
 /// The most rows that any run needs at each instant.
-type Heights = BTreeMap<Time, usize>;
+type RowsPerInstant = BTreeMap<Time, usize>;
 
 /// Which rows are kept. The least important are left out before the runs have to scroll.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,63 +43,68 @@ enum Detail {
     /// Without the quick responses that arrive after the agent has stopped waiting.
     WithoutUnread,
     /// Also without the row in which the model rewords. The next row still says which words are sent.
-    Bare,
+    WithoutUnreadOrRewording,
 }
 
 impl Aligned {
     /// The most spacious diagrams that fit in `height` rows. Of long runs, only the part around `now` is laid out.
-    pub(in crate::stage::sequence) fn fitted(runs: &[(&Trace, Script)], height: usize, now: Time) -> Self {
+    pub(in crate::stage::sequence) fn fitted(runs: &[(&Trace, RowOptions)], height: usize, now: Time) -> Self {
         let traces: Vec<&Trace> = runs.iter().map(|(trace, _)| *trace).collect();
-        let own: Vec<Diagram> = runs.iter().map(|(trace, script)| own_diagram(trace, *script, height, now)).collect();
-        let period = common_period(&own);
-        let pause = traces.iter().map(|trace| longest_pause(trace)).max().unwrap_or_default();
-        let is_whole = own.iter().all(|diagram| diagram.earlier.is_none() && !diagram.continues);
+        let separate: Vec<Diagram> =
+            runs.iter().map(|(trace, options)| lay_out_alone(trace, *options, height, now)).collect();
+        let period = common_period(&separate);
+        // Any longer interval between two instants is drawn as a wait.
+        let longest_pause = traces.iter().map(|trace| longest_pause(trace)).max().unwrap_or_default();
+        let covers_whole_runs = separate.iter().all(|diagram| diagram.earlier.is_none() && !diagram.continues);
 
-        if is_whole {
-            for detail in [Detail::All, Detail::WithoutUnread, Detail::Bare] {
-                let shown = shown_rows(&traces, &own, &period, detail);
-                let heights = heights(&own, &shown);
-                if axis(&heights, Spacing::COMPACT, pause).len() <= height {
-                    let longest_wait = longest_interval(&heights).filter(|interval| *interval > pause);
-                    let spacing =
-                        Spacing::filling(height, longest_wait, |spacing| axis(&heights, spacing, pause).len());
-                    return Self::new(own, &shown, axis(&heights, spacing, pause), spacing);
+        if covers_whole_runs {
+            for detail in [Detail::All, Detail::WithoutUnread, Detail::WithoutUnreadOrRewording] {
+                let shown = shown_rows(&traces, &separate, &period, detail);
+                let heights = rows_per_instant(&separate, &shown);
+                if axis_rows(&heights, Spacing::COMPACT, longest_pause).len() <= height {
+                    let longest_wait = longest_interval(&heights).filter(|interval| *interval > longest_pause);
+                    let spacing = Spacing::filling(height, longest_wait, |spacing| {
+                        axis_rows(&heights, spacing, longest_pause).len()
+                    });
+                    return Self::new(separate, &shown, axis_rows(&heights, spacing, longest_pause), spacing);
                 }
             }
         }
 
         // The runs have to scroll.
-        let shown = shown_rows(&traces, &own, &period, Detail::Bare);
-        let axis_rows = axis(&heights(&own, &shown), Spacing::COMPACT, pause);
-        Self::new(own, &shown, axis_rows, Spacing::COMPACT)
+        let shown = shown_rows(&traces, &separate, &period, Detail::WithoutUnreadOrRewording);
+        let axis_rows = axis_rows(&rows_per_instant(&separate, &shown), Spacing::COMPACT, longest_pause);
+        Self::new(separate, &shown, axis_rows, Spacing::COMPACT)
     }
 
     /// Puts the `shown` rows of each run's own diagram on one axis.
-    fn new(own: Vec<Diagram>, shown: &[Vec<usize>], axis_rows: Vec<Row>, spacing: Spacing) -> Self {
-        let period = common_period(&own);
+    fn new(separate: Vec<Diagram>, shown: &[Vec<usize>], axis_rows: Vec<Row>, spacing: Spacing) -> Self {
+        let period = common_period(&separate);
         let axis = Diagram {
             rows: axis_rows,
             spacing,
-            earlier: own.iter().find_map(|diagram| diagram.earlier),
-            continues: own.iter().any(|diagram| diagram.continues),
+            earlier: separate.iter().find_map(|diagram| diagram.earlier),
+            continues: separate.iter().any(|diagram| diagram.continues),
             ..Diagram::default()
         };
-        let runs = own.into_iter().zip(shown).map(|(diagram, shown)| on_axis(diagram, shown, &axis, &period));
+        let runs =
+            separate.into_iter().zip(shown).map(|(diagram, shown)| move_onto_axis(diagram, shown, &axis, &period));
         Self { runs: runs.collect(), axis }
     }
 }
 
-fn own_diagram(trace: &Trace, script: Script, height: usize, now: Time) -> Diagram {
-    let request = Request { trace, until: trace.end(), script, hidden: &[], is_narrow: true };
-    let events = trace.event_count();
-    let reach = EVENTS_PER_ROW * height.max(1);
-    let mut range = 0..events;
-    if events > 2 * reach {
-        // Nothing after the clock is drawn, so a few later events are enough to place the next rows.
-        let around = window(trace, events, reach, now);
-        range = around.start..around.end.min(events_until(trace, now) + reach / 8 + 1);
+fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -> Diagram {
+    let input = LayoutInput { trace, until: trace.end(), options, hidden_panes: &[], is_side_by_side: true };
+    let event_count = trace.event_count();
+    let events_per_stage = EVENTS_PER_ROW * height.max(1);
+    if event_count <= 2 * events_per_stage {
+        return Builder::build(input, 0..event_count);
     }
-    Builder::build(request, range)
+
+    // Nothing after the clock is drawn, so a few later events are enough to place the next rows.
+    let events_ahead = events_per_stage / 8 + 1;
+    let around = events_around(trace, event_count, events_per_stage, now);
+    Builder::build(input, around.start..around.end.min(events_until(trace, now) + events_ahead))
 }
 
 /// The period that the diagram of every run covers.
@@ -118,8 +132,8 @@ fn shown_rows(
 
 fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool {
     match (row.agent_entry(), row.wire) {
-        (Some(AgentEntry::Call { .. }), _) => detail != Detail::Bare,
-        // The ledger's side has already given the lookup's result.
+        (Some(AgentEntry::Call { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
+        // The arrival of a lookup's result needs no row, because the service's entry has already shown that result.
         (Some(AgentEntry::Received(id)), Some(Wire::Whole(_))) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }
@@ -129,12 +143,12 @@ fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool 
 }
 
 /// The longest time between two successive instants.
-fn longest_interval(heights: &Heights) -> Option<SimDuration> {
+fn longest_interval(heights: &RowsPerInstant) -> Option<SimDuration> {
     heights.keys().zip(heights.keys().skip(1)).map(|(from, until)| until.since(*from)).max()
 }
 
-fn heights(diagrams: &[Diagram], shown: &[Vec<usize>]) -> Heights {
-    let mut heights = Heights::new();
+fn rows_per_instant(diagrams: &[Diagram], shown: &[Vec<usize>]) -> RowsPerInstant {
+    let mut heights = RowsPerInstant::new();
     for (diagram, shown) in diagrams.iter().zip(shown) {
         for rows in shown.chunk_by(|one, next| diagram.rows[*one].at == diagram.rows[*next].at) {
             let most = heights.entry(diagram.rows[rows[0]].at).or_default();
@@ -145,7 +159,7 @@ fn heights(diagrams: &[Diagram], shown: &[Vec<usize>]) -> Heights {
 }
 
 /// Empty rows for the instants, with the waits and the spacing between them.
-fn axis(heights: &Heights, spacing: Spacing, longest_pause: SimDuration) -> Vec<Row> {
+fn axis_rows(heights: &RowsPerInstant, spacing: Spacing, longest_pause: SimDuration) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut previous: Option<Time> = None;
     for (&at, &height) in heights {
@@ -161,37 +175,40 @@ fn axis(heights: &Heights, spacing: Spacing, longest_pause: SimDuration) -> Vec<
 }
 
 /// What the agents of a run do after its events at this time.
-fn agents_after(diagram: &Diagram, at: Time) -> Agents {
+fn agents_after(diagram: &Diagram, at: Time) -> AgentActivities {
     let next = diagram.rows.get(diagram.rows.partition_point(|row| row.at <= at));
-    next.map_or(diagram.end.1, |row| row.agents)
+    next.map_or(diagram.agents_at_end, |row| row.agents)
 }
 
 /// Moves the `shown` rows of a diagram to their places on the axis.
-fn on_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period: &RangeInclusive<Time>) -> Diagram {
+fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period: &RangeInclusive<Time>) -> Diagram {
+    // Each row takes the first free event row of the axis that has its time.
     let mut rows = axis.rows.clone();
-    let mut places: Vec<Option<usize>> = vec![None; diagram.rows.len()];
-    let mut place = 0;
+    let mut new_indices: Vec<Option<usize>> = vec![None; diagram.rows.len()];
+    let mut axis_index = 0;
     for &index in shown {
         let row = diagram.rows[index];
-        while rows[place].kind != RowKind::Event || rows[place].at < row.at {
-            place += 1;
+        while rows[axis_index].kind != RowKind::Event || rows[axis_index].at < row.at {
+            axis_index += 1;
         }
-        rows[place] = row;
-        places[index] = Some(place);
-        place += 1;
+        rows[axis_index] = row;
+        new_indices[index] = Some(axis_index);
+        axis_index += 1;
     }
 
+    // The rows of the axis do not say whether this run's agents are waiting, so fill that in.
     for row in rows.iter_mut().filter(|row| row.agent.is_none()) {
         row.agents = agents_after(&diagram, row.at);
     }
 
-    // A lane is the vertical line of a slow message. Its `bottom` is the row in which it lands.
+    // A lane is the vertical line of a slow message. It leaves in row `top`, and lands in row `bottom`.
     for lane in &mut diagram.lanes {
         let has_landed = lane.bottom.is_some_and(|bottom| diagram.rows[bottom].at < *period.start());
         let has_not_left = lane.top.is_some_and(|top| diagram.rows[top].at > *period.end());
         // A lane outside the period starts below the last row, and so is never drawn.
-        lane.top = if has_landed || has_not_left { Some(rows.len()) } else { lane.top.and_then(|top| places[top]) };
-        lane.bottom = lane.bottom.and_then(|bottom| places[bottom]);
+        lane.top =
+            if has_landed || has_not_left { Some(rows.len()) } else { lane.top.and_then(|top| new_indices[top]) };
+        lane.bottom = lane.bottom.and_then(|bottom| new_indices[bottom]);
     }
 
     let earlier = diagram.earlier_than(diagram.rows.partition_point(|row| row.at < *period.start()));

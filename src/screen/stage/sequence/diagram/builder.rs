@@ -3,6 +3,14 @@
 //! Three sources are merged in time order: the trace's events, the *steps* of a harness with a pinned key (such as
 //! saving its record), and *changes* in the service that no event records (a key expires, or an outage starts). Related
 //! events share a row: an attempt, its prompt request and the resulting charge are one row.
+//!
+//! | Events | Row |
+//! |---|---|
+//! | `AttemptStarted`, `Sent`, `Arrived`, `Committed` | `attempt 1 ── req 1 ──▶ ch_1` |
+//! | `Sent`, `Arrived`, `Reported` | `completed ◀─ charged ──` |
+//!
+//! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. The stage puts
+//! more space above the start of an exchange than above other rows.
 
 mod calls;
 mod rows;
@@ -10,65 +18,68 @@ mod rows;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use calls::Caller;
+use calls::CallState;
 use retryscope_core::internal::steps;
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::event::any_event;
 use retryscope_core::trace::{Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
 use rows::Rows;
 
-use super::{Activity, AgentEntry, Cell, Diagram, Earlier, Highlight, LedgerEntry, Request};
+use super::{Activity, AgentEntry, Cell, Diagram, Earlier, Highlight, LayoutInput, LedgerEntry};
 
 pub(super) struct Builder<'a> {
-    request: Request<'a>,
+    input: LayoutInput<'a>,
     trace: &'a Trace,
     rows: Rows<'a>,
-    /// By agent.
-    callers: Vec<Caller>,
-    /// The index of the first step of a harness that has not been laid out.
+    /// One for each agent, by its index.
+    call_states: Vec<CallState>,
+    /// The index of the harness's next step to lay out.
     next_step: usize,
-    /// Attempts that have just started. Each gets its row together with its request.
-    unsent: Vec<Event>,
+    /// The `AttemptStarted` events that wait for their `Sent` event, because an attempt shares a row with its request.
+    attempts_without_row: Vec<Event>,
     /// Changes in the service that no event records, latest first.
-    changes: Vec<(Time, LedgerEntry)>,
+    service_changes: Vec<(Time, LedgerEntry)>,
     /// The messages that arrived after their agent had stopped waiting for them.
     ignored: BTreeSet<MessageId>,
 }
 
 impl<'a> Builder<'a> {
     /// Lays out the events with these indices. The range starts with the first event of an instant.
-    pub(super) fn build(request: Request<'a>, range: Range<usize>) -> Diagram {
-        let trace = request.trace;
+    pub(super) fn build(input: LayoutInput<'a>, range: Range<usize>) -> Diagram {
+        let trace = input.trace;
         let time_of = |index| trace.event(index).map(|event| event.at);
-        let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(request.until) };
-        let continues = time_of(range.end).is_some_and(|next| next <= request.until);
-        let end = if continues { time_of(range.end - 1).unwrap_or(start) } else { request.until };
+        let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(input.until) };
+        let continues = time_of(range.end).is_some_and(|next| next <= input.until);
+        let end = if continues { time_of(range.end - 1).unwrap_or(start) } else { input.until };
 
         let mut builder = Self {
-            request,
+            input,
             trace,
-            rows: Rows::new(request, start),
-            callers: vec![Caller::default(); trace.agents().len()],
+            rows: Rows::new(input, start),
+            call_states: vec![CallState::default(); trace.agents().len()],
             next_step: steps::all(trace).partition_point(|step| step.at < start),
-            unsent: Vec::new(),
-            changes: changes(trace, start, end),
+            attempts_without_row: Vec::new(),
+            service_changes: service_changes(trace, start, end),
             ignored: BTreeSet::new(),
         };
         let earlier = if range.start > 0 { Some(builder.resume(start)) } else { None };
 
         for (event, index) in trace.during(start, end).iter().zip(range.clone()) {
             builder.add_steps(index, end);
-            builder.add_unsent(|started| started < event.at);
-            builder.add_changes(event.at);
-            builder.add(event);
+            builder.add_attempts_started_before(event.at);
+            builder.add_service_changes(event.at);
+            builder.add_event(event);
         }
 
-        // These come after the last event.
+        // Steps, attempts and changes may remain after the last event.
         builder.add_steps(range.end, end);
-        builder.add_unsent(|_| true);
-        builder.add_changes(end);
+        for start in std::mem::take(&mut builder.attempts_without_row) {
+            builder.add_attempt(start, None);
+        }
+        builder.add_service_changes(end);
 
-        Diagram { earlier, continues, ignored: builder.ignored, ..builder.rows.finish(end) }.without(request.hidden)
+        Diagram { earlier, continues, ignored: builder.ignored, ..builder.rows.finish(end) }
+            .without_panes(input.hidden_panes)
     }
 
     /// For a diagram that starts midway through a long run: takes over the messages in flight and each agent's activity
@@ -80,9 +91,9 @@ impl<'a> Builder<'a> {
         }
         for agent in self.trace.agents() {
             let attempt = before.last_attempt_of(agent);
-            let caller = &mut self.callers[agent.index()];
-            caller.attempt = attempt.map_or(0, |attempt| attempt.number);
-            caller.last_args = attempt.and_then(|attempt| attempt.args);
+            let call_state = &mut self.call_states[agent.index()];
+            call_state.attempt = attempt.map_or(0, |attempt| attempt.number);
+            call_state.last_args = attempt.and_then(|attempt| attempt.args);
             let activity = match (before.doing_of(agent), attempt) {
                 (world::Activity::Attempting(_), Some(attempt)) => Activity::Waiting { since: attempt.started_at },
                 (world::Activity::LookingUp(id), _) => Activity::Waiting { since: self.trace.message(id).sent_at },
@@ -96,108 +107,120 @@ impl<'a> Builder<'a> {
         Earlier { attempts: before.attempts().len(), effects: before.charged() }
     }
 
-    /// A change precedes an event at the same instant.
-    fn add_changes(&mut self, until: Time) {
-        while let Some((at, entry)) = self.changes.pop_if(|(at, _)| *at <= until) {
+    /// Adds the expiries and outages up to and including `until`, so that they precede an event at the same instant.
+    fn add_service_changes(&mut self, until: Time) {
+        while let Some((at, entry)) = self.service_changes.pop_if(|(at, _)| *at <= until) {
             self.rows.push_ledger(Cell { at, agent: AgentId::default(), entry }, None);
         }
     }
 
-    fn add(&mut self, event: &Event) {
+    fn add_event(&mut self, event: &Event) {
         let Event { at, agent, what } = *event;
-        let own = Cell { at, agent, entry: AgentEntry::Event(what) };
+        let cell = Cell { at, agent, entry: AgentEntry::Event(what) };
         match what {
-            EventKind::Sent(message) => self.send(&message),
-            EventKind::Arrived(id) => self.arrive(at, id, true),
+            EventKind::Sent(message) => self.add_departure(&message),
+            EventKind::Arrived(id) => self.add_arrival(at, id),
             EventKind::ArrivedToNobody(id) => {
                 self.ignored.insert(id);
-                self.arrive(at, id, false);
+                self.rows.land(self.trace.message(id), at, None);
             }
-            EventKind::AttemptStarted { .. } => self.unsent.push(*event),
+            EventKind::AttemptStarted { .. } => self.attempts_without_row.push(*event),
             // `Remembered` means that the agent finds a saved success and sends nothing. With a pinned key, the
             // harness's step already has a row that says so.
             EventKind::Remembered if steps::unsent_call(self.trace, agent, at).is_some() => {}
-            EventKind::Remembered if self.request.script.highlight == Highlight::Arguments => {
-                self.rows.push_action(Cell { entry: AgentEntry::SkippedOperation, ..own });
-                self.rows.push_agent(own);
+            // A page that compares operations names the skipped operation first.
+            EventKind::Remembered if self.input.options.highlight == Highlight::Arguments => {
+                self.rows.start_exchange(Cell { entry: AgentEntry::SkippedOperation, ..cell });
+                self.rows.push_agent(cell);
             }
             any_event!(TimedOut | LookupTimedOut | NothingToRead | Remembered | HarnessResumed) => {
-                self.rows.push_agent(own);
+                self.rows.push_agent(cell);
                 self.rows.set_activity(agent, Activity::Idle);
             }
             EventKind::HarnessCrashed { .. } => {
-                self.rows.push_agent(own);
+                self.rows.push_agent(cell);
                 self.rows.set_activity(agent, Activity::Down { since: at });
             }
             EventKind::Paused { .. } => self.rows.set_activity(agent, Activity::BackingOff { since: at }),
             EventKind::Resending { .. } => {
-                // An error that causes the retry has its own row.
-                if self.just_received(own).is_none() {
-                    self.rows.push_agent(own);
+                // The SDK is about to retry. If an error response is the cause, the row of that response is enough.
+                if self.just_received(cell).is_none() {
+                    self.rows.push_agent(cell);
                 }
                 self.rows.set_activity(agent, Activity::BackingOff { since: at });
             }
-            EventKind::Reported(report) => self.report(own, report),
+            EventKind::Reported(report) => self.add_report(cell, report),
             // The end gets a row only if some messages had yet to arrive.
             EventKind::Ended { never_landed: 0 } => {}
             any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)
-            | any_event!(Read | ReadFailed | Ended) => self.serve(event),
+            | any_event!(Read | ReadFailed | Ended) => self.add_service_event(event),
         }
     }
 
-    fn send(&mut self, message: &Message) {
+    fn add_departure(&mut self, message: &Message) {
         let at = message.sent_at;
         let agent = message.agent;
-        let own = Cell { at, agent, entry: AgentEntry::Sent(message.id) };
-        if let Payload::Request { attempt, args, copy_of: None, .. } = message.payload
-            && let Some(start) = self.take_unsent(agent, attempt)
-        {
-            self.add_attempt(start, Some(args));
-            return self.rows.send_to_service(message);
-        }
+        let cell = Cell { at, agent, entry: AgentEntry::Sent(message.id) };
         match message.payload {
-            Payload::Request { copy_of: Some(original), .. } => return self.rows.send_copy(message, original),
-            // A request that starts no attempt is a retry by the SDK.
-            Payload::Request { .. } | Payload::Lookup { .. } => {
-                self.rows.push_action(own);
-                self.rows.set_activity(agent, Activity::Waiting { since: at });
+            Payload::Request { copy_of: Some(original), .. } => self.rows.send_copy(message, original),
+            Payload::Request { attempt, args, .. } => {
+                if let Some(start) = self.take_attempt_without_row(agent, attempt) {
+                    self.add_attempt(start, Some(args));
+                } else {
+                    // A request that starts no attempt is a retry by the SDK.
+                    self.rows.start_exchange(cell);
+                    self.rows.set_activity(agent, Activity::Waiting { since: at });
+                }
+                self.rows.send_to_service(message);
             }
-            _ if message.is_outbound() => self.rows.push_action(own),
-            _ => return self.rows.send_to_agent(message),
+            Payload::Lookup { .. } => {
+                self.rows.start_exchange(cell);
+                self.rows.set_activity(agent, Activity::Waiting { since: at });
+                self.rows.send_to_service(message);
+            }
+            // The agent cancels a request, and awaits no response to that.
+            _ if message.is_outbound() => {
+                self.rows.start_exchange(cell);
+                self.rows.send_to_service(message);
+            }
+            _ => self.rows.send_to_agent(message),
         }
-        self.rows.send_to_service(message);
     }
 
-    fn take_unsent(&mut self, agent: AgentId, number: u32) -> Option<Event> {
-        let index = self.unsent.iter().position(|start| {
+    fn take_attempt_without_row(&mut self, agent: AgentId, number: u32) -> Option<Event> {
+        let index = self.attempts_without_row.iter().position(|start| {
             start.agent == agent && matches!(start.what, EventKind::AttemptStarted { attempt, .. } if attempt == number)
         });
-        Some(self.unsent.remove(index?))
+        Some(self.attempts_without_row.remove(index?))
     }
 
-    /// Adds the attempts whose request is not in the trace.
-    fn add_unsent(&mut self, is_overdue: impl Fn(Time) -> bool) {
-        while self.unsent.first().is_some_and(|start| is_overdue(start.at)) {
-            let start = self.unsent.remove(0);
+    /// Adds the attempts that still have no row although time has moved on. Their requests are not in the trace.
+    fn add_attempts_started_before(&mut self, now: Time) {
+        while self.attempts_without_row.first().is_some_and(|start| start.at < now) {
+            let start = self.attempts_without_row.remove(0);
             self.add_attempt(start, None);
         }
     }
 
-    fn arrive(&mut self, at: Time, id: MessageId, is_awaited: bool) {
+    fn add_arrival(&mut self, at: Time, id: MessageId) {
         let message = self.trace.message(id);
+        if message.is_outbound() {
+            self.rows.land(message, at, None);
+            return;
+        }
+
         let agent = message.agent;
-        let is_received = is_awaited && !message.is_outbound();
-        self.rows.land(message, at, is_received.then_some(Cell { at, agent, entry: AgentEntry::Received(id) }));
+        self.rows.land(message, at, Some(Cell { at, agent, entry: AgentEntry::Received(id) }));
         // A notice, such as one of progress, does not end the wait for a response.
-        if is_received && !matches!(message.payload, Payload::Notice { .. }) {
+        if !matches!(message.payload, Payload::Notice { .. }) {
             self.rows.set_activity(agent, Activity::Idle);
         }
     }
 
-    /// The message that the same agent received in the last row, at the same instant.
-    fn just_received(&self, own: Cell<AgentEntry>) -> Option<&Message> {
+    /// The message in the last row, if the agent of `cell` received it at the time of `cell`.
+    fn just_received(&self, cell: Cell<AgentEntry>) -> Option<&Message> {
         match self.rows.last_agent_cell()? {
-            Cell { at, agent, entry: AgentEntry::Received(id) } if at == own.at && agent == own.agent => {
+            Cell { at, agent, entry: AgentEntry::Received(id) } if at == cell.at && agent == cell.agent => {
                 Some(self.trace.message(id))
             }
             _ => None,
@@ -205,18 +228,18 @@ impl<'a> Builder<'a> {
     }
 
     /// Adds the agent's report. `completed` directly after a successful response takes over that response's row.
-    fn report(&mut self, own: Cell<AgentEntry>, report: Report) {
-        let payload = self.just_received(own).map(|message| message.payload);
+    fn add_report(&mut self, cell: Cell<AgentEntry>, report: Report) {
+        let payload = self.just_received(cell).map(|message| message.payload);
         let follows_success = matches!(payload, Some(Payload::Response { answer: Response::Success { .. }, .. }));
         if report == Report::Completed && follows_success {
-            self.rows.replace_last_agent_cell(own);
+            self.rows.replace_last_agent_cell(cell);
         } else {
-            self.rows.push_agent(own);
+            self.rows.push_agent(cell);
         }
-        self.rows.set_activity(own.agent, Activity::Idle);
+        self.rows.set_activity(cell.agent, Activity::Idle);
     }
 
-    fn serve(&mut self, event: &Event) {
+    fn add_service_event(&mut self, event: &Event) {
         let cell = Cell { at: event.at, agent: event.agent, entry: LedgerEntry::Event(event.what) };
         self.rows.push_ledger(cell, event.what.message());
 
@@ -229,13 +252,13 @@ impl<'a> Builder<'a> {
             _ => false,
         };
         if has_second_line {
-            self.rows.lengthen_ledger_entry();
+            self.rows.add_second_ledger_line();
         }
     }
 }
 
 /// The expiries and outages from `start` to `end`, latest first.
-fn changes(trace: &Trace, start: Time, end: Time) -> Vec<(Time, LedgerEntry)> {
+fn service_changes(trace: &Trace, start: Time, end: Time) -> Vec<(Time, LedgerEntry)> {
     let expiries = trace.expiries(end);
     let expiries = &expiries[expiries.partition_point(|(at, _)| *at < start)..];
     let mut changes: Vec<_> = expiries.iter().map(|(at, expiry)| (*at, LedgerEntry::Expired(*expiry))).collect();

@@ -16,39 +16,37 @@ impl Diagram {
     pub(in crate::stage::sequence) fn cut_at_stop(&mut self, scene: &Scene<'_>) {
         let Some(event_limit) = scene.event_limit else { return };
         let now = scene.world.at;
-        let postpone = |at: &mut Time| {
-            if *at == now {
-                *at = now + SimDuration::ms(1);
-            }
-        };
 
         let mut is_past_cut = false;
         for index in 0..self.rows.len() {
             let row = self.rows[index];
-            let has_pending_agent = row.agent.is_some_and(|cell| is_pending_in_agent(scene, cell, event_limit));
-            let has_pending_ledger = row.ledger.is_some_and(|cell| is_pending_in_ledger(scene, cell));
-            let has_pending_wire = row.at == now && self.has_unsent_message(scene, &row);
+            let is_agent_pending = row.agent.is_some_and(|cell| is_pending_in_agent(scene, cell, event_limit));
+            let is_ledger_pending = row.ledger.is_some_and(|cell| is_pending_in_ledger(scene, cell));
+            let is_message_pending = row.at == now && self.has_unsent_message(scene, &row);
+            let has_pending_part = is_agent_pending || is_ledger_pending || is_message_pending;
 
-            // A row may hold both a message that has arrived and what will come of it.
-            let has_sent_message = row.wire.is_some() && !has_pending_wire;
-            let is_partly_visible = has_sent_message || (row.agent.is_some() && !has_pending_agent);
-            let reaches_cut = has_pending_agent || has_pending_ledger || has_pending_wire;
+            // The cut can divide a row: its request has arrived, but the resulting charge is pending. Such a row keeps
+            // its time, and only its pending entry is postponed.
+            let has_visible_message = row.wire.is_some() && !is_message_pending;
+            let has_visible_agent_entry = row.agent.is_some() && !is_agent_pending;
+            let is_row_pending = has_pending_part && !has_visible_message && !has_visible_agent_entry;
+
             let row = &mut self.rows[index];
-            if is_past_cut || (reaches_cut && !is_partly_visible) {
-                postpone(&mut row.at);
-                postpone(&mut row.until);
+            if is_past_cut || is_row_pending {
+                postpone_if_now(&mut row.at, now);
+                postpone_if_now(&mut row.until, now);
             }
             if let Some(cell) = &mut row.agent
-                && (is_past_cut || has_pending_agent)
+                && (is_past_cut || is_agent_pending)
             {
-                postpone(&mut cell.at);
+                postpone_if_now(&mut cell.at, now);
             }
             if let Some(cell) = &mut row.ledger
-                && (is_past_cut || has_pending_ledger)
+                && (is_past_cut || is_ledger_pending)
             {
-                postpone(&mut cell.at);
+                postpone_if_now(&mut cell.at, now);
             }
-            is_past_cut |= reaches_cut;
+            is_past_cut |= has_pending_part;
         }
     }
 
@@ -57,16 +55,23 @@ impl Diagram {
     }
 }
 
+fn postpone_if_now(at: &mut Time, now: Time) {
+    if *at == now {
+        *at = now + SimDuration::ms(1);
+    }
+}
+
 fn is_pending_in_agent(scene: &Scene<'_>, cell: Cell<AgentEntry>, event_limit: usize) -> bool {
     if cell.at != scene.world.at {
         return false;
     }
+    // A step of the harness is not an event of the trace. `after_events` is the number of events before the step.
     if let AgentEntry::Step(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
         return step.after_events as usize >= event_limit;
     }
 
-    let mut own_events = scene.pending_events().filter(|event| event.agent == cell.agent);
-    own_events.any(|event| match (cell.entry, event.what) {
+    let mut pending_events = scene.pending_events().filter(|event| event.agent == cell.agent);
+    pending_events.any(|event| match (cell.entry, event.what) {
         (AgentEntry::Attempt { number, .. }, EventKind::AttemptStarted { attempt, .. }) => number == attempt,
         (AgentEntry::Sent(id), EventKind::Sent(message)) => id == message.id,
         (AgentEntry::Received(id), EventKind::Arrived(arrived)) => id == arrived,

@@ -7,46 +7,50 @@
 
 use retryscope_core::lesson::Pane;
 
-use super::{Agents, Diagram};
+use super::{AgentActivities, Diagram};
 
 impl Diagram {
-    pub(super) fn without(mut self, hidden: &[Pane]) -> Self {
-        if hidden.is_empty() {
+    pub(super) fn without_panes(mut self, hidden_panes: &[Pane]) -> Self {
+        if hidden_panes.is_empty() {
             return self;
         }
 
         for row in &mut self.rows {
-            if hidden.contains(&Pane::Agent) {
+            if hidden_panes.contains(&Pane::Agent) {
                 row.agent = None;
-                row.agents = Agents::default();
+                row.agents = AgentActivities::default();
             }
-            if hidden.contains(&Pane::Ledger) {
+            if hidden_panes.contains(&Pane::Ledger) {
                 row.ledger = None;
                 row.has_long_entry = false;
             }
-            if hidden.contains(&Pane::Wire) {
+            if hidden_panes.contains(&Pane::Wire) {
                 row.wire = None;
+                // The row's times may be those of its message, so take them from the entries that remain.
                 row.at = row.agent.map(|cell| cell.at).or(row.ledger.map(|cell| cell.at)).unwrap_or(row.at);
                 row.until = row.ledger.map_or(row.at, |cell| cell.at);
             }
         }
-        if hidden.contains(&Pane::Agent) {
-            self.end.1 = Agents::default();
+        if hidden_panes.contains(&Pane::Agent) {
+            self.agents_at_end = AgentActivities::default();
         }
-        if hidden.contains(&Pane::Wire) {
+        if hidden_panes.contains(&Pane::Wire) {
             self.lanes.clear();
         }
 
-        // A row that holds the end of a lane has a wire, and so it stays.
-        let mut places = Vec::new();
+        // Drop the rows that are now empty. Lanes refer to their first and last rows by index, so they have to follow.
+        // Those two rows are never dropped, because each has a wire.
+        let mut new_indices = Vec::new();
         let mut kept = 0;
         self.rows.retain(|row| {
             let is_kept = row.agent.is_some() || row.wire.is_some() || row.ledger.is_some();
-            places.push(kept);
-            kept += usize::from(is_kept);
+            new_indices.push(kept);
+            if is_kept {
+                kept += 1;
+            }
             is_kept
         });
-        self.move_lanes(&places);
+        self.move_lanes(&new_indices);
         self
     }
 }

@@ -28,10 +28,12 @@ const SCALES_MS: [u64; 33] = [
 const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
 /// Labels at these intervals would crowd the axis.
 const TOO_DENSE_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
+/// A scale finer than a second is used only if no wait is longer than this.
+const FRACTIONAL_WAIT_MAX: SimDuration = SimDuration::secs(3);
 /// The rows that the longest wait gets before any row is left blank.
 const BASIC_WAIT_ROWS: usize = 3;
 /// The height from which a stage counts as tall, and has more blank rows.
-const GAPS_FROM: usize = 18;
+const TALL_FROM: usize = 18;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::stage::sequence) struct Spacing {
@@ -39,7 +41,9 @@ pub(in crate::stage::sequence) struct Spacing {
     scale_ms: Option<u64>,
     /// The most rows of one wait. A wait that reaches this limit is not to scale.
     wait_rows_max: Option<usize>,
+    /// Blank rows above the first row of an exchange.
     pub(super) before_exchange: usize,
+    /// Blank rows above any other event.
     pub(super) before_event: usize,
     /// Blank rows at the top. As many stay free at the bottom.
     pub(super) margin: usize,
@@ -49,38 +53,47 @@ impl Spacing {
     pub(super) const COMPACT: Self =
         Self { scale_ms: None, wait_rows_max: None, before_exchange: 0, before_event: 0, margin: 0 };
 
-    /// The spacing of a run whose length is not known yet.
-    pub(super) fn steady(trace: &Trace, height: usize) -> Self {
-        let is_tall = height >= GAPS_FROM;
-        let scale_ms = match (trace.observed().is_some(), is_tall) {
-            (true, _) => 5 * SECOND,
-            (false, true) => 10 * SECOND,
-            (false, false) => 15 * SECOND,
+    /// The spacing of a run whose length is not known yet. No wait takes more than a fifth of the height.
+    pub(super) fn for_growing_run(trace: &Trace, height: usize) -> Self {
+        let is_tall = height >= TALL_FROM;
+        let is_real_client = trace.observed().is_some();
+        let scale_ms = if is_real_client {
+            5 * SECOND
+        } else if is_tall {
+            10 * SECOND
+        } else {
+            15 * SECOND
         };
         let wait_rows_max = Some((height / 5).max(1));
         Self { scale_ms: Some(scale_ms), wait_rows_max, before_exchange: is_tall.into(), ..Self::COMPACT }
     }
 
-    /// The spacing that fills `height` rows best, given the rows that each one would take.
+    /// The spacing that fills `height` rows best. `rows_with` gives the height of the diagram with a given spacing, and
+    /// `longest_wait` is `None` if the run has no wait.
     ///
-    /// Spare rows go to a basic scale, then to a blank row between exchanges, then to a finer scale, and last to the
-    /// other gaps. A tall stage opens those once a wait has a third of its height. They stay small beside a wait, which
-    /// they would otherwise resemble.
-    pub(super) fn filling(height: usize, longest_wait: Option<SimDuration>, rows: impl Fn(Self) -> usize) -> Self {
-        let fits = |spacing: Self| rows(spacing) + spacing.margin <= height;
-        let or_wider = |spacing: Self, wider: Self| if fits(wider) { wider } else { spacing };
+    /// The spare rows are handed out in the order of the steps below. A step that does not fit is skipped.
+    pub(super) fn filling(height: usize, longest_wait: Option<SimDuration>, rows_with: impl Fn(Self) -> usize) -> Self {
+        // The diagram includes the top margin, but not the bottom one.
+        let fits = |spacing: Self| rows_with(spacing) + spacing.margin <= height;
 
         // A page may stop before a wait of days, so no wait may be taller than the stage.
         let mut spacing = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
-        spacing = spacing.with_finest_scale(longest_wait, BASIC_WAIT_ROWS, fits);
-        spacing = or_wider(spacing, Self { before_exchange: 1, ..spacing });
-        if height >= GAPS_FROM && longest_wait.is_some() {
-            spacing = spacing.with_finest_scale(longest_wait, height / 3, fits);
-            spacing = or_wider(spacing, Self { before_event: 1, before_exchange: 2, ..spacing });
-        }
-        spacing = spacing.with_finest_scale(longest_wait, height, fits);
-        spacing = or_wider(spacing, Self { margin: 1, ..spacing });
 
+        // 1. A few rows for the waits, and then a blank row between exchanges.
+        spacing.refine_scale(longest_wait, BASIC_WAIT_ROWS, fits);
+        spacing.widen_if_fits(Self { before_exchange: 1, ..spacing }, fits);
+
+        // 2. On a tall stage, a third of the height for the longest wait, and then a blank row between events.
+        if height >= TALL_FROM && longest_wait.is_some() {
+            spacing.refine_scale(longest_wait, height / 3, fits);
+            spacing.widen_if_fits(Self { before_event: 1, before_exchange: 2, ..spacing }, fits);
+        }
+
+        // 3. As many rows for the waits as fit, and then the margins.
+        spacing.refine_scale(longest_wait, height, fits);
+        spacing.widen_if_fits(Self { margin: 1, ..spacing }, fits);
+
+        // 4. Wider gaps. In a run with waits they stay small, because a large gap would look like a wait.
         let gap_max = if longest_wait.is_some() { 1 } else { height / 2 };
         for gap in 1..=gap_max {
             let wider = Self { before_event: gap, before_exchange: gap + 1, margin: gap.div_ceil(3), ..spacing };
@@ -92,36 +105,42 @@ impl Spacing {
         spacing
     }
 
-    /// Takes the finest scale that fits and gives the longest wait at most `rows_max` rows, if there is one.
-    fn with_finest_scale(
-        self,
-        longest_wait: Option<SimDuration>,
-        rows_max: usize,
-        fits: impl Fn(Self) -> bool,
-    ) -> Self {
-        let Some(longest) = longest_wait else { return self };
-        let first_usable = SCALES_MS.partition_point(|&scale_ms| {
-            let scaled = Self { scale_ms: Some(scale_ms), ..self };
-            let splits_seconds = scale_ms < SECOND && longest > SimDuration::secs(3);
-            splits_seconds || scaled.wait_rows(longest) > rows_max || !fits(scaled)
-        });
-        match SCALES_MS.get(first_usable) {
-            Some(&scale_ms) => Self { scale_ms: Some(scale_ms), ..self },
-            None => self,
+    fn widen_if_fits(&mut self, wider: Self, fits: impl Fn(Self) -> bool) {
+        if fits(wider) {
+            *self = wider;
         }
     }
 
-    /// The rows of a wait. The clock enters the first as soon as the wait begins.
+    /// Takes the finest scale that fits and gives the longest wait at most `rows_max` rows, if there is such a scale.
+    fn refine_scale(&mut self, longest_wait: Option<SimDuration>, rows_max: usize, fits: impl Fn(Self) -> bool) {
+        let Some(longest) = longest_wait else { return };
+        let first_usable = SCALES_MS.partition_point(|&scale_ms| {
+            let scaled = Self { scale_ms: Some(scale_ms), ..*self };
+            let has_needless_fractions = scale_ms < SECOND && longest > FRACTIONAL_WAIT_MAX;
+            has_needless_fractions || scaled.wait_rows(longest) > rows_max || !fits(scaled)
+        });
+        if let Some(&scale_ms) = SCALES_MS.get(first_usable) {
+            self.scale_ms = Some(scale_ms);
+        }
+    }
+
+    /// The rows of a wait. The middle row shows the duration.
     pub(in crate::stage::sequence) fn wait(self, from: Time, until: Time) -> impl Iterator<Item = Row> {
         let duration = until.since(from);
         let count = self.wait_rows(duration) as u64;
-        let scale_ms = if self.rows_to_scale(duration) == count { self.scale_ms } else { None };
+        // A wait is not to scale if it is too short for one row, or so long that its rows were capped.
+        let is_to_scale = self.rows_to_scale(duration) == count;
+        let scale_ms = if is_to_scale { self.scale_ms } else { None };
+
         (0..count).map(move |index| {
-            let multiple = scale_ms.map(|scale_ms| (from.as_ms() / scale_ms + index + 1) * scale_ms);
-            let round_time = multiple.filter(|ms| ms.is_multiple_of(self.label_interval_ms())).map(Time::from_ms);
-            let at = match multiple {
-                Some(ms) if index > 0 => Time::from_ms(ms),
-                _ => from + SimDuration::ms(duration.as_ms() * index / count),
+            // The rows stand for the multiples of the scale after `from`: 00:10, 00:20 and so on.
+            let multiple_ms = scale_ms.map(|scale_ms| (from.as_ms() / scale_ms + index + 1) * scale_ms);
+            let round_time = multiple_ms.filter(|ms| ms.is_multiple_of(self.label_interval_ms())).map(Time::from_ms);
+            let at = match multiple_ms {
+                // The clock enters the first row as soon as the wait begins.
+                Some(_) if index == 0 => from,
+                Some(ms) => Time::from_ms(ms),
+                None => from + SimDuration::ms(duration.as_ms() * index / count),
             };
             Row::empty(at, RowKind::Wait(Wait { from, until, is_labelled: index == count / 2, round_time }))
         })
@@ -138,6 +157,8 @@ impl Spacing {
         self.scale_ms.map_or(0, |scale_ms| duration.as_ms().div_ceil(scale_ms).saturating_sub(1))
     }
 
+    /// The interval between the times that the axis shows. At a fine scale, it is the next coarser scale that is a
+    /// multiple and does not crowd the axis: with a row for each second, every fifth row shows its time.
     fn label_interval_ms(self) -> u64 {
         let scale_ms = self.scale_ms.unwrap_or(SECOND);
         if scale_ms >= ALL_LABELLED_FROM_MS {

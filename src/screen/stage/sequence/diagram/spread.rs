@@ -1,5 +1,15 @@
 //! Inserts the waits, the blank rows and the second lines between the rows of the events.
 //!
+//! ```text
+//! before               after
+//! 00:00 attempt 1      00:00 attempt 1
+//! 00:30 timed out      00:10               a row of a wait
+//! 00:31 attempt 2      00:20 waits 30 s    a row of a wait
+//!                      00:30 timed out
+//!                                          a *filler*: a blank row, or room for an entry's second line
+//!                      00:31 attempt 2
+//! ```
+//!
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. A *card* is an
 //! idempotency key in large type, which needs free rows above and below its arrow.
 
@@ -7,10 +17,11 @@ use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Payload;
 
 use super::spacing::{Spacing, longest_pause};
-use super::{Agents, CARD_MARGIN, Diagram, Gap, Highlight, Request, Row, RowKind, SIGN_ROWS};
+use super::{AgentActivities, CARD_MARGIN, Diagram, Gap, Highlight, LayoutInput, Row, RowKind, SIGN_ROWS};
 
 struct Spreader {
     spacing: Spacing,
+    /// Any longer time between two events is drawn as a wait.
     longest_pause: SimDuration,
     rows: Vec<Row>,
     /// The latest time in any row.
@@ -23,14 +34,15 @@ struct Spreader {
 
 impl Diagram {
     /// Spreads a diagram that has only the rows of its events.
-    pub(super) fn spread(&self, request: Request<'_>, spacing: Spacing) -> Self {
+    pub(super) fn spread(&self, input: LayoutInput<'_>, spacing: Spacing) -> Self {
+        // A diagram with `earlier` events starts midway through a long run.
         let start = match self.rows.first() {
             Some(first) if self.earlier.is_some() => first.at,
             _ => Time::ZERO,
         };
         let mut spreader = Spreader {
             spacing,
-            longest_pause: longest_pause(request.trace),
+            longest_pause: longest_pause(input.trace),
             rows: vec![Row::empty(start, RowKind::Filler); spacing.margin],
             latest: start,
             exchange_start: 0,
@@ -38,35 +50,36 @@ impl Diagram {
         };
 
         // A card would hide the vertical line (the lane) of a slow message.
-        let has_cards = request.script.highlight == Highlight::LargeKeys && self.lanes.is_empty();
+        let has_cards = input.options.highlight == Highlight::LargeKeys && self.lanes.is_empty();
         for row in &self.rows {
-            spreader.add(row);
-            let payload = self.message_in(row).map(|id| request.trace.message(id).payload);
+            spreader.add_event_row(row);
+            let payload = self.message_in(row).map(|id| input.trace.message(id).payload);
             if has_cards && matches!(payload, Some(Payload::Request { key: Some(_), .. })) {
                 spreader.make_room_for_card();
             }
         }
-        let rows = spreader.finish(self.end);
+        let rows = spreader.finish(self.end, self.agents_at_end);
 
-        let places: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_event()).collect();
+        let new_indices: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_event()).collect();
         let mut diagram = Self { rows, lanes: self.lanes.clone(), spacing, ignored: self.ignored.clone(), ..*self };
-        diagram.move_lanes(&places);
+        diagram.move_lanes(&new_indices);
         diagram
     }
 
-    /// Moves the ends of the lanes along with their rows. `places` has the new index of each old row.
-    pub(super) fn move_lanes(&mut self, places: &[usize]) {
+    /// Moves the ends of the lanes along with their rows. `new_indices` has the new index of each old row.
+    pub(super) fn move_lanes(&mut self, new_indices: &[usize]) {
         for lane in &mut self.lanes {
-            lane.top = lane.top.map(|row| places[row]);
-            lane.bottom = lane.bottom.map(|row| places[row]);
+            lane.top = lane.top.map(|row| new_indices[row]);
+            lane.bottom = lane.bottom.map(|row| new_indices[row]);
         }
     }
 }
 
 impl Spreader {
-    fn add(&mut self, row: &Row) {
+    /// Adds an event's row, after the wait or the blank rows that lead up to it.
+    fn add_event_row(&mut self, row: &Row) {
         let is_first = self.rows.len() == self.spacing.margin;
-        let follows_wait = self.add_wait(row.at, row.agents);
+        let follows_wait = self.add_wait_if_long(row.at, row.agents);
         if !follows_wait && !is_first {
             let blank_rows = match row.gap {
                 Gap::None => 0,
@@ -77,47 +90,52 @@ impl Spreader {
                 self.add_filler(row.agents);
             }
         }
+        // An arrow must not cross a card.
         if row.wire.is_some() {
-            self.finish_card(row.agents);
+            self.fill_to_below_card(row.agents);
         }
 
-        self.append(row);
+        self.push_below_second_line(row);
         if row.gap == Gap::BeforeExchange {
             self.exchange_start = self.rows.len() - 1;
         }
         self.latest = row.until;
     }
 
-    fn finish(mut self, (end, agents): (Time, Agents)) -> Vec<Row> {
-        self.add_wait(end, agents);
-        self.finish_card(agents);
-        if self.rows.last().is_some_and(|last| last.has_long_entry || last.resent_arguments().is_some()) {
+    fn finish(mut self, end: Time, agents: AgentActivities) -> Vec<Row> {
+        self.add_wait_if_long(end, agents);
+        self.fill_to_below_card(agents);
+        let needs_second_line =
+            self.rows.last().is_some_and(|last| last.has_long_entry || last.resent_arguments().is_some());
+        if needs_second_line {
             self.add_filler(agents);
         }
         self.rows
     }
 
     /// Adds the rows of a wait, and returns whether there is one.
-    fn add_wait(&mut self, until: Time, agents: Agents) -> bool {
+    fn add_wait_if_long(&mut self, until: Time, agents: AgentActivities) -> bool {
         if until.since(self.latest) <= self.longest_pause {
             return false;
         }
         for row in self.spacing.wait(self.latest, until) {
-            self.append(&Row { agents, ..row });
+            self.push_below_second_line(&Row { agents, ..row });
         }
         self.latest = until;
         true
     }
 
-    fn add_filler(&mut self, agents: Agents) {
+    fn add_filler(&mut self, agents: AgentActivities) {
         self.rows.push(Row { agents, ..Row::empty(self.latest, RowKind::Filler) });
     }
 
     /// Adds a row. It goes one further down if the second line of an entry above needs its place.
-    fn append(&mut self, row: &Row) {
+    fn push_below_second_line(&mut self, row: &Row) {
         let has_agent_text = row.agent.is_some() || row.has_wait_label();
         let is_taken = self.rows.last().is_some_and(|last| {
-            (last.has_long_entry && row.ledger.is_some()) || (last.resent_arguments().is_some() && has_agent_text)
+            let collides_in_ledger = last.has_long_entry && row.ledger.is_some();
+            let collides_in_agent = last.resent_arguments().is_some() && has_agent_text;
+            collides_in_ledger || collides_in_agent
         });
         if is_taken {
             self.add_filler(row.agents);
@@ -128,21 +146,24 @@ impl Spreader {
     /// Moves the latest exchange down until no earlier arrow crosses its card, and a large `=` or `≠` fits between that
     /// card and the one before.
     fn make_room_for_card(&mut self) {
-        let request = self.rows.len() - 1;
-        let below_arrow = self.rows[..request].iter().rposition(|row| row.wire.is_some()).map_or(0, |index| index + 1);
-        let free_from = self.below_card.map_or(below_arrow, |below_card| below_card.max(below_arrow) + SIGN_ROWS);
-        let missing = (free_from + CARD_MARGIN).saturating_sub(request);
+        let request_row = self.rows.len() - 1;
+        let below_arrow =
+            self.rows[..request_row].iter().rposition(|row| row.wire.is_some()).map_or(0, |index| index + 1);
+        let earliest_card_top = match self.below_card {
+            Some(below_card) => below_card.max(below_arrow) + SIGN_ROWS,
+            None => below_arrow,
+        };
+        let missing_rows = (earliest_card_top + CARD_MARGIN).saturating_sub(request_row);
 
         let start = self.exchange_start;
-        let above = self.rows[start.saturating_sub(1)];
-        let at = if start == 0 { above.at } else { above.until };
+        let at = if start == 0 { self.rows[0].at } else { self.rows[start - 1].until };
         let filler = Row { agents: self.rows[start].agents, ..Row::empty(at, RowKind::Filler) };
-        self.rows.splice(start..start, vec![filler; missing]);
+        self.rows.splice(start..start, vec![filler; missing_rows]);
         self.below_card = Some(self.rows.len() + CARD_MARGIN);
     }
 
     /// Adds the blank rows that the latest card still covers.
-    fn finish_card(&mut self, agents: Agents) {
+    fn fill_to_below_card(&mut self, agents: AgentActivities) {
         while self.below_card.is_some_and(|below_card| self.rows.len() < below_card) {
             self.add_filler(agents);
         }

@@ -6,6 +6,7 @@ use retryscope_core::model::{Contract, Scenario, Strategy as RetryStrategy};
 use retryscope_core::sim::simulate;
 use serde_json::{Value, json};
 
+use super::builder::Builder;
 use super::*;
 
 fn duration() -> impl Strategy<Value = String> {
@@ -48,21 +49,21 @@ prop_compose! {
     }
 }
 
-fn request(trace: &Trace) -> Request<'_> {
-    Request { trace, until: trace.end(), script: Script::default(), hidden: &[], is_narrow: false }
+fn input(trace: &Trace) -> LayoutInput<'_> {
+    LayoutInput { trace, until: trace.end(), options: RowOptions::default(), hidden_panes: &[], is_side_by_side: false }
 }
 
 /// The diagrams of the whole run, from the most compact to a very spacious one.
-fn diagrams_of(request: Request<'_>) -> impl Iterator<Item = Diagram> {
-    let events = Builder::build(request, 0..request.trace.event_count());
+fn diagrams_of(input: LayoutInput<'_>) -> impl Iterator<Item = Diagram> {
+    let events = Builder::build(input, 0..input.trace.event_count());
     [0, 12, 20, 40, 120].into_iter().map(move |height| {
-        let rows = |spacing| events.spread(request, spacing).rows.len();
-        events.spread(request, Spacing::filling(height, events.longest_wait(request, request.until), rows))
+        let rows = |spacing| events.spread(input, spacing).rows.len();
+        events.spread(input, Spacing::filling(height, events.longest_wait(input, input.until), rows))
     })
 }
 
 fn diagrams(trace: &Trace) -> impl Iterator<Item = Diagram> {
-    diagrams_of(request(trace))
+    diagrams_of(input(trace))
 }
 
 proptest! {
@@ -134,8 +135,8 @@ proptest! {
 
     #[test]
     fn a_record_is_three_adjacent_rows_and_hides_no_wait(trace in trace()) {
-        let script = Script { calls: 2, has_record: true, ..Script::default() };
-        for diagram in diagrams_of(Request { script, ..request(&trace) }) {
+        let options = RowOptions { scripted_calls: 2, has_record: true, ..RowOptions::default() };
+        for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
             let entry = |index: usize| diagram.rows[index].agent.map(|cell| cell.entry);
             for index in 0..diagram.rows.len() {
                 let Some(AgentEntry::Attempt { origin: Origin::Record { args, is_new }, key, .. }) = entry(index) else {
@@ -164,8 +165,8 @@ proptest! {
 
     #[test]
     fn a_run_that_fits_compactly_also_fits_with_its_spacing(trace in trace(), height in 1_usize..60) {
-        let Some(compact) = Diagram::compact(request(&trace), height) else { return Ok(()) };
-        let fitted = Diagram::fitted(request(&trace), Fit::SharedWith(&[]), height, Time::ZERO);
+        let Some(compact) = Diagram::compact(input(&trace), height) else { return Ok(()) };
+        let fitted = Diagram::fitted(input(&trace), Fit::SharedWith(&[]), height, Time::ZERO);
         prop_assert!(fitted.rows.len() <= height.max(compact.rows.len()));
     }
 }
@@ -175,10 +176,10 @@ fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
     let file = r#"{"strategy": {"name": "patient", "key": "none", "maxAttempts": 200, "timeout": "5s"},
         "fault": {"name": "long", "plan": [{"call": 1, "request": {"delay": "700s"}}, {"down": {"from": "1s", "until": "1h"}}]}}"#;
     let trace = simulate(&Scenario::from_json(file).unwrap()).unwrap();
-    let whole = Builder::build(request(&trace), 0..trace.event_count()).spread(request(&trace), Spacing::COMPACT);
+    let whole = Builder::build(input(&trace), 0..trace.event_count()).spread(input(&trace), Spacing::COMPACT);
     let height = 12;
     for now in (0..trace.end().as_ms()).step_by(7_000).map(Time::from_ms) {
-        let part = Diagram::fitted(request(&trace), Fit::SharedWith(&[]), height, now);
+        let part = Diagram::fitted(input(&trace), Fit::SharedWith(&[]), height, now);
         assert!(part.rows.len() < whole.rows.len() / 3);
         let view = |diagram: &Diagram| {
             let front = diagram.front(now);

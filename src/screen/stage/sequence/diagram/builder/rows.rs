@@ -2,6 +2,13 @@
 //!
 //! A quick message crosses in one row. A slow one leaves in one row, runs down a vertical *lane*, and lands in a later
 //! row. A *track* is the horizontal position of a lane, and is reused once its message has landed.
+//!
+//! | Message | Rows | Until it arrives, it is in |
+//! |---|---|---|
+//! | A quick request | Shares the row of its attempt | `crossing` |
+//! | A quick response | Gets a row when it arrives | `approaching` |
+//! | A slow message | A departure and a landing | `open_lanes` |
+//! | A lost message | One row, when it is sent | |
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,20 +17,20 @@ use retryscope_core::trace::{Message, MessageId, Trace};
 
 use crate::stage::sequence::diagram::spacing::longest_pause;
 use crate::stage::sequence::diagram::{
-    Activity, AgentEntry, Agents, Cell, Diagram, Gap, Lane, LedgerEntry, Request, Row, RowKind, Wire,
+    Activity, AgentActivities, AgentEntry, Cell, Diagram, Gap, Lane, LayoutInput, LedgerEntry, Row, RowKind, Wire,
 };
 use crate::stage::sequence::messages::is_connection_refusal;
 
 pub(super) struct Rows<'a> {
     trace: &'a Trace,
     /// Whether the run is one of several side by side. Every request that arrives then takes a lane.
-    is_narrow: bool,
+    is_side_by_side: bool,
     /// The longest time that a quick message takes.
     longest_pause: SimDuration,
     diagram: Diagram,
     /// The latest time in any row.
     latest: Time,
-    agents: Agents,
+    agents: AgentActivities,
     /// The message that is crossing in the last row. Another row before it arrives sends it down a lane.
     crossing: Option<MessageId>,
     /// Quick messages that the agent did not send. They get their row when they arrive.
@@ -40,14 +47,14 @@ fn travel_time(message: &Message) -> Option<SimDuration> {
 }
 
 impl<'a> Rows<'a> {
-    pub(super) fn new(Request { trace, is_narrow, .. }: Request<'a>, start: Time) -> Self {
+    pub(super) fn new(LayoutInput { trace, is_side_by_side, .. }: LayoutInput<'a>, start: Time) -> Self {
         Self {
             trace,
-            is_narrow,
+            is_side_by_side,
             longest_pause: longest_pause(trace),
             diagram: Diagram::default(),
             latest: start,
-            agents: Agents::default(),
+            agents: AgentActivities::default(),
             crossing: None,
             approaching: BTreeSet::new(),
             open_lanes: BTreeMap::new(),
@@ -56,7 +63,7 @@ impl<'a> Rows<'a> {
     }
 
     pub(super) fn finish(mut self, end: Time) -> Diagram {
-        // These are on their way, and their rows are still ahead of the clock.
+        // Quick messages that are still in flight at the end get the rows in which they will arrive.
         let approaching = std::mem::take(&mut self.approaching).into_iter();
         let mut arrivals: Vec<_> =
             approaching.filter_map(|id| Some((self.trace.message(id).arrives_at()?, id))).collect();
@@ -65,26 +72,28 @@ impl<'a> Rows<'a> {
             let row = Row { wire: Some(Wire::Whole(id)), ..Row::empty(at.max(self.latest), RowKind::Event) };
             self.push(&row, Gap::BeforeEvent);
         }
-        Diagram { end: (end, self.agents), ..self.diagram }
+        Diagram { end, agents_at_end: self.agents, ..self.diagram }
     }
 
     // ── The Agent and Ledger columns ──
 
-    /// Adds a row from which the agent may go on to send a message.
-    pub(super) fn push_action(&mut self, cell: Cell<AgentEntry>) {
+    /// Adds the first row of an *exchange*: an attempt, a lookup or a call of the model. It gets more space above it.
+    pub(super) fn start_exchange(&mut self, cell: Cell<AgentEntry>) {
         self.push_agent_below(Gap::BeforeExchange, cell);
     }
 
-    /// Adds the adjacent rows of one action.
-    pub(super) fn push_actions(&mut self, mut cells: impl Iterator<Item = Cell<AgentEntry>>) {
+    /// Starts an exchange with several adjacent rows.
+    pub(super) fn push_exchange(&mut self, mut cells: impl Iterator<Item = Cell<AgentEntry>>) {
         if let Some(first) = cells.next() {
-            self.push_action(first);
+            self.start_exchange(first);
         }
-        cells.for_each(|cell| self.continue_action(cell));
+        for cell in cells {
+            self.continue_exchange(cell);
+        }
     }
 
     /// Adds a row directly below the last one.
-    pub(super) fn continue_action(&mut self, cell: Cell<AgentEntry>) {
+    pub(super) fn continue_exchange(&mut self, cell: Cell<AgentEntry>) {
         self.push_agent_below(Gap::None, cell);
     }
 
@@ -97,7 +106,7 @@ impl<'a> Rows<'a> {
     }
 
     /// Adds a row in which a person reads the ledger.
-    pub(super) fn push_look(&mut self, cell: Cell<AgentEntry>, seen: LedgerEntry) {
+    pub(super) fn push_person_looking(&mut self, cell: Cell<AgentEntry>, seen: LedgerEntry) {
         let ledger = Some(Cell { at: cell.at, agent: cell.agent, entry: seen });
         self.push(&Row { agent: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, Gap::BeforeEvent);
     }
@@ -115,10 +124,10 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// Gives the ledger's latest entry a second line. A narrow run has no room for one.
-    pub(super) fn lengthen_ledger_entry(&mut self) {
+    /// Gives the ledger's latest entry a second line. Runs side by side have no room for one.
+    pub(super) fn add_second_ledger_line(&mut self) {
         if let Some(row) = self.diagram.rows.last_mut() {
-            row.has_long_entry = !self.is_narrow;
+            row.has_long_entry = !self.is_side_by_side;
         }
     }
 
@@ -133,9 +142,9 @@ impl<'a> Rows<'a> {
     }
 
     pub(super) fn set_activity(&mut self, agent: AgentId, activity: Activity) {
-        self.agents.waiting &= !Agents::bit(agent);
+        self.agents.waiting &= !AgentActivities::bit(agent);
         if matches!(activity, Activity::Waiting { .. }) {
-            self.agents.waiting |= Agents::bit(agent);
+            self.agents.waiting |= AgentActivities::bit(agent);
         }
         if self.trace.agents().len() == 1 {
             self.agents.activity = activity;
@@ -146,18 +155,17 @@ impl<'a> Rows<'a> {
 
     /// Sends a message from the last row.
     pub(super) fn send_to_service(&mut self, message: &Message) {
-        let wire = match travel_time(message) {
-            Some(travel) if travel > self.longest_pause || self.is_narrow => {
-                Wire::Departure(self.open_lane(message, self.last_index()))
+        match travel_time(message) {
+            Some(travel) if travel > self.longest_pause || self.is_side_by_side => self.depart_from_last_row(message),
+            Some(_) => {
+                self.crossing = Some(message.id);
+                self.set_last_wire(Wire::Whole(message.id));
             }
-            travel => {
-                // A lost message has no travel time, and no arrival to wait for.
-                self.crossing = travel.map(|_| message.id);
-                Wire::Whole(message.id)
+            // A lost message has no arrival to wait for.
+            None => {
+                self.crossing = None;
+                self.set_last_wire(Wire::Whole(message.id));
             }
-        };
-        if let Some(row) = self.diagram.rows.last_mut() {
-            row.wire = Some(wire);
         }
     }
 
@@ -168,24 +176,26 @@ impl<'a> Rows<'a> {
                 self.approaching.insert(message.id);
             }
             Some(_) => self.depart_from_new_row(message),
-            None => {
-                let row = Row { wire: Some(Wire::Whole(message.id)), ..Row::empty(message.sent_at, RowKind::Event) };
-                self.push(&row, Gap::BeforeEvent);
-            }
+            None => self.push_lost(message),
         }
     }
 
-    /// Routes a copy that the network makes of a request. One that arrives soon after its original gets a row on
-    /// arrival. A later one takes a lane, which branches off from the original's arrow if that is in the last row.
+    /// Routes a copy that the network makes of a request. A copy that arrives soon after its original gets a row on
+    /// arrival. A later copy takes a lane, which branches off from the original's arrow if that is in the last row.
     pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
+        let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
         let last_row = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
-        let has_just_left = last_row.and_then(|row| self.diagram.message_in(row)) == Some(original);
-        match travel_time(copy) {
-            Some(_) if self.is_narrow && has_just_left => _ = self.open_lane(copy, self.last_index()),
-            Some(travel) if travel <= self.longest_pause + self.longest_pause => _ = self.approaching.insert(copy.id),
-            Some(_) if self.crossing == Some(original) => _ = self.open_lane(copy, self.last_index()),
-            // The copy still goes to the service. Like a slow or lost response, it starts in a row of its own.
-            _ => self.send_to_agent(copy),
+        let original_has_just_left = last_row.and_then(|row| self.diagram.message_in(row)) == Some(original);
+        let arrives_soon = travel <= self.longest_pause + self.longest_pause;
+
+        if self.is_side_by_side && original_has_just_left {
+            self.open_lane(copy, self.last_index());
+        } else if arrives_soon {
+            self.approaching.insert(copy.id);
+        } else if self.crossing == Some(original) {
+            self.open_lane(copy, self.last_index());
+        } else {
+            self.depart_from_new_row(copy);
         }
     }
 
@@ -196,10 +206,14 @@ impl<'a> Rows<'a> {
         }
     }
 
+    /// Adds the arrival of a message. `received` is the Agent column's entry, if an agent reads the message.
     pub(super) fn land(&mut self, message: &Message, at: Time, received: Option<Cell<AgentEntry>>) {
-        if self.crossing.take_if(|crossing| *crossing == message.id).is_some() {
-            return self.extend_last_row(at);
+        if self.crossing == Some(message.id) {
+            self.crossing = None;
+            self.extend_last_row(at);
+            return;
         }
+
         self.approaching.remove(&message.id);
         let lane = self.open_lanes.get(&message.id).copied();
         let wire = lane.map_or(Wire::Whole(message.id), Wire::Landing);
@@ -213,15 +227,29 @@ impl<'a> Rows<'a> {
 
     fn depart_from_new_row(&mut self, message: &Message) {
         self.push(&Row::empty(message.sent_at, RowKind::Event), Gap::BeforeEvent);
+        self.depart_from_last_row(message);
+    }
+
+    fn depart_from_last_row(&mut self, message: &Message) {
         let lane = self.open_lane(message, self.last_index());
+        self.set_last_wire(Wire::Departure(lane));
+    }
+
+    fn push_lost(&mut self, message: &Message) {
+        let row = Row { wire: Some(Wire::Whole(message.id)), ..Row::empty(message.sent_at, RowKind::Event) };
+        self.push(&row, Gap::BeforeEvent);
+    }
+
+    fn set_last_wire(&mut self, wire: Wire) {
         if let Some(row) = self.diagram.rows.last_mut() {
-            row.wire = Some(Wire::Departure(lane));
+            row.wire = Some(wire);
         }
     }
 
     /// Returns the index of the new lane. `top` is its first row, or `None` if the message left before the diagram
     /// starts.
     fn open_lane(&mut self, message: &Message, top: Option<usize>) -> usize {
+        // If no track is free, the open lanes use tracks 0 to n - 1, so the next one is n.
         let track = self.free_tracks.pop_first().unwrap_or(self.open_lanes.len());
         let is_delayed = travel_time(message).is_some_and(|travel| travel > self.longest_pause);
         self.open_lanes.insert(message.id, self.diagram.lanes.len());
@@ -229,21 +257,12 @@ impl<'a> Rows<'a> {
         self.diagram.lanes.len() - 1
     }
 
-    /// Sends the message of the last row down a lane, because something else happens before it arrives.
-    fn divert_crossing(&mut self) {
-        let Some(id) = self.crossing.take() else { return };
-        let lane = self.open_lane(self.trace.message(id), self.last_index());
-        if let Some(row) = self.diagram.rows.last_mut() {
-            row.wire = Some(Wire::Departure(lane));
-        }
-    }
-
     /// The message that reaches its receiver in the last row.
     fn last_arrival(&self) -> Option<MessageId> {
         match self.diagram.rows.last()?.wire? {
-            Wire::Whole(id) => self.crossing.is_none().then_some(id),
+            Wire::Whole(id) if self.crossing.is_none() => Some(id),
             Wire::Landing(lane) => Some(self.diagram.lanes[lane].message),
-            Wire::Departure(_) => None,
+            Wire::Whole(_) | Wire::Departure(_) => None,
         }
     }
 
@@ -258,7 +277,10 @@ impl<'a> Rows<'a> {
     }
 
     fn push(&mut self, row: &Row, gap: Gap) {
-        self.divert_crossing();
+        // Something happens before the last row's message arrives, so that message needs a lane after all.
+        if let Some(id) = self.crossing.take() {
+            self.depart_from_last_row(self.trace.message(id));
+        }
         self.diagram.rows.push(Row { gap, agents: self.agents, ..*row });
         self.latest = row.at;
     }

@@ -1,0 +1,115 @@
+//! The entries of the stage's Agent and Ledger columns, as data. Other modules put them into words.
+//!
+//! The samples in the comments, such as `attempt 2`, are the texts that the stage draws. A *record* is what a harness
+//! with a pinned key saves before it sends: the key and the first arguments.
+
+use retryscope_core::internal::steps::HarnessStep;
+use retryscope_core::model::{AgentId, ArgsId, Time};
+use retryscope_core::trace::{ChargeId, EventKind, Expiry, Key, MessageId};
+
+/// An entry of the Agent or the Ledger column, which is visible from its own time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::stage::sequence) struct Cell<Entry> {
+    pub(in crate::stage::sequence) at: Time,
+    pub(in crate::stage::sequence) agent: AgentId,
+    pub(in crate::stage::sequence) entry: Entry,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::stage::sequence) enum AgentEntry {
+    /// The tool call behind an attempt: `model retries in other words`. `previous` are the arguments of the attempt
+    /// before it.
+    Call {
+        call: ModelCall,
+        previous: Option<ArgsId>,
+    },
+    /// The values below the call of a real client: `acme $49.00`.
+    Arguments {
+        args: ArgsId,
+        previous: Option<ArgsId>,
+    },
+    /// The words below the call of a simulated model: `description: "March invoice"`.
+    Wording(ModelCall),
+    /// The second row of a call whose text a lesson page supplies: `memo: "May")` below `pay(acme,`.
+    RestOfCall,
+    /// The model's call, without its words: `model wants a charge`, or `model asks again`.
+    Asks {
+        is_repeat: bool,
+    },
+    /// A step after which the harness sends nothing, at least for now: `harness BLOCKS the repeat`.
+    Step(HarnessStep),
+    /// The row from which a request leaves: `attempt 2`.
+    Attempt {
+        number: u32,
+        key: Option<Key>,
+        origin: Origin,
+    },
+    Record(RecordRow),
+    /// A message that starts no attempt: `looks for the charge`, `the SDK retries` or `cancels`.
+    Sent(MessageId),
+    /// A response or a lookup's result that reaches the agent.
+    Received(MessageId),
+    /// Any other event of the agent: `timed out`, `crashes` or `completed`.
+    Event(EventKind),
+    /// An operation that the harness skips as a repeat, on a page that compares operations: `invoice-8 acme $49.00`.
+    SkippedOperation,
+    /// A person looks in the ledger for the operation's effect: `finds ch_1`, or `finds nothing`.
+    PersonLooks(Option<ChargeId>),
+    /// The person's decision: `chooses "failed"`. `runs_again` if it makes the agent run the operation again.
+    PersonDecides {
+        step: HarnessStep,
+        runs_again: bool,
+    },
+}
+
+/// A tool call, with the number that its attempt has if it is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::stage::sequence) struct ModelCall {
+    pub(in crate::stage::sequence) attempt: u32,
+    pub(in crate::stage::sequence) args: ArgsId,
+}
+
+/// Where the arguments of an attempt come from, which decides the words of its row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::stage::sequence) enum Origin {
+    /// The model's call has no row: `attempt 1`.
+    Unstated,
+    /// The attempt sends the call in the rows above: `harness sends it`.
+    Call,
+    /// The attempt sends the first call's arguments again, which are shown in the row below: `harness resends`.
+    SavedCall,
+    /// The attempt sends `args` from a record that the stage draws. If the record `is_new`, it is just above, and the
+    /// row reads `harness then sends it`. Otherwise it reads `harness resends the saved call`, with `args` below.
+    Record { args: ArgsId, is_new: bool },
+    /// The attempt sends a record that the stage does not draw: `harness saves and sends` if the record `is_new`, and
+    /// otherwise `harness finds it, resends`.
+    Pinned { is_new: bool },
+}
+
+/// The rows around an attempt that sends the record of a pinned key, from the top.
+///
+/// ```text
+/// model writes "March invoice"     Call
+/// ┏━ harness saves ━━ key 25D8 ┓   Top
+/// ┃ acme  $49  "March invoice" ┃   Saved
+/// ┗━ under invoice-7 ━━━━━━━━━━┛   Bottom
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::stage::sequence) enum RecordRow {
+    /// What the model writes for this attempt.
+    Call(ModelCall),
+    /// The three rows of the record that the harness saves.
+    Top(Option<Key>),
+    Saved(ArgsId),
+    Bottom,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::stage::sequence) enum LedgerEntry {
+    Event(EventKind),
+    /// The effect that a person finds for an operation. `None` if they find nothing.
+    Seen(Option<ChargeId>),
+    Expired(Expiry),
+    OutageStarts,
+    OutageEnds,
+}

@@ -1,0 +1,116 @@
+//! Lays out a run for a stage of a given height.
+//!
+//! First each event gets a row. Then the rows are *spread*: waits and blank rows are inserted, as a [`Spacing`] says.
+//! For example, if a run has 6 event rows and the stage has 20 rows, the spacing may add up to 14. If even
+//! [`Spacing::COMPACT`] adds too many, the stage scrolls.
+
+use std::ops::Range;
+
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::Trace;
+
+use super::builder::Builder;
+use super::{Diagram, LayoutInput, Row, Spacing, Wait};
+use crate::runs::clock::events_until;
+
+/// No row holds more events than this, so `EVENTS_PER_ROW * height` events always fill the stage.
+const EVENTS_PER_ROW: usize = 6;
+
+/// What the spacing of the rows is chosen for.
+#[derive(Clone, Copy)]
+pub(in crate::stage::sequence) enum Fit<'a> {
+    /// The run up to this time. A lesson page may stop midway.
+    Until(Time),
+    /// The whole run and these others, so that all have one scale.
+    SharedWith(&'a [&'a Trace]),
+    /// A run that is still growing. Its spacing depends only on the height, so that its rows stay in place.
+    Growing,
+}
+
+impl Diagram {
+    /// The diagram of the run that fills `height` rows best, or the most compact one if none fits.
+    ///
+    /// Of a long run, only the events around `now` are laid out, so the cost does not grow with the run.
+    pub(in crate::stage::sequence) fn fitted(input: LayoutInput<'_>, fit: Fit<'_>, height: usize, now: Time) -> Self {
+        let Some(unspread) = Self::with_event_rows_only(input, height) else {
+            let events = events_until(input.trace, input.until);
+            let range = events_around(input.trace, events, EVENTS_PER_ROW * height.max(1), now);
+            return Builder::build(input, range).spread(input, Spacing::COMPACT);
+        };
+
+        let spacing = match fit {
+            Fit::Growing => {
+                let steady = Spacing::for_growing_run(input.trace, height);
+                // A real client's live run would jump if it turned compact once it no longer fits, so it scrolls.
+                let is_real_client = input.trace.observed().is_some();
+                let keeps_scale = is_real_client || unspread.height_with(input, steady) <= height;
+                if keeps_scale { steady } else { Spacing::COMPACT }
+            }
+            Fit::Until(end) => Spacing::filling(height, unspread.longest_wait(input, end), |spacing| {
+                unspread.spread(input, spacing).rows_until(end)
+            }),
+            Fit::SharedWith(others) => unspread.shared_spacing(input, others, height),
+        };
+        unspread.spread(input, spacing)
+    }
+
+    /// The spacing with which the tallest of this run and the `others` fills `height` rows best.
+    fn shared_spacing(&self, input: LayoutInput<'_>, others: &[&Trace], height: usize) -> Spacing {
+        let mut other_diagrams = Vec::new();
+        let mut longest_wait = self.longest_wait(input, input.until);
+        for trace in others {
+            let other = LayoutInput { trace, until: trace.end(), ..input };
+            // A run that has to scroll anyway must not squeeze the others.
+            if let Some(diagram) = Self::with_event_rows_only(other, height)
+                && diagram.height_with(other, Spacing::COMPACT) <= height
+            {
+                longest_wait = longest_wait.into_iter().chain(diagram.longest_wait(other, other.until)).max();
+                other_diagrams.push((diagram, other));
+            }
+        }
+
+        Spacing::filling(height, longest_wait, |spacing| {
+            let other_heights = other_diagrams.iter().map(|(diagram, other)| diagram.height_with(*other, spacing));
+            other_heights.fold(self.height_with(input, spacing), usize::max)
+        })
+    }
+
+    fn height_with(&self, input: LayoutInput<'_>, spacing: Spacing) -> usize {
+        self.spread(input, spacing).rows.len()
+    }
+
+    /// The most compact diagram of the whole run. `None` if it has far too many events for `height` rows.
+    pub(in crate::stage::sequence) fn compact(input: LayoutInput<'_>, height: usize) -> Option<Self> {
+        Some(Self::with_event_rows_only(input, height)?.spread(input, Spacing::COMPACT))
+    }
+
+    /// The rows of the events alone. `None` if there are far too many for `height` rows.
+    fn with_event_rows_only(input: LayoutInput<'_>, height: usize) -> Option<Self> {
+        let events = events_until(input.trace, input.until);
+        let events_per_stage = EVENTS_PER_ROW * height.max(1);
+        if events > 2 * events_per_stage {
+            return None;
+        }
+        Some(Builder::build(input, 0..events))
+    }
+
+    /// The longest of the waits that begin before `end`.
+    pub(super) fn longest_wait(&self, input: LayoutInput<'_>, end: Time) -> Option<SimDuration> {
+        let compact = self.spread(input, Spacing::COMPACT);
+        compact.rows.iter().filter_map(Row::wait).filter(|wait| wait.from < end).map(Wait::duration).max()
+    }
+}
+
+/// The indices of the events around `now`, with at least `each_side` of them on either side if the run has that many.
+///
+/// The start moves in steps of `each_side`, so that the vertical lines of slow messages keep their positions from one
+/// tick to the next. With 100 on each side, the range is 100..350 at event 250, and 100..399 at event 299.
+pub(super) fn events_around(trace: &Trace, event_count: usize, each_side: usize, now: Time) -> Range<usize> {
+    let current = events_until(trace, now).min(event_count);
+    let rounded_start = (current / each_side).saturating_sub(1) * each_side;
+
+    // The range has to start with the first of the events that share a time.
+    let start_time = trace.event(rounded_start).map_or(Time::ZERO, |event| event.at);
+    let start = if start_time == Time::ZERO { 0 } else { events_until(trace, start_time.back(SimDuration::ms(1))) };
+    start..event_count.min(current + each_side)
+}
