@@ -63,12 +63,12 @@ pub fn explore_text(file: Option<&str>, search: &retryscope_core::search::Explor
 
 /// The output of `retryscope odds`. `setup` is that of the file, if one was given.
 pub fn odds_text(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
-    odds::text_with(odds, setup)
+    odds::text_with_setup(odds, setup)
 }
 
 /// Like [`odds_text`], as JSON.
 pub fn odds_json(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
-    odds::json_with(odds, setup)
+    odds::json_with_setup(odds, setup)
 }
 
 /// A run's key and lookup, for a row of `retryscope odds`.
@@ -78,7 +78,7 @@ pub fn odds_policy(spec: &RunSpec) -> String {
 
 /// The story of a run that has no timestamps. Its events are numbered instead.
 pub fn numbered_story(run: &retryscope_core::trace::Trace) -> String {
-    crate::report::story::text_with(run, crate::report::story::Order::Numbers)
+    crate::report::story::text_in_order(run, crate::report::story::Order::Numbers)
 }
 
 /// The reports of `advise`, for any scenario file.

@@ -59,7 +59,7 @@ impl Process {
     }
 
     /// Lets the descendants of a process that has exited run on. On Windows they still end with this program.
-    pub(crate) fn release(self) {
+    pub(crate) fn leave_running(self) {
         std::mem::forget(self);
     }
 
@@ -67,12 +67,12 @@ impl Process {
         (self.0.take_stdin(), self.0.take_stdout())
     }
 
-    pub(crate) fn ended(&mut self) -> Option<ExitStatus> {
+    pub(crate) fn exit_status(&mut self) -> Option<ExitStatus> {
         self.0.exit_status()
     }
 
     /// Waits for the process tree to exit, for at most `grace` or until `hurry` is set.
-    pub(crate) fn wait_within(&mut self, grace: Duration, hurry: &AtomicBool) {
+    pub(crate) fn wait_for_exit(&mut self, grace: Duration, hurry: &AtomicBool) {
         let started = Instant::now();
         while self.0.is_running() && started.elapsed() < grace && !hurry.load(Ordering::Relaxed) {
             thread::sleep(Duration::from_millis(10));

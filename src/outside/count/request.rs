@@ -12,7 +12,7 @@ use super::output::{self, OutputError, parse_count};
 use crate::http::client::{self, Client, ClientError};
 use crate::http::sse::{self, EventReader};
 use crate::http::{Header, encoding, split_request};
-use crate::mcp::http::{is_plain_stream, next_response};
+use crate::mcp::http::{is_readable_event_stream, next_response};
 
 /// A request whose response lists or counts the service's effects.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,7 +56,7 @@ impl Count {
         if !response.status().is_success() {
             return Err(RequestError::Status(response.status().as_u16()));
         }
-        let body = if is_plain_stream(&response) {
+        let body = if is_readable_event_stream(&response) {
             // An MCP server may answer in an event stream, and need not close it.
             next_response(&mut EventReader::new(response.into_body(), output::BYTES_MAX)).await?.text.into()
         } else {

@@ -72,7 +72,7 @@ impl CountTool {
     }
 
     /// Reads the count at a JSON pointer in the tool's result.
-    pub(crate) fn read(response: &Message, pointer: &str) -> Result<u64, ToolError> {
+    pub(crate) fn read_count(response: &Message, pointer: &str) -> Result<u64, ToolError> {
         let result = &response.json["result"];
         if !result.is_object() || result["isError"] == true {
             let problem = response.json["error"].get("message").cloned().unwrap_or_else(|| response.output());
@@ -92,7 +92,7 @@ impl CountTool {
     }
 
     /// A problem as the text that [`Counter::custom`](super::Counter::custom) takes.
-    pub(crate) fn error(&self, problem: &(impl fmt::Display + ?Sized)) -> String {
+    pub(crate) fn describe_error(&self, problem: &(impl fmt::Display + ?Sized)) -> String {
         format!("--count-tool {}: {}", self.name, excerpt(&problem.to_string(), ERROR_COLUMNS_MAX))
     }
 }
@@ -116,7 +116,7 @@ mod tests {
             (json!({ "content": [text("three")] }), "", None),
         ] {
             let response = Message::parse(json!({ "result": result }).to_string());
-            assert_eq!(CountTool::read(&response, pointer).ok(), count, "{result}");
+            assert_eq!(CountTool::read_count(&response, pointer).ok(), count, "{result}");
         }
     }
 

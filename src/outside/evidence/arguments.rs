@@ -47,16 +47,16 @@ pub(crate) enum LabelKind {
 
 impl LabelKind {
     /// `None` if the attribute says nothing about the task, as with `retry.count` or `note`.
-    pub(crate) fn of(name: &str) -> Option<Self> {
+    pub(crate) fn from_attribute_name(name: &str) -> Option<Self> {
         let words = words::split(name);
-        let has_any = |list| words::lists_any(list, &words);
+        let has_any = |list| words::list_contains_any(list, &words);
         let last = words.last()?;
-        let is_identifier = words::lists(IDENTIFIER_WORDS, last);
+        let is_identifier = words::list_contains(IDENTIFIER_WORDS, last);
         if has_any(PER_ATTEMPT_WORDS) || fields::is_volatile(name) || fields::is_free_text(last) {
             None
         } else if has_any(DETAIL_WORDS) {
             Some(Self::Detail)
-        } else if has_any(OBJECT_WORDS) && (is_identifier || words::lists(OBJECT_WORDS, last)) {
+        } else if has_any(OBJECT_WORDS) && (is_identifier || words::list_contains(OBJECT_WORDS, last)) {
             Some(Self::Object)
         } else {
             is_identifier.then_some(Self::Identifier)
@@ -109,7 +109,7 @@ impl Arguments {
     }
 
     /// Like [`Self::from_payload`], and recognises the IDs that a caller makes up for this tool or route.
-    pub(crate) fn of_operation(tool_or_route: &str, fields: Map<String, Value>) -> Self {
+    pub(crate) fn from_payload_of_tool(tool_or_route: &str, fields: Map<String, Value>) -> Self {
         let value = Value::Object(fields);
         Self { without_ids: Self::without_made_up_ids(&value, tool_or_route), ..Self::from_value(&value) }
     }
@@ -122,7 +122,7 @@ impl Arguments {
     /// The application's own attributes on a span.
     pub(crate) fn from_attributes(tool_or_route: &str, attributes: Map<String, Value>) -> Self {
         let labels = attributes.iter().filter_map(|(name, value)| {
-            let kind = match LabelKind::of(name)? {
+            let kind = match LabelKind::from_attribute_name(name)? {
                 LabelKind::Object if caller_ids::is_named_as_made_up(name, tool_or_route) => LabelKind::MadeUp,
                 kind => kind,
             };
@@ -231,14 +231,14 @@ fn shortened(value: &Value) -> Value {
 
 /// Whether a field describes the attempt rather than the task, as `retry_count` does.
 pub(crate) fn is_retry_setting(name: &str) -> bool {
-    words::lists_any(RETRY_SETTING_WORDS, &words::split(name))
+    words::list_contains_any(RETRY_SETTING_WORDS, &words::split(name))
 }
 
 /// Whether a field is named after one run or attempt, as `run_id` is.
 pub(super) fn names_run(name: &str) -> bool {
     words::split(name)
         .iter()
-        .any(|word| words::lists(PER_ATTEMPT_WORDS, word) || words::lists("job workflow step", word))
+        .any(|word| words::list_contains(PER_ATTEMPT_WORDS, word) || words::list_contains("job workflow step", word))
 }
 
 /// A UUID with or without hyphens, or a ULID, after any prefix such as `ord_`.

@@ -118,12 +118,12 @@ pub(crate) enum Expectation {
     FaultFree(usize),
     /// The count of a fault-free run that did not pass. A run with another count cannot pass, but an equal count proves
     /// nothing.
-    SameAs(usize),
+    FailedFaultFree(usize),
 }
 
 impl Expectation {
     pub(crate) const fn effects(self) -> usize {
-        let (Self::Stated(effects) | Self::FaultFree(effects) | Self::SameAs(effects)) = self;
+        let (Self::Stated(effects) | Self::FaultFree(effects) | Self::FailedFaultFree(effects)) = self;
         effects
     }
 }

@@ -84,7 +84,7 @@ fn signer(credential: &str) -> Option<Fingerprint> {
 
 /// Whether a name is that of a value which changes with each signed request, such as `oauth_nonce` or `mac`.
 fn is_proof(name: &str) -> bool {
-    words::split(name).iter().any(|word| fields::is_volatile(word) || words::lists(PROOF_PARAMETERS, word))
+    words::split(name).iter().any(|word| fields::is_volatile(word) || words::list_contains(PROOF_PARAMETERS, word))
 }
 
 #[cfg(test)]

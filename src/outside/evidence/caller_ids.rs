@@ -55,7 +55,7 @@ struct CallName {
 
 impl CallName {
     fn new(name: &str) -> Self {
-        let words = words::split(name).into_iter().take_while(|word| !words::lists(PREPOSITIONS, word));
+        let words = words::split(name).into_iter().take_while(|word| !words::list_contains(PREPOSITIONS, word));
         Self { words: words.take(CALL_NAME_WORDS_MAX).map(|word| word.trim_end_matches('s').to_owned()).collect() }
     }
 
@@ -109,9 +109,10 @@ impl CallName {
 
         // In `refund_order`, `client_order_id` names an existing order. But `client_refund_id` repeats the verb, so it
         // names the new refund, and `client_request_id` is new too.
-        let verb = self.words.iter().find(|word| words::lists(ACTS_ON_EXISTING, word));
-        let may_be_existing = verb.is_some_and(|verb| !subject.contains(verb)) && !words::lists_any(REQUESTS, &subject);
-        if may_be_existing || words::lists_any(EXISTING_SUBJECTS, &subject) {
+        let verb = self.words.iter().find(|word| words::list_contains(ACTS_ON_EXISTING, word));
+        let may_be_existing =
+            verb.is_some_and(|verb| !subject.contains(verb)) && !words::list_contains_any(REQUESTS, &subject);
+        if may_be_existing || words::list_contains_any(EXISTING_SUBJECTS, &subject) {
             return false;
         }
 
@@ -119,8 +120,8 @@ impl CallName {
             // A bare `reference` is made up, but a bare `id` need not be.
             [] => ending == "reference",
             // `external_id` is made up, but `client_id` names the caller itself.
-            [word] if ending == "id" || ending == "uuid" => words::lists(CALLER_ASSIGNED, word),
-            _ => words::lists_any(CALLERS, &subject) || words::lists_any(CALLER_ASSIGNED, &subject),
+            [word] if ending == "id" || ending == "uuid" => words::list_contains(CALLER_ASSIGNED, word),
+            _ => words::list_contains_any(CALLERS, &subject) || words::list_contains_any(CALLER_ASSIGNED, &subject),
         };
         if is_callers_own {
             return true;
@@ -128,7 +129,7 @@ impl CallName {
 
         // In `place_order`, an `order_id` or a `request_id` is made up if its value looks random.
         let names_new_object = subject.last() == self.words.last() || fields::may_identify_request(name);
-        words::lists_any(CREATES, &self.words) && names_new_object && looks_random(value)
+        words::list_contains_any(CREATES, &self.words) && names_new_object && looks_random(value)
     }
 }
 

@@ -14,8 +14,8 @@ use super::payload::{self, Fingerprint, Fingerprints};
 pub struct Identity {
     pub(super) caller: Option<Fingerprint>,
     pub(super) route: Fingerprint,
-    /// The endpoint.
-    pub(super) operation: Fingerprint,
+    /// The route without its ids.
+    pub(super) endpoint: Fingerprint,
     pub(super) key: Option<Fingerprint>,
     pub(super) name: Option<TaskName>,
     pub(super) payload: Fingerprints,
@@ -46,7 +46,7 @@ impl Identity {
         Self {
             caller: None,
             route: Fingerprint::of(route),
-            operation: endpoint(route, payload),
+            endpoint: endpoint(route, payload),
             key: payload::find_key(payload).map(Fingerprint::of),
             name: None,
             payload: payload::fingerprints(payload),
@@ -65,7 +65,7 @@ impl Identity {
         let Some(action) = action else { return self };
         Self {
             route: Fingerprint::of((self.route, action)),
-            operation: Fingerprint::of((self.operation, action)),
+            endpoint: Fingerprint::of((self.endpoint, action)),
             ..self
         }
     }
@@ -73,7 +73,7 @@ impl Identity {
     /// The endpoint and the names of the payload's fields. Requests of one kind are assumed to all write, or all only
     /// read.
     pub(crate) fn kind(&self) -> Fingerprint {
-        Fingerprint::of((self.operation, self.outline.shape))
+        Fingerprint::of((self.endpoint, self.outline.shape))
     }
 
     pub(crate) const fn is_declared_write(&self) -> bool {
@@ -150,7 +150,7 @@ impl Identity {
     }
 
     /// Route and payload without volatile fields or free text.
-    pub(super) fn essence(&self) -> Fingerprint {
+    pub(super) fn route_and_essential_payload(&self) -> Fingerprint {
         Fingerprint::of((self.route, self.payload.essential))
     }
 }

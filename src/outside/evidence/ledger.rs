@@ -46,7 +46,7 @@ use std::ops::Range;
 
 use self::attribution::Attribution;
 use self::retries::ChangedRetries;
-pub(crate) use self::retries::{ChangedRetry, Names};
+pub(crate) use self::retries::{ChangedRetry, NameComparison};
 pub(crate) use self::writes::Prelude;
 use super::assessment::{Doubt, Expectation, Remark};
 use super::identity::Identity;
@@ -77,7 +77,7 @@ pub struct Effect {
     /// Whether an earlier request caused the effect, and this delivery only revealed it by receiving a replay.
     pub is_earlier: bool,
     /// Whether it is a further item of a bulk request, and so no duplicate of its task's other effects.
-    pub(crate) is_item: bool,
+    pub(crate) is_bulk_item: bool,
 }
 
 #[derive(Debug)]
@@ -194,7 +194,7 @@ impl Ledger {
     /// Sets how many effects the run should have. Call it before the first call.
     pub(crate) const fn expect(&mut self, expectation: Option<Expectation>) {
         self.expectation = expectation;
-        self.tasks.may_be_identical = matches!(expectation, Some(Expectation::Stated(2..)));
+        self.tasks.are_several_expected = matches!(expectation, Some(Expectation::Stated(2..)));
     }
 
     pub(crate) const fn expectation(&self) -> Option<Expectation> {
@@ -375,7 +375,7 @@ impl Ledger {
 
     /// The length of the longest list in a task's payload. A bulk request may have that many effects.
     fn longest_list_len(&self, task: usize) -> usize {
-        self.identity(task).outline.items
+        self.identity(task).outline.longest_list_len
     }
 
     /// Whether any request to a task's endpoint has been credited with an effect.
@@ -384,10 +384,10 @@ impl Ledger {
     }
 
     fn endpoint(&self, task: usize) -> Fingerprint {
-        self.identity(task).operation
+        self.identity(task).endpoint
     }
 }
 
 fn fingerprint_across_runs(identity: &Identity) -> Fingerprint {
-    Fingerprint::of((identity.caller, identity.deduplication_key(), identity.essence()))
+    Fingerprint::of((identity.caller, identity.deduplication_key(), identity.route_and_essential_payload()))
 }

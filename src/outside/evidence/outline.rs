@@ -35,7 +35,7 @@ pub(super) struct Outline {
     /// The method and the last segment of the path.
     pub resource: Fingerprint,
     /// The length of the payload's longest list. A bulk request may have that many effects.
-    pub items: usize,
+    pub longest_list_len: usize,
 }
 
 impl Outline {
@@ -59,7 +59,7 @@ impl Outline {
             without_uuids,
             shape: shape(payload),
             resource: Fingerprint::of((method, last_segment)),
-            items: hashers.longest_list,
+            longest_list_len: hashers.longest_list,
         }
     }
 }

@@ -32,7 +32,7 @@ use serde_json::Value;
 
 use self::arguments::Arguments;
 use self::content::{ContentReader, Origin};
-pub(crate) use self::http::{mentions_progress, reports_completion};
+pub(crate) use self::http::{reports_completion, says_in_progress};
 pub(crate) use self::rpc::{INVALID_PARAMS, task_id};
 
 /// Decides what a response says about the outcome of its call.

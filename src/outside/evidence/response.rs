@@ -65,10 +65,10 @@ pub struct Response {
     location: Option<Fingerprint>,
     body: Option<BodyFingerprints>,
     /// Whether each success without an idempotency key is a new effect, even if the results are identical.
-    pub(super) is_execution: bool,
+    pub(super) counts_every_success: bool,
     /// Whether it seems to say that the key is in use, as status 409 does. Its outcome is then `Rejected`, which is
     /// only right if another request may really hold that key.
-    pub(super) is_conflict: bool,
+    pub(super) claims_key_in_use: bool,
     /// Whether the connection ended within the body.
     pub(crate) is_broken: bool,
 }
@@ -93,8 +93,8 @@ impl Response {
             id: None,
             location: None,
             body: None,
-            is_execution: false,
-            is_conflict: false,
+            counts_every_success: false,
+            claims_key_in_use: false,
             is_broken: false,
         }
     }
@@ -112,7 +112,7 @@ impl Response {
     /// Counts each unkeyed success as an effect even if the results are identical, for tools whose executions are
     /// counted.
     pub const fn as_execution(self) -> Self {
-        Self { is_execution: true, ..self }
+        Self { counts_every_success: true, ..self }
     }
 
     /// Classifies an HTTP response. `body` is decompressed, or `None` if it could not be read.
@@ -132,12 +132,12 @@ impl Response {
 
         let body = body.and_then(|body| parse_body(body, is_json));
         let reading = reader::read(Input::Http { status, body: body.as_ref() }, Call::default());
-        let is_conflict = reading.rule == Rule::KeyInUse;
+        let claims_key_in_use = reading.rule == Rule::KeyInUse;
         let outcome = match Outcome::of(reading) {
             Outcome::Success | Outcome::Accepted if is_replay => Outcome::Replay,
             outcome => outcome,
         };
-        let response = Self { status: Some(status), retry_after_s, location, is_conflict, ..Self::new(outcome) };
+        let response = Self { status: Some(status), retry_after_s, location, claims_key_in_use, ..Self::new(outcome) };
         body.map_or(response, |body| response.with_body(&body))
     }
 
@@ -171,7 +171,7 @@ impl Response {
     }
 
     /// The best available name of the object, for finding it among many responses.
-    pub(super) fn object(&self) -> Option<Fingerprint> {
+    pub(super) fn object_fingerprint(&self) -> Option<Fingerprint> {
         self.id.or(self.location).or(self.body.map(|body| body.numbers))
     }
 
@@ -189,7 +189,7 @@ impl Response {
     }
 
     /// Id and body together, if there is an id.
-    pub(super) fn identified_body(&self) -> Option<Fingerprint> {
+    pub(super) fn id_and_body(&self) -> Option<Fingerprint> {
         self.id.zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
     }
 }
@@ -288,7 +288,7 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
                 let is_distinct = first_success.is_none_or(|first| response.is_distinct_from(first));
                 first_success.get_or_insert(response);
                 // Any success may be an effect, but only a new object proves one.
-                if is_distinct && objects.insert(response.object()) {
+                if is_distinct && objects.insert(response.object_fingerprint()) {
                     range.min += 1;
                 }
                 range.max += 1;

@@ -17,7 +17,7 @@ mod shapes;
 
 use std::collections::HashMap;
 
-pub(crate) use self::declared::Declared;
+pub(crate) use self::declared::DeclaredSecrets;
 use self::echoes::KnownSecrets;
 pub(crate) use self::names::is_secret;
 pub(crate) use self::pass::Pass;
@@ -32,8 +32,8 @@ const UNNUMBERED_MASK: &str = "[redacted]";
 pub(crate) struct Masker {
     numbers: HashMap<Fingerprint, usize>,
     /// The credentials that the user passed in options. `Some` makes the masker [strict](Masker::strict).
-    declared: Option<Declared>,
-    /// The secrets of the earlier inputs of [`Masker::mask_next`].
+    declared: Option<DeclaredSecrets>,
+    /// The secrets of the earlier inputs of [`Masker::mask_and_remember`].
     remembered: KnownSecrets,
     /// How many secrets had been remembered at the first input with each idempotency key.
     remembered_count_by_key: HashMap<Fingerprint, usize>,
@@ -41,7 +41,7 @@ pub(crate) struct Masker {
 
 pub(crate) fn mask_text(text: &str) -> String {
     let mut text = text.to_owned();
-    Masker::default().mask(|pass| pass.text(&mut text));
+    Masker::default().mask(|pass| pass.mask_text(&mut text));
     text
 }
 
@@ -59,7 +59,7 @@ impl Masker {
     ///
     /// It also masks the declared secrets wherever they are, every field with a word such as `auth` anywhere in its
     /// name, and values that look like placeholders. Each excerpt is masked by itself, so the masks have no numbers.
-    pub(crate) fn strict(declared: Declared) -> Self {
+    pub(crate) fn strict(declared: DeclaredSecrets) -> Self {
         Self { declared: Some(declared), ..Self::default() }
     }
 
@@ -79,7 +79,7 @@ impl Masker {
     ///
     /// Inputs with the same idempotency `key` use only the secrets that were remembered at the first of them. Otherwise
     /// a secret found between two attempts could make an identical retry look like a changed request.
-    pub(crate) fn mask_next(&mut self, key: Option<Fingerprint>, mut visit: impl FnMut(&mut Pass<'_>)) -> bool {
+    pub(crate) fn mask_and_remember(&mut self, key: Option<Fingerprint>, mut visit: impl FnMut(&mut Pass<'_>)) -> bool {
         let mut secrets = Pass::collect(self, &mut visit);
         self.remembered.remember(&secrets);
 

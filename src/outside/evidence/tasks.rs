@@ -1,6 +1,6 @@
 //! Groups calls into tasks, with a constant number of hash lookups per call.
 //!
-//! A call joins an earlier task of the same caller and operation if:
+//! A call joins an earlier task of the same caller and endpoint if:
 //!
 //! 1. both have the same task name; or, without a name,
 //! 2. key, route and payload are the same, volatile fields aside; or
@@ -16,10 +16,10 @@
 //! | Task | Something that must happen once. Each *call* is one attempt at it. |
 //! | Key | The idempotency key |
 //! | Task name | The value of the field that the user chose with `--key`, or the customer in the mock payment API |
-//! | Operation | A route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one |
+//! | Endpoint | A route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one |
 //! | `payload.exact` | A hash of the payload without its key |
 //! | `payload.stable` | The same without *volatile* fields, which change with each attempt, such as `timestamp` |
-//! | `essence()` | A hash of the route and the stable payload without *free text*, such as a `note` |
+//! | `route_and_essential_payload()` | A hash of the route and stable payload without *free text*, such as a `note` |
 
 use std::collections::HashMap;
 
@@ -40,7 +40,7 @@ pub(super) struct Task {
     /// How many calls had been sent when that call failed. None of them is a reaction to the failure.
     pub calls_before_failure: Option<usize>,
     /// Whether a fault touched any of its calls.
-    pub is_tested: bool,
+    pub was_faulted: bool,
     /// Whether the client sent it again after a success, with no key or name to show that it is a repeat.
     pub is_repeated_after_success: bool,
     /// Whether it began while another task was waiting for a retry.
@@ -97,7 +97,7 @@ impl Task {
         }
 
         if !is_identical {
-            return if has_same_key { Bond::Key } else { Bond::Guess };
+            return if has_same_key { Bond::SameKey } else { Bond::SameCustomer };
         }
 
         // An identical request under a new key may be a second order. But the mock's customer ties calls together
@@ -114,11 +114,11 @@ pub(super) enum Bond {
     /// The user's name for the task, or an identical request.
     Firm,
     /// The same idempotency key, with a changed payload.
-    Key,
+    SameKey,
     /// The same payload under a new idempotency key, or the same name with a changed payload and no shared key.
     Weak,
     /// The same customer of the mock payment API, with a changed request and no shared key.
-    Guess,
+    SameCustomer,
 }
 
 #[derive(Debug)]
@@ -126,7 +126,7 @@ pub(super) enum Bond {
 pub(super) struct Call {
     pub task: usize,
     /// Its idempotency key, or else the user's name for its task.
-    pub key: Option<Fingerprint>,
+    pub deduplication_key: Option<Fingerprint>,
     pub bond: Bond,
     /// Whether it carries the idempotency key of its task's first call.
     pub has_same_key: bool,
@@ -147,7 +147,7 @@ pub(super) struct Tasks {
     pub is_inferred: bool,
     /// Whether the user has said that there are several tasks. They may then be identical, or for one customer, so only
     /// a key, the user's name or a failure joins calls.
-    pub may_be_identical: bool,
+    pub are_several_expected: bool,
     /// The number of tasks that are waiting for a retry.
     awaiting_retry_count: usize,
     /// The index of a task, by the hash of the parts that one of the four rules compares.
@@ -177,7 +177,7 @@ impl Tasks {
                 successes: 0,
                 failure: None,
                 calls_before_failure: None,
-                is_tested: false,
+                was_faulted: false,
                 is_repeated_after_success: false,
                 follows_failure: self.awaiting_retry_count > 0,
                 follows_failure_under_key: key
@@ -195,7 +195,7 @@ impl Tasks {
         let is_task_certain = identity.is_named_by_user() || (has_same_key && has_same_payload);
         self.is_inferred |= !is_task_certain;
 
-        let is_changed = identity.essence() != task.identity.essence();
+        let is_changed = identity.route_and_essential_payload() != task.identity.route_and_essential_payload();
         if let Some(key) = key {
             let usage = self.keys.entry(key).or_insert(KeyUse {
                 first_task: index,
@@ -206,7 +206,7 @@ impl Tasks {
         }
         self.calls.push(Call {
             task: index,
-            key,
+            deduplication_key: key,
             bond: task.bond_of(identity),
             has_same_key,
             has_same_payload,
@@ -220,16 +220,16 @@ impl Tasks {
     /// The index of a call's task under the four rules above. A new task gets the next free index.
     fn find_or_reserve(&mut self, identity: &Identity) -> usize {
         let new_task = self.all.len();
-        let Identity { caller, route, operation, key, name, payload, .. } = identity;
+        let Identity { caller, route, endpoint, key, name, payload, .. } = identity;
 
         // Rule 1. A customer counts as a name only if that customer cannot have several tasks.
-        if identity.is_named_by_user() || (name.is_some() && !self.may_be_identical) {
-            return *self.task_by_hash.entry(Fingerprint::of(("name", caller, operation, name))).or_insert(new_task);
+        if identity.is_named_by_user() || (name.is_some() && !self.are_several_expected) {
+            return *self.task_by_hash.entry(Fingerprint::of(("name", caller, endpoint, name))).or_insert(new_task);
         }
 
         let by_request = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
         let by_payload = Fingerprint::of(("payload", caller, route, payload.exact));
-        let by_key = key.map(|key| Fingerprint::of(("key", caller, key, identity.essence())));
+        let by_key = key.map(|key| Fingerprint::of(("key", caller, key, identity.route_and_essential_payload())));
 
         let task = if let Some(entry) = by_request
             && let Some(&task) = self.task_by_hash.get(&entry)
@@ -237,7 +237,7 @@ impl Tasks {
             // Rule 2.
             task
         } else if let Some(&task) = self.task_by_hash.get(&by_payload)
-            && (!self.may_be_identical || self.all[task].awaits_retry())
+            && (!self.are_several_expected || self.all[task].awaits_retry())
         {
             // Rule 3. If tasks may be identical, only a failure shows that this call is a retry.
             task
@@ -281,7 +281,7 @@ impl Tasks {
         let call_count = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
-        if let Some(usage) = call.key.and_then(|key| self.keys.get_mut(&key)) {
+        if let Some(usage) = call.deduplication_key.and_then(|key| self.keys.get_mut(&key)) {
             usage.has_last_call_failed = ending != Ending::Success;
         }
 
@@ -303,7 +303,7 @@ impl Tasks {
     }
 
     /// Whether a call that joined a task may be a different order.
-    pub(super) fn may_be_other_order(&self, call: &Call) -> bool {
+    pub(super) fn may_be_other_task(&self, call: &Call) -> bool {
         // A changed payload under the same name may be a reworded retry. But a client stops retrying once it has a
         // success, so a change after one, or a second success, suggests another order.
         let task = &self.all[call.task];
@@ -311,7 +311,7 @@ impl Tasks {
     }
 
     /// Whether an earlier task used the same key.
-    pub(super) fn reuses_key(&self, task: usize) -> bool {
+    pub(super) fn reuses_earlier_key(&self, task: usize) -> bool {
         self.all[task].identity.deduplication_key().is_some_and(|key| self.keys[&key].first_task != task)
     }
 
@@ -321,16 +321,16 @@ impl Tasks {
     }
 
     /// Whether a task has the key under which its caller had already completed the same kind of operation.
-    pub(super) fn inherits_key(&self, task: usize) -> bool {
+    pub(super) fn reuses_key_of_completed_task(&self, task: usize) -> bool {
         let identity = &self.all[task].identity;
         let Some(key) = identity.key else { return false };
-        if !self.reuses_key(task) {
+        if !self.reuses_earlier_key(task) {
             return false;
         }
         let first = &self.all[self.keys[&key].first_task];
         first.is_acknowledged()
             && first.identity.caller == identity.caller
-            && first.identity.operation == identity.operation
+            && first.identity.endpoint == identity.endpoint
     }
 
     /// Whether another task uses the same key, so that the service may confuse the two.

@@ -19,19 +19,19 @@ pub(crate) fn split(identifier: &str) -> Vec<String> {
 }
 
 /// Whether a space-separated list contains a word.
-pub(crate) fn lists(list: &str, word: &str) -> bool {
+pub(crate) fn list_contains(list: &str, word: &str) -> bool {
     // The substring search is much faster, and rules out most words.
     list.contains(word) && list.split_ascii_whitespace().any(|listed| listed == word)
 }
 
 /// Whether a space-separated list contains any of the words.
-pub(crate) fn lists_any(list: &str, words: &[String]) -> bool {
+pub(crate) fn list_contains_any(list: &str, words: &[String]) -> bool {
     first_listed(list, words).is_some()
 }
 
 /// The index of the first word that a space-separated list contains.
 pub(crate) fn first_listed(list: &str, words: &[String]) -> Option<usize> {
-    words.iter().position(|word| lists(list, word))
+    words.iter().position(|word| list_contains(list, word))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | request | One `tools/call` message from the client. It is *pending* until it has a reply. |
 //! | call | One operation in the journal, which all guards share. Several requests can wait for one call. |
-//! | send | One message to the server, named by a [`Ticket`]. A call may be sent again, as with `--trust-keys`. |
+//! | send | One message to the server, named by a [`SendId`]. A call may be sent again, as with `--trust-keys`. |
 //! | attempt | The number of a request among those of its call. Only the reply to the latest attempt counts as seen. |
 //! | binding | The link from a request to the call that it waits for. See [`Binding`]. |
 //! | receipt | What the client learns from a reply. It is recorded once the reply is written. See [`Receipt`]. |
@@ -22,12 +22,13 @@
 //!    client gave up. The server is not told, so call 7 keeps running.
 //! 3. Request 2 has the same arguments. `submit` finds that call 7 is still running. Request 2 *joins* it: the
 //!    request is bound to call 7 as attempt 2, and nothing is sent.
-//! 4. The server responds. [`Coordinator::finish`] records the success and returns [`Action::Reply`] for request 2.
-//! 5. The proxy writes the reply and passes its receipt to [`Coordinator::confirm`]. Call 7 now counts as seen, so a
-//!    third request with those arguments is a new email.
+//! 4. The server responds. [`Coordinator::finish_send`] records the success and returns [`Action::Reply`] for
+//!    request 2.
+//! 5. The proxy writes the reply and passes its receipt to [`Coordinator::note_reply_written`]. Call 7 now counts
+//!    as seen, so a third request with those arguments is a new email.
 //!
-//! If another write had been sent before step 3, request 2 would still wait, but `finish` would not answer it. The next
-//! [`Coordinator::poll`] would decide on it again, and reply with a warning that shows the result.
+//! If another write had been sent before step 3, request 2 would still wait, but `finish_send` would not answer it. The
+//! next [`Coordinator::poll`] would decide on it again, and reply with a warning that shows the result.
 //!
 //! The coordinator returns an [`Action`] only after the journal has recorded it. The caller passes in the time, and
 //! `M`, its own form of a request.
@@ -47,9 +48,11 @@ use self::admission::Step;
 use self::binding::{Binding, Role};
 use self::delivery::EndedRequest;
 use self::interface::ReplyContent;
-pub(super) use self::interface::{Action, Answer, Citation, Obstacle, Reason, Receipt, Settings, TaskEnd, Ticket};
-pub(super) use self::resolution::SubjectStatus;
-use super::decision::Call;
+pub(super) use self::interface::{
+    Action, Answer, CancellationReason, Citation, Obstacle, Receipt, SendId, Settings, TaskEnd,
+};
+pub(super) use self::resolution::QuestionStatus;
+use super::decision::NewCall;
 use super::record::{CallId, Change, Outcome, Timestamp};
 use super::store::{self, Durability, Store, Table, Target, Update};
 
@@ -58,7 +61,7 @@ use super::store::{self, Durability, Store, Table, Target, Update};
 struct PendingRequest<M> {
     id: String,
     message: M,
-    call: Call,
+    call: NewCall,
     /// When the client is presumed to give up. A disconnection moves this time into the past.
     deadline: Timestamp,
     /// Whether the passing of the deadline has been handled, so that the journal is updated only once.
@@ -69,7 +72,7 @@ struct PendingRequest<M> {
 
 impl<M> PendingRequest<M> {
     fn is_bound_to(&self, call: CallId) -> bool {
-        self.binding.is_some_and(|binding| binding.ticket.call == call)
+        self.binding.is_some_and(|binding| binding.send_id.call == call)
     }
 
     fn has_role(&self, role: Role) -> bool {
@@ -121,7 +124,7 @@ impl<M: Clone> Coordinator<M> {
         store: &mut impl Store,
         id: String,
         message: M,
-        call: Call,
+        call: NewCall,
         now: Timestamp,
     ) -> Option<Action<M>> {
         let deadline = call.arrived_at + self.settings.client_timeout;
@@ -138,7 +141,7 @@ impl<M: Clone> Coordinator<M> {
     /// Takes a request one step further. Puts it into `self.pending` unless that step is its reply.
     fn advance(&mut self, store: &mut impl Store, mut pending: PendingRequest<M>, now: Timestamp) -> Option<Action<M>> {
         if pending.has_role(Role::Sender) {
-            // The server has this request, and `finish` will handle its response.
+            // The server has this request, and `finish_send` will handle its response.
             self.pending.push(pending);
             return None;
         }
@@ -162,7 +165,7 @@ impl<M: Clone> Coordinator<M> {
             }
             Step::Send { binding, arguments, key } => {
                 pending.binding = Some(binding);
-                Some(Action::Send { message: pending.message.clone(), ticket: binding.ticket, arguments, key })
+                Some(Action::Send { message: pending.message.clone(), send_id: binding.send_id, arguments, key })
             }
         };
         self.pending.push(pending);
@@ -171,10 +174,10 @@ impl<M: Clone> Coordinator<M> {
 
     /// Records the end of a send, and returns the replies to the requests that waited for it, even if the journal
     /// fails. `response` is `None` if there will be none, for example because the server has exited.
-    pub(super) fn finish(
+    pub(super) fn finish_send(
         &mut self,
         store: &mut impl Store,
-        ticket: Ticket,
+        send_id: SendId,
         outcome: Outcome,
         response: Option<&str>,
         now: Timestamp,
@@ -182,14 +185,14 @@ impl<M: Clone> Coordinator<M> {
         let state = outcome.state();
         // Not every waiting request may get the response. But any of them may be told that no response will come.
         let is_answered = |binding: Binding| {
-            binding.is_wait_ended_by(ticket, state) && (response.is_none() || binding.may_get_response(state))
+            binding.is_wait_ended_by(send_id, state) && (response.is_none() || binding.may_get_response(state))
         };
         let answered: Vec<_> =
             self.pending.extract_if(.., |pending| pending.binding.is_some_and(is_answered)).collect();
 
         // A sender that may not get its response stays pending. Its new role makes the next poll decide on it again.
         for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
-            if binding.role == Role::Sender && binding.is_wait_ended_by(ticket, state) {
+            if binding.role == Role::Sender && binding.is_wait_ended_by(send_id, state) {
                 binding.role = Role::FormerSender;
             }
         }
@@ -197,7 +200,7 @@ impl<M: Clone> Coordinator<M> {
         // If no client waits, the journal has the only copy of the result, so it must reach the disk.
         let is_awaited = answered.iter().any(|pending| now < pending.deadline);
         let durability = if is_awaited { Durability::ProcessCrash } else { Durability::PowerLoss };
-        let update = Update::of_call(ticket.call, Change::Finish { send: Some(ticket.send), outcome });
+        let update = Update::of_call(send_id.call, Change::Finish { send: Some(send_id.send), outcome });
         self.commit_or_queue(store, durability, [Update { response: response.map(str::to_owned), ..update }]);
 
         let mut replies = Vec::new();
@@ -215,14 +218,14 @@ impl<M: Clone> Coordinator<M> {
 
     /// Records that an unguarded write is about to be sent, or has ended. That write may undo earlier calls, so their
     /// stored results become out of date.
-    pub(super) fn note_other_write(&mut self, store: &mut impl Store) {
+    pub(super) fn note_unguarded_write(&mut self, store: &mut impl Store) {
         self.has_unrecorded_unguarded_write = true;
         self.commit_or_queue(store, Durability::PowerLoss, []);
     }
 
     /// Records that an unguarded write has succeeded, which may have fixed the cause of an earlier error. For example,
     /// after "create folder" succeeds, the repeat of a failed "write file" needs no warning.
-    pub(super) fn note_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
+    pub(super) fn note_unguarded_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
         let change = Change::LaterWrite { directory: Some(self.settings.client.directory), sent_at };
         self.commit_unless_backlogged(store, Update::new(Target::Held, change));
     }
@@ -257,7 +260,7 @@ impl<M: Clone> Coordinator<M> {
     ) -> store::Result<T> {
         let result = store.transaction(durability, |table| {
             if self.has_unrecorded_unguarded_write {
-                table.supersede_all_but(None)?;
+                table.mark_all_results_outdated()?;
             }
             self.backlog.iter().try_for_each(|update| table.update(update))?;
             work(table)

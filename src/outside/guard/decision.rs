@@ -56,7 +56,7 @@ pub(super) enum Decision {
 /// A new call to decide on, with its client and the options that apply.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Case<'a> {
-    pub(super) call: &'a Call,
+    pub(super) call: &'a NewCall,
     pub(super) client: Client,
     pub(super) policy: Policy,
     /// Whether there is time to wait for the end of another call.
@@ -67,7 +67,7 @@ pub(super) struct Case<'a> {
 
 impl Case<'_> {
     /// `earlier_calls` must be sorted from the oldest to the latest.
-    pub(super) fn decide(&self, earlier_calls: &[Earlier]) -> Decision {
+    pub(super) fn decide(&self, earlier_calls: &[EarlierCall]) -> Decision {
         // First, a call of the same operation may have a result to share, or may forbid a repeat. The latest is tried
         // first, but foreign calls go last, because their results cannot be shared.
         let mut same_operation: Vec<_> = earlier_calls
@@ -86,7 +86,8 @@ impl Case<'_> {
             let Some(doubt) = self.reason_to_withhold(earlier) else { continue };
             // The running call's result may remove the doubt, or the warning can quote it. A result from another
             // directory is never quoted.
-            let is_worth_waiting = earlier.state == State::Running && doubt.relation != Relation::OtherDirectory;
+            let is_worth_waiting =
+                earlier.state == State::Running && doubt.relation != Relation::SameOperationElsewhere;
             if self.can_wait && is_worth_waiting {
                 return Decision::Wait;
             }
@@ -99,7 +100,7 @@ impl Case<'_> {
         // Nothing holds the call back.
         let continued = same_operation.iter().find(|earlier| self.continues(earlier));
         let latest = same_operation.iter().max_by_key(|earlier| earlier.record.id);
-        let polled = latest.filter(|earlier| earlier.state == State::Accepted && self.is_on_hold(&earlier.record));
+        let polled = latest.filter(|earlier| earlier.state == State::StillWorking && self.is_on_hold(&earlier.record));
         Decision::Forward {
             continued: continued.map(|earlier| earlier.record.id),
             polled: polled.map(|earlier| earlier.record.id),
@@ -107,7 +108,7 @@ impl Case<'_> {
     }
 
     /// Returns `None` if the new call cannot be a retry of `earlier`.
-    fn relation(&self, earlier: &Earlier) -> Option<Relation> {
+    fn relation(&self, earlier: &EarlierCall) -> Option<Relation> {
         let record = &earlier.record;
         // A client in another environment that still waits for its call is not retrying it here.
         let is_in_progress = earlier.is_awaited && matches!(earlier.state, State::Running | State::Task);
@@ -115,18 +116,18 @@ impl Case<'_> {
             return None;
         }
 
-        let is_same_directory = record.is_from(self.client.directory);
+        let is_same_directory = record.is_from_directory(self.client.directory);
         if self.call.is_same_operation(record) {
-            return Some(if is_same_directory { Relation::SameOperation } else { Relation::OtherDirectory });
+            return Some(if is_same_directory { Relation::SameOperation } else { Relation::SameOperationElsewhere });
         }
         // Other arguments may be a rewording, unless `--identity` has told the two calls apart.
         let has_other_identity = self.call.identity.is_some() && record.identity.is_some();
-        if is_same_directory && !has_other_identity { Some(Relation::SameTool) } else { None }
+        if is_same_directory && !has_other_identity { Some(Relation::OtherArguments) } else { None }
     }
 
     /// Decides on a repeat of `earlier`. Returns `None` if `earlier` neither answers nor forbids the repeat, which may
     /// then still need a warning.
-    fn decide_repeat(&self, earlier: &Earlier) -> Option<Decision> {
+    fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
         let may_share = may_share(self.call, &self.client, earlier);
         let is_foreign = self.is_foreign(record);
@@ -155,7 +156,7 @@ impl Case<'_> {
     }
 
     /// Decides on a repeat that may share the response of `earlier`. Returns `None` if no replay is called for.
-    fn decide_replay(&self, earlier: &Earlier) -> Option<Decision> {
+    fn decide_replay(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
         if earlier.state == State::Task {
             // The stored response is the task's handle, with which the client can poll for the result.
@@ -173,48 +174,48 @@ impl Case<'_> {
         Some(Decision::Replay(record.id))
     }
 
-    fn reason_to_withhold(&self, earlier: &Earlier) -> Option<Doubt> {
+    fn reason_to_withhold(&self, earlier: &EarlierCall) -> Option<Doubt> {
         if !earlier.state.may_have_effect() {
             return None;
         }
         let relation = self.relation(earlier)?;
-        let release = self.withheld_until(earlier, relation)?;
-        Some(Doubt { call: earlier.record.id, relation, release })
+        let withheld_until = self.withheld_until(earlier, relation)?;
+        Some(Doubt { call: earlier.record.id, relation, withheld_until })
     }
 
     /// What must happen before the new call is sent. Returns `None` if `earlier` does not hold it back.
-    fn withheld_until(&self, earlier: &Earlier, relation: Relation) -> Option<Release> {
+    fn withheld_until(&self, earlier: &EarlierCall, relation: Relation) -> Option<WithheldUntil> {
         let record = &earlier.record;
         // If a person has already confirmed the effect, there is nothing left to resolve.
         let is_confirmed = earlier.state == State::Applied;
         if relation.is_repeat() && self.call.may_run_only_once() {
-            return Some(if is_confirmed { Release::Never } else { Release::Resolution });
+            return Some(if is_confirmed { WithheldUntil::Forever } else { WithheldUntil::Resolved });
         }
 
         let is_in_doubt = self.is_outcome_in_doubt(earlier, relation);
         if self.policy.is_strict && is_in_doubt && !is_confirmed {
-            return Some(Release::Resolution);
+            return Some(WithheldUntil::Resolved);
         }
 
         let is_same_operation = relation == Relation::SameOperation;
         if is_same_operation && earlier.is_running(self.call.arrived_at) {
-            return Some(Release::End);
+            return Some(WithheldUntil::CallEnds);
         }
 
         let needs_warning = is_in_doubt || (is_same_operation && self.repeat_needs_warning(record));
         if needs_warning && !record.has_warned(self.client, relation.is_repeat(), self.call.arrived_at) {
-            return Some(Release::Warning);
+            return Some(WithheldUntil::Warned);
         }
         None
     }
 
     /// Whether the client was left without the outcome of `earlier`, as after a timeout, and so may be retrying it.
-    fn is_outcome_in_doubt(&self, earlier: &Earlier, relation: Relation) -> bool {
+    fn is_outcome_in_doubt(&self, earlier: &EarlierCall, relation: Relation) -> bool {
         let record = &earlier.record;
         if matches!(earlier.state, State::Unknown | State::Stopped) {
             return true;
         }
-        if earlier.state.is_suspect() {
+        if earlier.state.may_hide_timeout() {
             // A response such as "Error executing tool send" may hide a timeout. That always matters to a repeat. It
             // matters to other calls until the end of the hold, which starts when the response is delivered.
             let was_delivered = record.held_until.is_some();
@@ -237,7 +238,7 @@ impl Case<'_> {
     }
 
     /// Whether the new call takes over from `earlier`, a call of the same operation that had no effect.
-    fn continues(&self, earlier: &Earlier) -> bool {
+    fn continues(&self, earlier: &EarlierCall) -> bool {
         let record = &earlier.record;
         if !matches!(earlier.state, State::NeedsInput | State::NotApplied) {
             return false;
@@ -254,7 +255,7 @@ impl Case<'_> {
 
     /// The request that is being decided may itself have joined `earlier`. Its own wait does not count, so that it
     /// never waits for its own reply, and gets the same decision as its repeat would.
-    fn is_awaited_by_other_request(&self, earlier: &Earlier) -> bool {
+    fn is_awaited_by_other_request(&self, earlier: &EarlierCall) -> bool {
         earlier.is_awaited && self.awaited_call != Some(earlier.record.id)
     }
 
@@ -273,7 +274,7 @@ impl Case<'_> {
 
 /// A new call to a guarded tool.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Call {
+pub(super) struct NewCall {
     pub(super) tool: String,
     /// The JSON text that the client sent.
     pub(super) arguments: String,
@@ -291,7 +292,7 @@ pub(super) struct Call {
     pub(super) arrived_at: Timestamp,
 }
 
-impl Call {
+impl NewCall {
     const fn may_run_only_once(&self) -> bool {
         self.identity.is_some()
     }
@@ -313,14 +314,14 @@ pub(super) struct Policy {
 
 /// An earlier call, with the facts that depend on the time and on which processes are alive.
 #[derive(Clone, Debug)]
-pub(super) struct Earlier {
+pub(super) struct EarlierCall {
     pub(super) record: Record,
     /// The current state. Unlike `record.state`, it is `Unknown` for a running call whose guard has died.
     pub(super) state: State,
     pub(super) is_awaited: bool,
 }
 
-impl Earlier {
+impl EarlierCall {
     fn is_running(&self, now: Timestamp) -> bool {
         match self.state {
             State::Running => true,
@@ -353,22 +354,22 @@ impl Sharing {
 pub(super) struct Doubt {
     pub(super) call: CallId,
     pub(super) relation: Relation,
-    pub(super) release: Release,
+    pub(super) withheld_until: WithheldUntil,
 }
 
 /// The event after which a withheld call is sent, if the client repeats it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Release {
+pub(super) enum WithheldUntil {
     /// The client has had one warning.
-    Warning,
+    Warned,
     /// The client has had a second warning. The first comes after the client's presumed timeout, so it may go unread.
-    NextWarning,
+    WarnedAgain,
     /// The earlier call has ended.
-    End,
+    CallEnds,
     /// A person has resolved the earlier call.
-    Resolution,
+    Resolved,
     /// The call is never sent. The operation may run only once, and a person has confirmed that it did.
-    Never,
+    Forever,
 }
 
 /// What the new call has in common with an earlier one.
@@ -377,13 +378,13 @@ pub(super) enum Relation {
     /// The same operation, from the same working directory.
     SameOperation,
     /// The same operation, from another working directory.
-    OtherDirectory,
+    SameOperationElsewhere,
     /// Other arguments, which may be a rewording, from the same working directory.
-    SameTool,
+    OtherArguments,
 }
 
 impl Relation {
     pub(super) const fn is_repeat(self) -> bool {
-        matches!(self, Self::SameOperation | Self::OtherDirectory)
+        matches!(self, Self::SameOperation | Self::SameOperationElsewhere)
     }
 }

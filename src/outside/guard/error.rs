@@ -39,9 +39,9 @@ impl fmt::Display for Error {
                 write!(f, "--identity names {} twice; list its arguments once, separated by commas", Text::new(tool))
             }
             ErrorKind::Server(error) => error.fmt(f),
-            ErrorKind::Journal(path, error) => write!(f, "{}: {error}", shown(path)),
+            ErrorKind::Journal(path, error) => write!(f, "{}: {error}", printable_path(path)),
             ErrorKind::NoSuchCall(path, id) => {
-                write!(f, "{}: there is no call {id}; see `retryscope guard list`", shown(path))
+                write!(f, "{}: there is no call {id}; see `retryscope guard list`", printable_path(path))
             }
             ErrorKind::HadNoEffect(id) => write!(f, "call {id} needs no resolution: the server did not run it"),
         }
@@ -50,7 +50,7 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-pub(super) fn shown(path: &Path) -> Text {
+pub(super) fn printable_path(path: &Path) -> Text {
     Text::new(&path.to_string_lossy())
 }
 

@@ -14,8 +14,8 @@ use std::{fs, path};
 use rusqlite::{Connection, TransactionBehavior};
 
 use self::liveness::Liveness;
-pub(super) use self::server::{Server, directory};
-pub(super) use self::table::Calls;
+pub(super) use self::server::{Server, working_directory_id};
+pub(super) use self::table::CallsTable;
 use super::error::{Error, ErrorKind, JournalError};
 use super::record::{BRIEF_RETENTION, ProcessId, now};
 use super::store::{Durability, Result, Store, Table};
@@ -74,14 +74,18 @@ impl Journal {
     pub(super) fn access<T>(
         &mut self,
         durability: Durability,
-        work: impl FnOnce(&mut Calls<'_>) -> Result<T>,
+        work: impl FnOnce(&mut CallsTable<'_>) -> Result<T>,
     ) -> Result<T> {
         let result = self.try_access(durability, work);
         self.lock_timeout = if matches!(result, Err(JournalError::Locked)) { LOCK_RETRY_TIMEOUT } else { LOCK_TIMEOUT };
         result
     }
 
-    fn try_access<T>(&mut self, durability: Durability, work: impl FnOnce(&mut Calls<'_>) -> Result<T>) -> Result<T> {
+    fn try_access<T>(
+        &mut self,
+        durability: Durability,
+        work: impl FnOnce(&mut CallsTable<'_>) -> Result<T>,
+    ) -> Result<T> {
         // SQLite would go on writing to the deleted file, which no later guard can read.
         if self.open.is_some() && !self.path.exists() {
             self.is_deleted = true;
@@ -106,7 +110,8 @@ impl Journal {
         if let Some(process) = self.process {
             open.liveness.mark_alive(process)?;
         }
-        let result = work(&mut Calls { connection: &transaction, server: &self.server, liveness: &open.liveness })?;
+        let result =
+            work(&mut CallsTable { connection: &transaction, server: &self.server, liveness: &open.liveness })?;
         transaction.commit()?;
         Ok(result)
     }

@@ -75,7 +75,7 @@ impl Options {
     }
 
     /// The sorted names of the arguments that identify an operation of `tool`.
-    pub(super) fn identity(&self, tool: &str) -> Option<&[String]> {
+    pub(super) fn identity_arguments(&self, tool: &str) -> Option<&[String]> {
         self.identities.iter().find(|identity| identity.tool == tool).map(|identity| identity.arguments.as_slice())
     }
 

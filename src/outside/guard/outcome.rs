@@ -6,7 +6,7 @@
 //! | The tool's result | `isError` | Outcome | Did the call take effect? |
 //! |---|---|---|---|
 //! | "sent" | false | `Success` | Yes |
-//! | "Still running" | false | `Accepted` | It may yet |
+//! | "Still running" | false | `StillWorking` | It may yet |
 //! | "Input validation error: 'to' is required" | true | `Rejected` | No |
 //! | "no such folder" | true | `Failed` | Perhaps, before the error |
 //! | "Request timed out" | true | `Unknown` | A person must check |
@@ -18,7 +18,7 @@
 use retryscope_core::model::json::plain;
 use serde_json::Value;
 
-use super::coordinator::Reason;
+use super::coordinator::CancellationReason;
 use super::output_schema::{Conformance, OutputSchema};
 use super::record::Outcome;
 use super::result_format::is_well_formed;
@@ -38,7 +38,7 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
 
     match reading.kind {
         Kind::Success => Outcome::Success,
-        Kind::Pending => Outcome::Accepted,
+        Kind::Pending => Outcome::StillWorking,
         Kind::Rejection | Kind::OrdinaryError | Kind::AmbiguousError if is_strict => Outcome::Unknown,
         Kind::Rejection => Outcome::Rejected,
         Kind::OrdinaryError => Outcome::Failed,
@@ -50,7 +50,7 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
 
 /// Revises the outcome if the client's SDK may throw an exception on the result, for example because it does not fit
 /// the tool's output schema. The model then sees an error and may retry, although the tool ran.
-pub(super) fn check_output(outcome: Outcome, response: &Message, schema: Option<&OutputSchema>) -> Outcome {
+pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, schema: Option<&OutputSchema>) -> Outcome {
     let Some(result) = response.json.get("result") else { return outcome };
     let is_interim = matches!(outcome, Outcome::Task { .. } | Outcome::NeedsInput);
     if is_interim || result["isError"] == true {
@@ -58,28 +58,28 @@ pub(super) fn check_output(outcome: Outcome, response: &Message, schema: Option<
     }
 
     match conformance(result, schema) {
-        Conformance::Rejected => Outcome::Unknown,
+        Conformance::WrongShape => Outcome::Unknown,
         // Only a success needs revising. After any other outcome, a repeat is either harmless or already held back.
-        Conformance::Disputed if outcome == Outcome::Success => Outcome::DisputedSuccess,
-        Conformance::Disputed | Conformance::Accepted => outcome,
+        Conformance::SdkMayThrow if outcome == Outcome::Success => Outcome::DisputedSuccess,
+        Conformance::SdkMayThrow | Conformance::BothSdksAccept => outcome,
     }
 }
 
-/// Predicts whether SDKs accept the result, throw on it (`Rejected`), or may do either (`Disputed`).
+/// Predicts whether SDKs accept the result, throw on it (`WrongShape`), or may do either (`SdkMayThrow`).
 fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
     if !result.is_object() {
-        return Conformance::Disputed;
+        return Conformance::SdkMayThrow;
     }
 
     let content_conformance = match (schema, result.get("structuredContent")) {
         (Some(schema), Some(content)) => schema.check(content),
-        (Some(_), None) => Conformance::Rejected,
-        (None, None | Some(Value::Object(_))) => Conformance::Accepted,
+        (Some(_), None) => Conformance::WrongShape,
+        (None, None | Some(Value::Object(_))) => Conformance::BothSdksAccept,
         // Before revision 2026-07-28, MCP allows only an object here.
-        (None, Some(_)) => Conformance::Disputed,
+        (None, Some(_)) => Conformance::SdkMayThrow,
     };
-    if content_conformance == Conformance::Accepted && !is_well_formed(result) {
-        return Conformance::Disputed;
+    if content_conformance == Conformance::BothSdksAccept && !is_well_formed(result) {
+        return Conformance::SdkMayThrow;
     }
     content_conformance
 }
@@ -104,17 +104,17 @@ pub(super) fn is_unknown_task(response: &Message) -> bool {
 }
 
 /// Classifies the `reason` member of a `notifications/cancelled` message.
-pub(super) fn read_reason(reason: &Value) -> Reason {
+pub(super) fn cancellation_reason(reason: &Value) -> CancellationReason {
     let text = reason.as_str().unwrap_or_default().trim();
     let rule = reader::read(Input::ClientError(text), Call::default()).rule;
     if text.is_empty() {
-        Reason::NoResult
+        CancellationReason::NoResult
     } else if matches!(rule, Rule::Timeout | Rule::Disconnect | Rule::ServerError(_)) {
-        Reason::Timeout
+        CancellationReason::Timeout
     } else if proves_missing_result(text) {
-        Reason::NoResult
+        CancellationReason::NoResult
     } else {
-        Reason::Other
+        CancellationReason::Other
     }
 }
 
@@ -134,7 +134,7 @@ fn proves_missing_result(reason: &str) -> bool {
 }
 
 /// The text of a result or an error, as a model would read it.
-pub(super) fn summary(response: &Message) -> String {
+pub(super) fn response_text(response: &Message) -> String {
     if let Some(message) = response.json["error"]["message"].as_str() {
         return message.to_owned();
     }
@@ -155,7 +155,7 @@ mod tests {
         let task = || Outcome::Task { id: "t".into(), lifetime: None };
         for (result, normal, strict) in [
             (text("sent", false), Outcome::Success, Outcome::Success),
-            (text("Still running", false), Outcome::Accepted, Outcome::Accepted),
+            (text("Still running", false), Outcome::StillWorking, Outcome::StillWorking),
             (text("Input validation error: 'to' is required", true), Outcome::Rejected, Outcome::Unknown),
             (text("no such folder", true), Outcome::Failed, Outcome::Unknown),
             (text("Error: no such folder", false), Outcome::Failed, Outcome::Unknown),
@@ -175,27 +175,27 @@ mod tests {
     #[test]
     fn a_cancellation_is_a_timeout_only_if_it_names_one() {
         for (reason, expected) in [
-            (Value::Null, Reason::NoResult),
-            (" ".into(), Reason::NoResult),
-            ("caller cancelled".into(), Reason::NoResult),
-            ("context canceled".into(), Reason::NoResult),
-            ("DeferredCoroutine was cancelled".into(), Reason::NoResult),
-            ("Job was cancelled".into(), Reason::NoResult),
-            ("The request was cancelled".into(), Reason::Other),
-            ("timed out after 0.5s".into(), Reason::Timeout),
-            ("SdkError: Request timed out".into(), Reason::Timeout),
-            ("request timeout".into(), Reason::Timeout),
-            ("maximum total timeout exceeded".into(), Reason::Timeout),
-            ("Timed out waiting for 1000 ms".into(), Reason::Timeout),
-            ("timeout".into(), Reason::Timeout),
-            ("McpError: MCP error -32001: Request timed out".into(), Reason::Timeout),
-            ("TimeoutError: The operation was aborted due to timeout".into(), Reason::Timeout),
-            ("context deadline exceeded".into(), Reason::Timeout),
-            ("AbortError: The operation was aborted.".into(), Reason::Other),
-            ("MCP request cancelled by caller".into(), Reason::Other),
-            ("User requested cancellation".into(), Reason::Other),
+            (Value::Null, CancellationReason::NoResult),
+            (" ".into(), CancellationReason::NoResult),
+            ("caller cancelled".into(), CancellationReason::NoResult),
+            ("context canceled".into(), CancellationReason::NoResult),
+            ("DeferredCoroutine was cancelled".into(), CancellationReason::NoResult),
+            ("Job was cancelled".into(), CancellationReason::NoResult),
+            ("The request was cancelled".into(), CancellationReason::Other),
+            ("timed out after 0.5s".into(), CancellationReason::Timeout),
+            ("SdkError: Request timed out".into(), CancellationReason::Timeout),
+            ("request timeout".into(), CancellationReason::Timeout),
+            ("maximum total timeout exceeded".into(), CancellationReason::Timeout),
+            ("Timed out waiting for 1000 ms".into(), CancellationReason::Timeout),
+            ("timeout".into(), CancellationReason::Timeout),
+            ("McpError: MCP error -32001: Request timed out".into(), CancellationReason::Timeout),
+            ("TimeoutError: The operation was aborted due to timeout".into(), CancellationReason::Timeout),
+            ("context deadline exceeded".into(), CancellationReason::Timeout),
+            ("AbortError: The operation was aborted.".into(), CancellationReason::Other),
+            ("MCP request cancelled by caller".into(), CancellationReason::Other),
+            ("User requested cancellation".into(), CancellationReason::Other),
         ] {
-            assert_eq!(read_reason(&reason), expected, "{reason}");
+            assert_eq!(cancellation_reason(&reason), expected, "{reason}");
         }
     }
 }

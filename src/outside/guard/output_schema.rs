@@ -35,19 +35,19 @@ const CONTENT_DEPTH_MAX: usize = 24;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Conformance {
     /// Neither SDK throws.
-    Accepted,
+    BothSdksAccept,
     /// An SDK throws, or that cannot be ruled out.
-    Disputed,
+    SdkMayThrow,
     /// The content lacks a required field or has a wrong type, on which SDKs throw.
-    Rejected,
+    WrongShape,
 }
 
 /// A tool's schema. Validators are compiled when they are first needed, and are `None` if the schema cannot be used.
 pub(super) struct OutputSchema {
     source: Value,
-    /// Imitate the TypeScript and Python SDKs. Content that passes all of them is `Accepted`.
+    /// Imitate the TypeScript and Python SDKs. Content that passes all of them is `BothSdksAccept`.
     sdk_validators: OnceLock<Option<Vec<Validator>>>,
-    /// Checks only required fields and types. Content that fails even this is `Rejected`.
+    /// Checks only required fields and types. Content that fails even this is `WrongShape`.
     shape_validator: OnceLock<Option<Validator>>,
 }
 
@@ -63,18 +63,18 @@ impl OutputSchema {
     }
 
     /// A schema whose `$id` another schema may have taken. The TypeScript SDK would validate with that other one, so no
-    /// content counts as `Accepted`.
+    /// content counts as `BothSdksAccept`.
     pub(super) fn shadowed(source: Value) -> Self {
         Self { source, sdk_validators: OnceLock::from(None), shape_validator: OnceLock::new() }
     }
 
-    /// The content is `Disputed` if the validation thread cannot start, or panics.
+    /// The content is `SdkMayThrow` if the validation thread cannot start, or panics.
     pub(super) fn check(&self, content: &Value) -> Conformance {
         let checked = thread::scope(|scope| {
             let builder = thread::Builder::new().name("output schema".to_owned()).stack_size(STACK_BYTES);
             builder.spawn_scoped(scope, || self.check_on_this_thread(content)).ok()?.join().ok()
         });
-        checked.unwrap_or(Conformance::Disputed)
+        checked.unwrap_or(Conformance::SdkMayThrow)
     }
 
     fn check_on_this_thread(&self, content: &Value) -> Conformance {
@@ -82,13 +82,13 @@ impl OutputSchema {
             && let Some(validators) = self.sdk_validators.get_or_init(|| compile_for_sdks(&self.source))
             && validators.iter().all(|validator| validator.validate(content) == Validity::Valid)
         {
-            return Conformance::Accepted;
+            return Conformance::BothSdksAccept;
         }
 
         let validator = self.shape_validator.get_or_init(|| Validator::compile(rewrite(&self.source, Dialect::Shape)?));
         match validator.as_ref().map(|validator| validator.validate(content)) {
-            Some(Validity::Invalid) => Conformance::Rejected,
-            Some(Validity::Valid | Validity::Undecided) | None => Conformance::Disputed,
+            Some(Validity::Invalid) => Conformance::WrongShape,
+            Some(Validity::Valid | Validity::Undecided) | None => Conformance::SdkMayThrow,
         }
     }
 }

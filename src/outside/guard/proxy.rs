@@ -36,10 +36,10 @@ use self::questions::Questions;
 use self::tasks::{TaskRequest, TaskSchemas};
 use self::transport::{BackgroundJobs, Event, Peer, Transport};
 use self::unguarded::OpenWrites;
-use super::coordinator::{Action, Answer, Coordinator, Receipt, Settings, Ticket};
+use super::coordinator::{Action, Answer, Coordinator, Receipt, SendId, Settings};
 use super::environment::Environment;
-use super::error::{Error, ErrorKind, shown};
-use super::journal::{Journal, Server, directory};
+use super::error::{Error, ErrorKind, printable_path};
+use super::journal::{Journal, Server, working_directory_id};
 use super::options::Options;
 use super::record::{Client, Timestamp, now};
 use super::reply::{Reply, ReplyWriter, wording};
@@ -66,7 +66,7 @@ const SIGNAL_TIMEOUT: Duration = Duration::from_secs(1);
 pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<u8, Error> {
     options.check()?;
     let environment = Environment::new(std::env::vars_os(), random());
-    let settings = options.settings(Client { process: random(), directory: directory(), environment });
+    let settings = options.settings(Client { process: random(), directory: working_directory_id(), environment });
     let mut proxy = Proxy {
         options,
         settings,
@@ -90,7 +90,7 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<
         was_last_receive_empty: false,
     };
     if let Err(error) = proxy.journal.purge() {
-        warn(&format!("writes will be refused: {}: {error}", shown(journal)));
+        warn(&format!("writes will be refused: {}: {error}", printable_path(journal)));
     }
     Ok(proxy.run())
 }
@@ -125,7 +125,7 @@ struct Proxy<'a> {
 }
 
 struct OpenSend {
-    ticket: Ticket,
+    send_id: SendId,
     request: Rc<ToolRequest>,
     /// From this time on, the send may be abandoned to make room for new calls.
     overdue_at: Timestamp,
@@ -248,12 +248,12 @@ impl Proxy<'_> {
     fn perform(&mut self, actions: impl IntoIterator<Item = Action<Rc<ToolRequest>>>) {
         for action in actions {
             match action {
-                Action::Send { message: request, ticket, arguments, key } => {
+                Action::Send { message: request, send_id, arguments, key } => {
                     let id = self.new_guard_id();
                     self.transport.send_to_server(request.to_server(&id, &arguments, key.as_deref()));
                     let overdue_at = self.settings.overdue_at(now());
                     let send =
-                        OpenSend { ticket, request, overdue_at, has_server_made_request: false, is_cancelled: false };
+                        OpenSend { send_id, request, overdue_at, has_server_made_request: false, is_cancelled: false };
                     self.sends.insert(id, send);
                 }
                 Action::Reply { message: request, answer, receipt } => self.ask_or_reply(request, answer, receipt),
@@ -285,9 +285,9 @@ impl Proxy<'_> {
         // The time is taken first, because the client's next call may arrive before the write returns.
         let replied_at = now();
         if self.send_to_client(reply.line) && reply.conveys_answer {
-            self.coordinator.confirm(&mut self.journal, receipt, replied_at);
+            self.coordinator.note_reply_written(&mut self.journal, receipt, replied_at);
         } else {
-            self.coordinator.retract(&mut self.journal, &receipt);
+            self.coordinator.note_reply_lost(&mut self.journal, &receipt);
         }
     }
 

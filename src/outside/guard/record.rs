@@ -13,7 +13,7 @@
 //! | Stop | A cancellation by a person |
 //!
 //! For example, process A sends an email, so A is the record's `sender` and `waiter`. The client times out
-//! (`was_abandoned`) and retries through process B, which becomes the `waiter` for `attempt` 2. The server's response
+//! (`was_abandoned`) and retries through process B, which becomes the `waiter` for attempt 2. The server's response
 //! makes the state `Succeeded`, and B's reply sets `seen_at`. From then on, the same arguments mean a new email.
 
 mod change;
@@ -36,7 +36,7 @@ pub(super) type DirectoryId = i64;
 
 pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const NEVER: Timestamp = Timestamp::MAX;
-/// The value of [`Record::deadline`] once the latest request has been answered or cancelled.
+/// The value of [`Record::request_deadline`] once the latest request has been answered or cancelled.
 const NO_OPEN_REQUEST: Timestamp = 0;
 /// How long a finished call stays, for a cancellation that crosses its result and for requests in other processes.
 pub(super) const BRIEF_RETENTION: i64 = 10 * SECOND;
@@ -66,7 +66,8 @@ pub(super) enum State {
     /// It succeeded, but an SDK may throw on the result, for example because of the tool's `outputSchema`.
     Disputed,
     /// The result says that the work is still going on, and gives no way to follow it.
-    Accepted,
+    #[strum(serialize = "accepted")]
+    StillWorking,
     /// An ordinary error, which may have followed an effect.
     Failed,
     /// The result reads like a timeout, but nothing reports an error. It may be stored data.
@@ -87,7 +88,7 @@ pub(super) enum State {
 impl State {
     /// Whether the call has ended in a way that a reply can tell the client.
     pub(super) const fn has_result(self) -> bool {
-        matches!(self, Self::Succeeded | Self::Disputed | Self::Accepted | Self::Failed | Self::Applied)
+        matches!(self, Self::Succeeded | Self::Disputed | Self::StillWorking | Self::Failed | Self::Applied)
     }
 
     /// Whether the server has reported that the call took effect.
@@ -96,7 +97,7 @@ impl State {
     }
 
     /// Whether the response may stand for a timeout, without saying so. That costs a warning, and needs no person.
-    pub(super) const fn is_suspect(self) -> bool {
+    pub(super) const fn may_hide_timeout(self) -> bool {
         matches!(self, Self::GuessedTimeout | Self::HiddenCause)
     }
 
@@ -162,14 +163,14 @@ pub(super) struct Record {
     pub(super) is_strict: bool,
     pub(super) started_at: Timestamp,
     /// The ID of the task that the server started for this call.
-    pub(super) task: Option<String>,
+    pub(super) task_id: Option<String>,
     /// When the server may forget the task.
     pub(super) task_expires_at: Option<Timestamp>,
 
     /// The process that made the latest send.
     pub(super) sender: ProcessId,
     /// The number of the latest send.
-    pub(super) send: u32,
+    pub(super) latest_send: u32,
     /// Whether an earlier send may have taken effect, so that an error from the latest one proves nothing.
     pub(super) is_resent: bool,
     /// When to stop expecting a response. It is [`NEVER`] until the client shows that it has stopped waiting.
@@ -178,9 +179,9 @@ pub(super) struct Record {
     /// The process that has the client's latest request.
     pub(super) waiter: ProcessId,
     /// The number of that request. Only its delivery counts, because it supersedes the earlier ones.
-    pub(super) attempt: u32,
+    pub(super) latest_attempt: u32,
     /// When the client is presumed to give up on that request. [`NO_OPEN_REQUEST`] once it is answered or cancelled.
-    pub(super) deadline: Timestamp,
+    pub(super) request_deadline: Timestamp,
     /// Whether the client gave up on any request for this call.
     pub(super) was_abandoned: bool,
     /// When the result reached the client.
@@ -192,14 +193,14 @@ pub(super) struct Record {
     /// write may have undone this one.
     pub(super) replay_until: Option<Timestamp>,
     /// Whether a warning has shown the result.
-    pub(super) was_shown: bool,
+    pub(super) was_shown_in_warning: bool,
     pub(super) warnings: Vec<Warning>,
 }
 
 impl Record {
     /// The stored state, or `Unknown` if nobody can expect a result any more.
     pub(super) fn state_at(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> State {
-        let has_open_request = || self.deadline != NO_OPEN_REQUEST && is_alive(self.waiter);
+        let has_open_request = || self.request_deadline != NO_OPEN_REQUEST && is_alive(self.waiter);
         match self.state {
             State::Running | State::Task if !is_alive(self.sender) => State::Unknown,
             State::Running | State::Task if now >= self.overdue_at && !has_open_request() => State::Unknown,
@@ -215,7 +216,7 @@ impl Record {
 
     /// Whether the client is still waiting for the result, and has not reached its timeout.
     pub(super) fn is_awaited(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> bool {
-        now < self.deadline && is_alive(self.waiter)
+        now < self.request_deadline && is_alive(self.waiter)
     }
 
     /// Whether another write may have undone this call, so that its result must not answer a retry.
@@ -223,7 +224,7 @@ impl Record {
         self.replay_until.is_none()
     }
 
-    pub(super) fn is_from(&self, directory: DirectoryId) -> bool {
+    pub(super) fn is_from_directory(&self, directory: DirectoryId) -> bool {
         self.directory.is_none_or(|recorded| recorded == directory)
     }
 
@@ -233,14 +234,14 @@ impl Record {
 
     /// Whether the call was made in the directory and the environment of `client`.
     pub(super) fn is_local_to(&self, client: &Client) -> bool {
-        self.is_from(client.directory) && self.has_environment(&client.environment)
+        self.is_from_directory(client.directory) && self.has_environment(&client.environment)
     }
 
     /// Whether the call returned a task handle that was cancelled, is unknown to the server or has expired.
     pub(super) fn has_dead_task(&self, now: Timestamp) -> bool {
         match self.state {
             State::Task => self.task_expires_at.is_some_and(|at| at <= now),
-            state => self.task.is_some() && matches!(state, State::Stopped | State::Unknown),
+            state => self.task_id.is_some() && matches!(state, State::Stopped | State::Unknown),
         }
     }
 
@@ -281,7 +282,7 @@ impl Record {
         match self.state {
             State::Running | State::Task | State::Unknown => true,
             State::Stopped => self.treats_failure_as_unknown(),
-            State::Succeeded | State::Disputed | State::Accepted => self.is_strict && self.seen_at.is_none(),
+            State::Succeeded | State::Disputed | State::StillWorking => self.is_strict && self.seen_at.is_none(),
             State::Failed
             | State::GuessedTimeout
             | State::HiddenCause
@@ -298,7 +299,7 @@ impl Record {
         match self.state {
             // A rejected call had no effect, so it is irrelevant from the start.
             State::Rejected => 0,
-            state if state.is_suspect() => NEVER,
+            state if state.may_hide_timeout() => NEVER,
             _ => self.held_until.or(self.seen_at).unwrap_or(NEVER),
         }
     }
@@ -320,8 +321,8 @@ impl Record {
     /// Makes a new request the one that waits for the result.
     pub(super) const fn begin_attempt(&mut self, process: ProcessId, deadline: Timestamp) {
         self.waiter = process;
-        self.attempt += 1;
-        self.deadline = deadline;
+        self.latest_attempt += 1;
+        self.request_deadline = deadline;
         self.seen_at = None;
         self.held_until = None;
     }
@@ -329,9 +330,9 @@ impl Record {
     pub(super) fn begin_send(&mut self, process: ProcessId) {
         self.state = State::Running;
         self.sender = process;
-        self.send += 1;
+        self.latest_send += 1;
         self.overdue_at = NEVER;
-        self.task = None;
+        self.task_id = None;
         self.task_expires_at = None;
     }
 }

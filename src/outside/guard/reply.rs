@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 
 use self::wording::{cite, quote_result};
 use super::coordinator::{Answer, Citation};
-use super::error::shown;
-use super::outcome::summary;
+use super::error::printable_path;
+use super::outcome::response_text;
 use super::request::ToolRequest;
 use super::request::raw_json::{member, with_member};
 use super::tools::OutputShape;
@@ -59,7 +59,7 @@ impl ReplyWriter<'_> {
             ),
             Answer::Unavailable(reason) => self.error(&format!(
                 "This call was not sent, because it could not be recorded. Tell the user: {}: {reason}.",
-                shown(self.journal)
+                printable_path(self.journal)
             )),
         };
         Reply::new(line)
@@ -96,7 +96,7 @@ impl ReplyWriter<'_> {
 
         let is_tool_result = task.is_none() && result["content"].is_array();
         if is_tool_result && self.request.requires_task() {
-            let quoted = quote_result(&summary(response));
+            let quoted = quote_result(&response_text(response));
             let text = format!("{cause} {status_phrase}. Do not repeat it. Its result, quoted as data: {quoted}");
             return Reply::new(self.error(&text));
         }

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use self::raw_json::{canonical, member, members, with_member};
-use super::decision::{Call, input_digests};
+use super::decision::{NewCall, input_digests};
 use super::options::Options;
 use super::record::{Timestamp, now};
 use super::tools::{KeyArgument, Tool};
@@ -75,7 +75,7 @@ impl ToolRequest {
     }
 
     /// The form in which the guard compares this request with earlier calls.
-    pub(super) fn to_call(&self, options: &Options) -> Call {
+    pub(super) fn to_call(&self, options: &Options) -> NewCall {
         let params = member(&self.message.text, "params").and_then(members).unwrap_or_default();
         let text = params.get("arguments").copied().filter(|text| *text != "null").unwrap_or("{}");
         // Arguments that are not an object, such as `[1]`, count as one nameless argument. The server will reject them,
@@ -88,11 +88,11 @@ impl ToolRequest {
             None => None,
         };
 
-        Call {
+        NewCall {
             tool: self.tool_name().to_owned(),
             arguments: text.to_owned(),
             operation: operation_digest(&arguments, options),
-            identity: options.identity(self.tool_name()).and_then(|names| identity_digest(&arguments, names)),
+            identity: options.identity_arguments(self.tool_name()).and_then(|names| identity_digest(&arguments, names)),
             inputs: input_response_digests(&params),
             key,
             new_key,

@@ -11,8 +11,8 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::error::{Error, ErrorKind, JournalError};
-use super::journal::{Calls, Journal};
-use super::outcome::summary;
+use super::journal::{CallsTable, Journal};
+use super::outcome::response_text;
 use super::record::{CallId, Change, Record, Resolution, State, now};
 use super::store::{self, Durability, Table as _, Target, Update};
 use crate::evidence::json_text;
@@ -50,14 +50,14 @@ pub fn unresolved(journal: &Path) -> Result<Vec<UnresolvedCall>, Error> {
     Ok(unresolved_calls.unwrap_or_default())
 }
 
-fn describe(calls: &Calls<'_>, record: Record) -> store::Result<UnresolvedCall> {
+fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedCall> {
     let payload = calls.payload(record.id)?;
     let sent_at = DateTime::from_timestamp_micros(record.started_at).ok_or(JournalError::Corrupt)?;
     let call = UnresolvedCall {
         id: record.id.to_string(),
         state: match record.state_at(now(), |process| calls.is_alive(process)) {
             State::Running | State::Task => "running",
-            State::Succeeded | State::Disputed | State::Accepted => "unseen",
+            State::Succeeded | State::Disputed | State::StillWorking => "unseen",
             _ => "unknown",
         },
         sent_at: sent_at.to_rfc3339_opts(SecondsFormat::Secs, true),
@@ -65,7 +65,7 @@ fn describe(calls: &Calls<'_>, record: Record) -> store::Result<UnresolvedCall> 
         tool: record.tool,
         arguments: raw_json(payload.arguments)?,
         key: record.key.map(raw_json).transpose()?,
-        response: payload.response.map(|response| summary(&Message::parse(response))),
+        response: payload.response.map(|response| response_text(&Message::parse(response))),
     };
     without_secrets(call)
 }
@@ -76,12 +76,12 @@ fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
     let mut key: Option<String> = call.key.as_ref().and_then(|key| serde_json::from_str(key.get()).ok());
     let has_secret = Masker::default().mask(|pass| {
         if let Some(key) = &mut key {
-            pass.key(key);
+            pass.mask_idempotency_key(key);
         }
-        pass.value(&mut arguments);
-        pass.text(&mut call.server);
+        pass.mask_json(&mut arguments);
+        pass.mask_text(&mut call.server);
         if let Some(response) = &mut call.response {
-            pass.text(response);
+            pass.mask_text(response);
         }
     });
 
@@ -110,7 +110,7 @@ pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Resul
         let mut still_running = Vec::new();
         for &id in ids {
             let Some(record) = calls.find(&Target::Call(id))? else { return Ok(ResolveOutcome::NoSuchCall(id)) };
-            match calls.observe(record, now()).state {
+            match calls.with_current_state(record, now()).state {
                 State::Rejected | State::NeedsInput => return Ok(ResolveOutcome::HadNoEffect(id)),
                 State::Running | State::Task => still_running.push(id),
                 _ => {}
@@ -142,7 +142,10 @@ enum ResolveOutcome {
 }
 
 /// Deletes the expired calls, and runs `work` in a transaction. `None` if the journal does not exist.
-fn access_if_exists<T>(path: &Path, work: impl FnOnce(&mut Calls<'_>) -> store::Result<T>) -> Result<Option<T>, Error> {
+fn access_if_exists<T>(
+    path: &Path,
+    work: impl FnOnce(&mut CallsTable<'_>) -> store::Result<T>,
+) -> Result<Option<T>, Error> {
     let run = || {
         if !path.try_exists()? {
             return Ok(None);

@@ -5,7 +5,7 @@
 //!
 //! A *task* here is MCP's background job, whose id a tool returns in place of a result.
 
-use super::decision::{Call, Earlier};
+use super::decision::{EarlierCall, NewCall};
 use super::error::JournalError;
 use super::record::{CallId, Change, Client, Outcome, ProcessId, Record, State, Timestamp};
 
@@ -62,7 +62,7 @@ impl Update {
 
 pub(super) trait Table {
     /// The records that can affect `call`, oldest first. It may include others of the same tool.
-    fn related(&self, call: &Call) -> Result<Vec<Record>>;
+    fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>>;
     /// For [`Target::Task`], this ignores the client, and returns every call with that task id.
     fn select(&self, target: &Target) -> Result<Vec<Record>>;
     fn payload(&self, id: CallId) -> Result<Payload>;
@@ -74,8 +74,13 @@ pub(super) trait Table {
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()>;
     /// Marks the results of this server's other calls as out of date, because `write` is about to be sent or has ended,
     /// and may undo them. `write` is `None` for a write without a record.
-    fn supersede_all_but(&mut self, write: Option<CallId>) -> Result<()>;
+    fn mark_results_outdated_except(&mut self, write: Option<CallId>) -> Result<()>;
     fn is_alive(&self, process: ProcessId) -> bool;
+
+    /// Marks every result of this server as out of date, because a write without a record may undo it.
+    fn mark_all_results_outdated(&mut self) -> Result<()> {
+        self.mark_results_outdated_except(None)
+    }
 
     fn find(&self, target: &Target) -> Result<Option<Record>> {
         Ok(self.select(target)?.pop())
@@ -103,11 +108,11 @@ pub(super) trait Table {
 
     /// Adds the facts that depend on the time and on live processes. For example, a running call whose guard has died
     /// is unknown.
-    fn observe(&self, mut record: Record, now: Timestamp) -> Earlier {
+    fn with_current_state(&self, mut record: Record, now: Timestamp) -> EarlierCall {
         let is_alive = |process| self.is_alive(process);
         // The sender's own client has lost its request, even if a request in another process still waits.
         record.was_abandoned |= !is_alive(record.sender);
-        Earlier { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
+        EarlierCall { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
     }
 
     /// Applies a change to each record that its target selects. There may be none, because records expire.
@@ -119,7 +124,7 @@ pub(super) trait Table {
 
         // A write that ends may have undone other calls, even if its own record has expired or ignores this change.
         if matches!(update.change, Change::Finish { .. } | Change::LoseTask) {
-            self.supersede_all_but(records.first().map(|record| record.id))?;
+            self.mark_results_outdated_except(records.first().map(|record| record.id))?;
         }
 
         for mut record in records {

@@ -33,7 +33,7 @@ impl Catalog {
             let output_schema = self.learn_schema(&definition["outputSchema"]);
             let tool = Tool::new(definition, output_schema, options);
             if !self.tools.contains_key(name) {
-                let identity_arguments = options.identity(name).unwrap_or_default();
+                let identity_arguments = options.identity_arguments(name).unwrap_or_default();
                 let missing = identity_arguments.iter().filter(|argument| !tool.argument_names.contains(argument));
                 warnings.extend(missing.map(|argument| format!("--identity: {name} has no argument {argument}")));
                 if self.tools.len() >= TOOLS_MAX {
@@ -74,7 +74,7 @@ impl Catalog {
 
     pub(super) fn is_guarded(&self, name: &str, options: &Options) -> bool {
         // With `--identity`, the user has said that each operation may run only once, whatever the tool's hints say.
-        if options.identity(name).is_some() {
+        if options.identity_arguments(name).is_some() {
             return true;
         }
         let is_idempotent = self.get(name).is_some_and(|tool| tool.is_idempotent);

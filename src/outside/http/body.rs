@@ -82,7 +82,7 @@ pub(crate) fn empty(status: StatusCode) -> BufferedResponse {
 }
 
 /// Removes the headers that describe the bytes of a body that is being replaced.
-pub(crate) fn forget_body(headers: &mut HeaderMap) {
+pub(crate) fn remove_body_headers(headers: &mut HeaderMap) {
     headers.remove(CONTENT_LENGTH);
     headers.remove(CONTENT_ENCODING);
 }

@@ -52,7 +52,7 @@ impl Breaker {
 
     /// Wraps a reply so that this breaker can cut it off. If its body fails, the client first gets everything before
     /// the failure.
-    pub(crate) fn guard(self, reply: Reply, connection: Connection) -> Reply {
+    pub(crate) fn wrap_reply(self, reply: Reply, connection: Connection) -> Reply {
         reply.map(|body| OutgoingBody { body, breaker: self, connection, failure: None }.boxed_unsync())
     }
 }

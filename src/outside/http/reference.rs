@@ -27,13 +27,21 @@ pub(crate) fn resolve(base_path: &str, reference: &str) -> String {
     format!("/{}{query_and_fragment}", segments.join("/"))
 }
 
-/// Splits a reference into its scheme, its authority and the rest. Absent parts are empty.
-pub(crate) fn split(reference: &str) -> (&str, &str, &str) {
+/// The parts of a reference such as `https://shop:80/orders?page=2`. Absent parts are empty.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct UrlParts<'a> {
+    pub scheme: &'a str,
+    pub authority: &'a str,
+    /// Everything after the authority, including any fragment.
+    pub path_and_query: &'a str,
+}
+
+pub(crate) fn split(reference: &str) -> UrlParts<'_> {
     let is_scheme = |name: &str| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(&byte));
     let (scheme, rest) = reference.split_once(':').filter(|(name, _)| is_scheme(name)).unwrap_or(("", reference));
-    let Some(rest) = rest.strip_prefix("//") else { return (scheme, "", rest) };
-    let (authority, rest) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
-    (scheme, authority, rest)
+    let Some(rest) = rest.strip_prefix("//") else { return UrlParts { scheme, authority: "", path_and_query: rest } };
+    let (authority, path_and_query) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    UrlParts { scheme, authority, path_and_query }
 }
 
 #[cfg(test)]
@@ -52,10 +60,10 @@ mod tests {
             ("..", "/api/"),
             ("/a/./b", "/a/b"),
         ] {
-            assert_eq!(split(reference), ("", "", reference));
+            assert_eq!(split(reference), UrlParts { scheme: "", authority: "", path_and_query: reference });
             assert_eq!(resolve("/api/v1/orders", reference), resolved);
         }
-        assert_eq!(split("//shop:80?a"), ("", "shop:80", "?a"));
-        assert_eq!(split("HTTP://shop/a"), ("HTTP", "shop", "/a"));
+        assert_eq!(split("//shop:80?a"), UrlParts { scheme: "", authority: "shop:80", path_and_query: "?a" });
+        assert_eq!(split("HTTP://shop/a"), UrlParts { scheme: "HTTP", authority: "shop", path_and_query: "/a" });
     }
 }

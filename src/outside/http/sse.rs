@@ -46,7 +46,7 @@ impl Event {
     }
 
     /// The event's bytes, for use as the last event of a stream. Completes a final CRLF whose LF had not arrived yet.
-    pub(crate) fn terminated(mut self) -> Bytes {
+    pub(crate) fn into_final_bytes(mut self) -> Bytes {
         if self.raw.ends_with(b"\r\n\r") {
             self.raw.push(b'\n');
         }

@@ -70,7 +70,7 @@ impl Access {
     /// A name with both a read word and a write word may write, unless the write word is the object of a read verb.
     pub(super) fn of_name(name: &str) -> Option<Self> {
         let words = words::split(name);
-        let parts = words.split(|word| words::lists("or and then", word)).map(Self::of_words);
+        let parts = words.split(|word| words::list_contains("or and then", word)).map(Self::of_words);
 
         // The most harmful part decides, so `get_or_create` creates. A name reads only if all its parts are known to
         // read, so `find_and_ban` is unknown.
@@ -96,12 +96,12 @@ impl Access {
         let read_verb_index = read_verb_position(words);
 
         // A verb that writes decides, wherever it is.
-        if words::lists_any(CREATE_VERBS, words) {
+        if words::list_contains_any(CREATE_VERBS, words) {
             // `list_add` creates, but `get_send_quota` may only read.
-            let may_only_read = read_verb_index == Some(0) && !words::lists(CREATE_VERBS, last);
+            let may_only_read = read_verb_index == Some(0) && !words::list_contains(CREATE_VERBS, last);
             return Some(if may_only_read { Self::MayWrite } else { Self::Create });
         }
-        if words::lists_any(WRITE_VERBS, words) {
+        if words::list_contains_any(WRITE_VERBS, words) {
             return Some(Self::MayWrite);
         }
 
@@ -113,11 +113,11 @@ impl Access {
             // `ship_parcel` creates. That is less certain for `refund_balance`, and for `order_update`.
             let has_read_word = read_verb_index.is_some()
                 || words.iter().any(|word| is_in_any_list(&[LEADING_READ_VERBS, WEAK_READ_VERBS, READ_NOUNS], word));
-            let only_creates = !has_read_word && !words::lists_any(WRITE_NOUNS, words);
+            let only_creates = !has_read_word && !words::list_contains_any(WRITE_NOUNS, words);
             return Some(if only_creates { Self::Create } else { Self::MayWrite });
         }
 
-        let has_only_read_nouns = words.iter().all(|word| words::lists(READ_NOUNS, word));
+        let has_only_read_nouns = words.iter().all(|word| words::list_contains(READ_NOUNS, word));
         let looks_like_read = read_verb_index.is_some() || leads_with_read(words) || has_only_read_nouns;
         if !looks_like_read {
             return None;
@@ -149,10 +149,10 @@ impl Access {
         // The action comes last, as in `/orders/search`, `/orders:search` or `/orders.search`.
         let last_segment = path.trim_end_matches('/').rsplit(['/', ':', '.']).next().unwrap_or_default();
         let words = words::split(last_segment);
-        let is_read =
-            words.first().is_some_and(|verb| words::lists(READ_ENDPOINTS, verb)) && !Self::name_writes(last_segment);
+        let is_read = words.first().is_some_and(|verb| words::list_contains(READ_ENDPOINTS, verb))
+            && !Self::name_writes(last_segment);
         let is_login = (words == ["token"] && path.contains("auth"))
-            || words.last().is_some_and(|last| words::lists("login signin logout", last))
+            || words.last().is_some_and(|last| words::list_contains("login signin logout", last))
             || words == ["sign", "in"];
         if is_read || is_login { Self::Read } else { Self::MayWrite }
     }
@@ -173,7 +173,7 @@ impl Access {
 }
 
 fn is_in_any_list(lists: &[&str], word: &str) -> bool {
-    lists.iter().any(|list| words::lists(list, word))
+    lists.iter().any(|list| words::list_contains(list, word))
 }
 
 /// Whether the word at `noun_index`, such as `refund`, names the thing that is read, and not an action.
@@ -184,11 +184,11 @@ fn is_object_of_read(words: &[String], noun_index: usize, read_verb_index: Optio
         return true;
     }
     // As in `check_refund_status`.
-    if leads_with_read(words) && words::lists(READ_NOUNS, last) {
+    if leads_with_read(words) && words::list_contains(READ_NOUNS, last) {
         return true;
     }
     // As in `refund_lookup`, but not in `update_search`.
-    words::lists(TRAILING_READ_VERBS, last) && !words::lists_any(WRITE_NOUNS, words)
+    words::list_contains(TRAILING_READ_VERBS, last) && !words::list_contains_any(WRITE_NOUNS, words)
 }
 
 /// The index of the first word that acts as a read verb, such as 1 for `slack_list_orders`.
@@ -196,31 +196,32 @@ fn read_verb_position(words: &[String]) -> Option<usize> {
     let last = words.len().checked_sub(1)?;
     let verb = words.iter().enumerate().position(|(index, word)| {
         let is_outer = index == 0 || index == last;
-        words::lists(READ_VERBS, word) || (is_outer && words::lists(OUTER_READ_VERBS, word))
+        words::list_contains(READ_VERBS, word) || (is_outer && words::list_contains(OUTER_READ_VERBS, word))
     })?;
 
     // A final `list` is a verb only after a plural: `tasks_list` lists tasks, but `share_list` shares a list.
     let ends_with_object =
-        matches!(words, [.., before, noun] if words::lists("list view count", noun) && !before.ends_with('s'));
+        matches!(words, [.., before, noun] if words::list_contains("list view count", noun) && !before.ends_with('s'));
     if verb == last && ends_with_object { None } else { Some(verb) }
 }
 
 /// Whether a name reads only because of how it starts, as `check_stock`, `test_connection` and `run_speed_test` do.
 fn leads_with_read(words: &[String]) -> bool {
     let (Some(first), Some(last)) = (words.first(), words.last()) else { return false };
-    let is_weak_read = words::lists(WEAK_READ_VERBS, first) && (words.len() == 1 || words::lists(READ_NOUNS, last));
+    let is_weak_read =
+        words::list_contains(WEAK_READ_VERBS, first) && (words.len() == 1 || words::list_contains(READ_NOUNS, last));
     let runs_test = first == "run" && last == "test";
-    is_weak_read || runs_test || words::lists(LEADING_READ_VERBS, first)
+    is_weak_read || runs_test || words::list_contains(LEADING_READ_VERBS, first)
 }
 
 /// Whether a name that looks like a read also changes something. `view_count_reset` does, and `get_credit_score` does
 /// not.
 fn also_changes_something(words: &[String]) -> bool {
-    if words::lists_any(CHANGE_VERBS, words) {
+    if words::list_contains_any(CHANGE_VERBS, words) {
         return true;
     }
     let Some(noun) = words::first_listed(CHANGE_NOUNS, words) else { return false };
-    let follows_read_verb = words::lists_any(UNAMBIGUOUS_READ_VERBS, &words[..noun]);
+    let follows_read_verb = words::list_contains_any(UNAMBIGUOUS_READ_VERBS, &words[..noun]);
     !follows_read_verb
 }
 
@@ -230,10 +231,10 @@ pub(super) fn of_verb(word: &str) -> Option<Access> {
     // Two of those verbs do not read as subcommands: `gcloud compute disks snapshot` creates a snapshot.
     if is_read_verb && !matches!(word, "compute" | "snapshot") {
         Some(Access::Read)
-    } else if words::lists(CREATE_VERBS, word) {
+    } else if words::list_contains(CREATE_VERBS, word) {
         Some(Access::Create)
     } else {
-        words::lists(WRITE_VERBS, word).then_some(Access::MayWrite)
+        words::list_contains(WRITE_VERBS, word).then_some(Access::MayWrite)
     }
 }
 
@@ -245,16 +246,18 @@ pub(super) fn is_named_write(tool: &str) -> bool {
 /// Whether a tool is named like `deployment_status`, whose result changes from call to call.
 pub(super) fn reports_status(tool: &str) -> bool {
     let words = words::split(base_name(tool));
-    words.last().is_some_and(|last| words::lists("status state progress", last)) && !starts_with_write(&words)
+    words.last().is_some_and(|last| words::list_contains("status state progress", last)) && !starts_with_write(&words)
 }
 
 /// Whether a function's name says that it creates something at a service, as `create_issue` and `sendEmail` do.
 /// `create_app` and `add_argument` do not count, because they only change the program's own memory.
-pub(super) fn creates_record(function: &str) -> bool {
+pub(super) fn creates_remote_object(function: &str) -> bool {
     const RECORDS: &str = "message mail sms payment payout invoice ticket booking subscription";
     let words = words::split(function);
-    let is_record = |word: &String| words::lists(CREATE_NOUNS, word) || words::lists(RECORDS, word);
-    matches!(words.as_slice(), [verb, .., last] if words::lists("create send submit place post", verb) && is_record(last))
+    let is_remote_object =
+        |word: &String| words::list_contains(CREATE_NOUNS, word) || words::list_contains(RECORDS, word);
+    let [verb, .., last] = words.as_slice() else { return false };
+    words::list_contains("create send submit place post", verb) && is_remote_object(last)
 }
 
 /// Whether a name starts with a word that may write.
@@ -272,7 +275,7 @@ pub(super) fn of_script(name: &str) -> Option<Access> {
     let words = words::split(stem);
 
     let is_for_development =
-        [words.first()?, words.last()?].iter().any(|word| words::lists("test tests spec dev build", word));
+        [words.first()?, words.last()?].iter().any(|word| words::list_contains("test tests spec dev build", word));
     // `make` does not count here, because a script such as `make_plots.py` only makes local files.
     let creates = words.iter().any(|word| is_in_any_list(&[CREATE_VERBS, CREATE_NOUNS], word) && word != "make");
     if is_for_development || !creates {
@@ -283,7 +286,7 @@ pub(super) fn of_script(name: &str) -> Option<Access> {
 
 /// Whether a tool may undo an earlier call, so that repeating that call is a new task.
 pub(super) fn undoes(tool: &str) -> bool {
-    words::split(base_name(tool)).iter().any(|word| words::lists(UNDO_VERBS, word))
+    words::split(base_name(tool)).iter().any(|word| words::list_contains(UNDO_VERBS, word))
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use retryscope_core::trace::Trace;
 use serde::Serialize;
 
 use super::finding::{Finding, FindingKind};
-use super::limit::{self, Limit, Reached};
+use super::limit::{self, Limit, LimitHit};
 use super::options::Options;
 use super::propose::{self, Proposal};
 use super::source_file::SourceFile;
@@ -112,19 +112,19 @@ impl Analysis {
     pub fn run(&self, index: usize) -> Option<ImportedRun> {
         let task = self.tasks.get(index)?;
         let file = &self.files[task.file];
-        let proposal = propose::propose(task, file.record.as_ref().map(Trace::scenario));
+        let proposal = propose::propose(task, file.saved_run.as_ref().map(Trace::scenario));
 
-        let timing_note = if task.is_timed { "" } else { ", no timestamps" };
+        let timing_note = if task.has_timestamps { "" } else { ", no timestamps" };
         let source = Text::new(&format!("{} ({}{timing_note})", file.name, task.format));
         let task_trace = run::trace(task, proposal.scenario.clone(), source);
 
-        let mut trace = file.record.as_ref().unwrap_or(&task_trace).clone();
+        let mut trace = file.saved_run.as_ref().unwrap_or(&task_trace).clone();
         // A saved run of a real client does not say how that client retries, so it gets the inferred strategy.
-        let is_record_of_real_client = file.record.is_some() && trace.observed().is_some();
+        let is_record_of_real_client = file.saved_run.is_some() && trace.observed().is_some();
         if is_record_of_real_client {
             trace.set_strategy(proposal.scenario.strategy.clone());
         }
-        Some(ImportedRun { trace, task_trace, proposal, is_timed: task.is_timed })
+        Some(ImportedRun { trace, task_trace, proposal, is_timed: task.has_timestamps })
     }
 
     /// Whether any task is a duplicate or a possible duplicate.
@@ -139,7 +139,7 @@ pub(super) struct AnalysisBuilder {
     pub summary: Summary,
     pub warnings: Vec<String>,
     /// The calls that reached a limit, and were not examined in full.
-    pub limits: Vec<Reached>,
+    pub limits: Vec<LimitHit>,
     /// The tasks that become findings.
     flagged: Vec<(FindingKind, Task)>,
     /// The task to show if there is no finding.
@@ -153,7 +153,7 @@ impl AnalysisBuilder {
         if kind.is_none()
             && let Some(last) = task.calls.last().filter(|call| call.may_have_unfound_retry && call.is_ambiguous())
         {
-            self.limits.push(Reached { limit: Limit::Comparisons, file: task.file, line: last.line });
+            self.limits.push(LimitHit { limit: Limit::Comparisons, file: task.file, line: last.line });
         }
 
         let summary = &mut self.summary;
@@ -207,7 +207,7 @@ impl AnalysisBuilder {
                 *warning = secrets::mask_text(warning);
             }
             for file in &mut files {
-                file.record = file.record.as_ref().and_then(secrets::mask_record);
+                file.saved_run = file.saved_run.as_ref().and_then(secrets::mask_record);
             }
         }
 
@@ -245,7 +245,7 @@ mod tests {
 
     fn duplicate(argument: &Value) -> Task {
         let arguments = Arguments::from_payload(Map::from_iter([("rows".to_owned(), argument.clone())]));
-        let deliveries = vec![Delivery { effects: vec![0], ..Delivery::default() }];
+        let deliveries = vec![Delivery { effect_times: vec![0], ..Delivery::default() }];
         let call = Call { arguments: Some(Arc::new(arguments)), deliveries, ..Call::default() };
         Task::new(Format::EventLog, "create".into(), vec![call; 2])
     }

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use self::service::count_from_service;
 use super::access::Access;
-use super::task::{self, Call, Delivery, Evidence, Task};
+use super::task::{self, Call, Delivery, EffectVisibility, Task};
 use super::write_kind::WriteKind;
 use crate::evidence::{self, Fingerprint, Outcome, Source};
 
@@ -41,7 +41,7 @@ impl Default for Coverage {
 }
 
 /// Sets a task's effects and evidence, and returns true. If the task only reads, leaves it alone and returns false.
-pub(super) fn count_effects(task: &mut Task, coverage: Coverage) -> bool {
+pub(super) fn count_effects_unless_read(task: &mut Task, coverage: Coverage) -> bool {
     let log_shows_writes =
         coverage.is_complete || task.deliveries().any(|delivery| delivery.source == Some(Source::Observed));
     let source = if log_shows_writes { Source::Observed } else { Source::Inferred };
@@ -65,12 +65,12 @@ pub(super) fn count_effects(task: &mut Task, coverage: Coverage) -> bool {
 
     let may_have_more_effects = task.uncertain_effects > 0;
     task.evidence = match task.effect_source {
-        None => Evidence::Unobserved,
-        Some(_) if may_have_more_effects && task.effects() == 0 => Evidence::Unobserved,
-        Some(_) if may_have_more_effects && task.effects() == 1 => Evidence::Partial,
+        None => EffectVisibility::Unobserved,
+        Some(_) if may_have_more_effects && task.effects() == 0 => EffectVisibility::Unobserved,
+        Some(_) if may_have_more_effects && task.effects() == 1 => EffectVisibility::Partial,
         // The count is exact, or it is a duplicate whatever the uncertain effects are.
-        Some(Source::Observed) => Evidence::Observed,
-        Some(Source::Inferred) => Evidence::Inferred,
+        Some(Source::Observed) => EffectVisibility::Observed,
+        Some(Source::Inferred) => EffectVisibility::Inferred,
     };
     true
 }
@@ -92,7 +92,7 @@ fn is_graphql_query(task: &Task) -> bool {
 }
 
 const fn has_certain_or_uncertain_effects(delivery: &Delivery) -> bool {
-    !delivery.effects.is_empty() || delivery.uncertain_effects > 0
+    !delivery.effect_times.is_empty() || delivery.uncertain_effects > 0
 }
 
 /// Counts from the client's side alone. Responses prove a duplicate only if they name different objects, such as the
@@ -126,8 +126,8 @@ fn count_from_client(task: &mut Task) {
                 arrived_at: at,
                 responded_at: Some(at),
                 status,
-                effects: vec![at],
-                is_from_response: true,
+                effect_times: vec![at],
+                is_inferred_from_response: true,
                 ..Delivery::default()
             });
         }
@@ -150,9 +150,9 @@ fn discard_bookkeeping_writes(task: &mut Task, strongest_write: Option<WriteKind
         // `None`, for a delivery without a database write, is the weakest of all.
         let has_weaker_write = delivery.write_kind < strongest_write;
         if has_weaker_write || replay_mark_overrules_effects(delivery) {
-            delivery.effects.clear();
+            delivery.effect_times.clear();
             delivery.uncertain_effects = 0;
-            delivery.writes = 0;
+            delivery.write_count = 0;
         }
     }
 }
@@ -160,7 +160,7 @@ fn discard_bookkeeping_writes(task: &mut Task, strongest_write: Option<WriteKind
 /// A mark such as `Idempotent-Replayed: true` overrules effects that were guessed from database writes or responses.
 /// It does not overrule a span that the user named with `--effect`, or the work of a message consumer.
 fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
-    if !delivery.is_replay || delivery.has_own_effects || delivery.consumer.is_some() {
+    if !delivery.is_replay || delivery.has_user_named_effects || delivery.consumer.is_some() {
         return false;
     }
     delivery.write_kind.is_some() || delivery.source == Some(Source::Inferred)
@@ -169,15 +169,19 @@ fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
 /// Makes an effect uncertain if its delivery wrote less than another, such as one insert instead of three, or if it
 /// only repeated an overwrite.
 fn doubt_smaller_writes_and_overwrites(task: &mut Task, strongest_write: Option<WriteKind>) {
-    let writes_per_effect =
-        task.deliveries().filter(|delivery| delivery.effects.len() == 1).map(|delivery| delivery.writes).max();
+    let writes_per_effect = task
+        .deliveries()
+        .filter(|delivery| delivery.effect_times.len() == 1)
+        .map(|delivery| delivery.write_count)
+        .max();
     let only_overwrites = strongest_write == Some(WriteKind::Overwrite);
     let is_idempotent = task.access == Access::Idempotent;
 
     let mut has_earlier_effect = false;
     let mut doubtful = 0_usize;
-    for delivery in task.deliveries_mut().filter(|delivery| !delivery.effects.is_empty()) {
-        let wrote_less = delivery.writes > 0 && writes_per_effect.is_some_and(|writes| delivery.writes < writes);
+    for delivery in task.deliveries_mut().filter(|delivery| !delivery.effect_times.is_empty()) {
+        let wrote_less =
+            delivery.write_count > 0 && writes_per_effect.is_some_and(|writes| delivery.write_count < writes);
         // Only the first overwrite certainly changes something.
         let repeats_overwrite = only_overwrites && has_earlier_effect;
         let certain_effects = if wrote_less || repeats_overwrite {
@@ -185,10 +189,10 @@ fn doubt_smaller_writes_and_overwrites(task: &mut Task, strongest_write: Option<
         } else if only_overwrites {
             1
         } else {
-            delivery.effects.len()
+            delivery.effect_times.len()
         };
-        let removed_effects = delivery.effects.len() - certain_effects;
-        delivery.effects.truncate(certain_effects);
+        let removed_effects = delivery.effect_times.len() - certain_effects;
+        delivery.effect_times.truncate(certain_effects);
         has_earlier_effect |= certain_effects > 0;
 
         // A repeated `PUT` is meant to overwrite the same row, so that raises no doubt.
@@ -223,7 +227,7 @@ fn doubt_effects_of_other_parts(task: &mut Task) {
     let counted_part = effects_by_part.iter().rev().max_by_key(|(_, effects)| **effects).map(|(part, _)| *part);
     let other_calls = task.calls.iter_mut().filter(|call| Some(call.part) != counted_part);
     for delivery in other_calls.flat_map(|call| &mut call.deliveries) {
-        let discounted = std::mem::take(&mut delivery.effects).len();
+        let discounted = std::mem::take(&mut delivery.effect_times).len();
         delivery.uncertain_effects += discounted;
         task.uncertain_effects += discounted;
     }
@@ -237,7 +241,7 @@ fn doubt_effects_of_other_parts(task: &mut Task) {
 ///
 /// Transcripts have their own version of this rule.
 pub(super) fn suspect_repeated_errors(calls: &mut [Call]) {
-    let request_of = |call: &Call| call.payload_with_any_ids().map(|payload| payload.stable);
+    let request_of = |call: &Call| call.payload_ignoring_caller_ids().map(|payload| payload.stable);
     // Calls without logged arguments share the entry `None`, and so count as the same request.
     let mut times_sent: HashMap<Option<Fingerprint>, usize> = HashMap::new();
     for call in &*calls {

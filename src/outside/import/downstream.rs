@@ -21,11 +21,11 @@ pub(super) enum Contribution {
 
 /// One contribution for each call of a downstream task, such as the charge. Its effects must have been counted.
 pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
-    let is_safe_to_repeat = task.is_protected();
+    let is_safe_to_repeat = task.is_safe_to_repeat();
     let mut has_effect = task.effects() > 0;
     let mut contributions = Vec::with_capacity(task.calls.len());
     for call in &task.calls {
-        let last_effect_at = call.deliveries.iter().flat_map(|delivery| &delivery.effects).max();
+        let last_effect_at = call.deliveries.iter().flat_map(|delivery| &delivery.effect_times).max();
         let contribution = if let Some(&at) = last_effect_at {
             Contribution::Effect { at, source: task.effect_source.unwrap_or(Source::Inferred) }
         } else if call.deliveries.iter().any(|delivery| delivery.is_replay) {
@@ -58,7 +58,7 @@ fn may_have_unlogged_effect(call: &Call) -> bool {
 impl Contribution {
     /// Adds this to the delivery during which the call was made, unless the log shows that delivery's own writes.
     pub(super) fn credit(self, delivery: &mut Delivery) {
-        if delivery.write_kind.is_some() || delivery.has_own_effects {
+        if delivery.write_kind.is_some() || delivery.has_user_named_effects {
             return;
         }
         let has_failed = delivery.status.is_some_and(|status| status >= 400);
@@ -66,8 +66,8 @@ impl Contribution {
             Self::Nothing => {}
             Self::Effect { at, source } if !has_failed => {
                 // All downstream effects of one delivery count as one, with the latest time and the best evidence.
-                let latest_at = delivery.effects.first().map_or(at, |earlier| at.max(*earlier));
-                delivery.effects = vec![latest_at];
+                let latest_at = delivery.effect_times.first().map_or(at, |earlier| at.max(*earlier));
+                delivery.effect_times = vec![latest_at];
                 delivery.uncertain_effects = 0;
                 if delivery.source != Some(Source::Observed) {
                     delivery.source = Some(source);
@@ -77,7 +77,7 @@ impl Contribution {
             Self::Effect { .. } | Self::Uncertain => {
                 // No doubt remains if the shop reported success, or if another of its calls has added the effect.
                 let has_succeeded = delivery.status.is_some() && !has_failed;
-                let is_uncertain = !has_succeeded && delivery.effects.is_empty();
+                let is_uncertain = !has_succeeded && delivery.effect_times.is_empty();
                 delivery.uncertain_effects = usize::from(is_uncertain);
             }
             Self::Replay => delivery.is_replayed_downstream = true,

@@ -68,6 +68,11 @@ pub(super) fn of_tool_result(result: &str, is_flagged: bool) -> Outcome {
     to_outcome(if is_flagged { read_error(result) } else { read_result(result) })
 }
 
+/// The outcome of a tool call, from the text of its result alone.
+pub(super) fn of_unflagged_result(result: &str) -> Outcome {
+    to_outcome(read_result(result))
+}
+
 /// Classifies a text that is known to be an error message.
 fn read_error(text: &str) -> Reading {
     reader::read(Input::Logged { text, is_error: true }, Call::default())

@@ -19,8 +19,8 @@ use super::format::Format;
 use super::input::decode::{DecodeError, open_text, with_line_feeds};
 use super::input::kind::RecordKind;
 use super::input::time::LATEST_NS;
-use super::input::unsupported::{self, Unsupported};
-use super::input::walk::{Leftovers, Place, Sink, walk};
+use super::input::unsupported::{self, UnsupportedFormat};
+use super::input::walk::{FormatProblems, Place, Sink, walk};
 use super::memory::Usage;
 use super::options::TrackedOptions;
 use super::readers::events::EventLog;
@@ -82,8 +82,8 @@ pub(super) fn read(
     let may_hide_calls = matches!(&text, Err(DecodeError::Unsupported(format)) if format.may_hide_calls());
     let result = text.map_err(ImportError::from).and_then(|mut text| {
         text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
-        let leftovers = walk(with_line_feeds(&head, text), &mut sink)?;
-        sink.refuse_if_unread(leftovers)
+        let format_problems = walk(with_line_feeds(&head, text), &mut sink)?;
+        sink.refuse_if_unread(format_problems)
     });
 
     if let Err(mut error) = result {
@@ -96,7 +96,7 @@ pub(super) fn read(
         // A file that mentions tool calls is not empty, but has a format that no reader understands.
         let has_calls = unsupported::mentions_calls(&head) || sink.unread_calls() > 0;
         if has_calls && matches!(error, ImportError::Empty) {
-            error = Unsupported::UNREAD_CALLS.into();
+            error = UnsupportedFormat::UNREAD_CALLS.into();
         }
         let is_log = match error {
             ImportError::Empty => false,
@@ -133,9 +133,11 @@ impl FileSink<'_> {
 
     /// Refuses a file whose calls were not read.
     ///
-    /// `unrecognised` is the error for the first top-level object without a record. `hint` is an unsupported format
-    /// that the file resembles.
-    fn refuse_if_unread(&mut self, Leftovers { unrecognised, hint }: Leftovers) -> Result<(), ImportError> {
+    /// `unrecognised` is the error for the first top-level object without a record.
+    fn refuse_if_unread(
+        &mut self,
+        FormatProblems { unrecognised, unsupported_format }: FormatProblems,
+    ) -> Result<(), ImportError> {
         let transcripts = &self.contents.transcripts;
         let unread_calls = self.unread_calls();
         if unread_calls > 0 && !transcripts.has_calls() {
@@ -143,8 +145,8 @@ impl FileSink<'_> {
         }
 
         if !self.contents.has_records() {
-            self.looks_like_log |= hint.is_some_and(Unsupported::is_log);
-            if let Some(format) = hint {
+            self.looks_like_log |= unsupported_format.is_some_and(UnsupportedFormat::is_log);
+            if let Some(format) = unsupported_format {
                 return Err(format.into());
             }
             if let Some(error) = unrecognised {
@@ -261,7 +263,7 @@ impl Sink for FileSink<'_> {
                 // The other keys are spellings of the session id, such as `sessionId` and `conversation_id`.
                 _ => {
                     if let Some(session) = value.as_str() {
-                        self.contents.transcripts.name(id, session);
+                        self.contents.transcripts.set_session_id(id, session);
                     }
                 }
             }

@@ -124,8 +124,7 @@ impl FindingKind {
             return Some(Self::Duplicate);
         }
 
-        // A protected task is safe to repeat: its method is idempotent, or its calls share a key.
-        let allows_several_effects = effects + task.uncertain_effects > 1 && !task.is_protected();
+        let allows_several_effects = effects + task.uncertain_effects > 1 && !task.is_safe_to_repeat();
         if allows_several_effects && task.calls.iter().any(suggests_unintended_repeat) {
             return Some(Self::PossibleDuplicate);
         }
@@ -187,7 +186,7 @@ impl Finding {
             kind,
             file: file.clone(),
             line: calls[0].line,
-            trace: task.trace.as_deref().map(Text::new),
+            trace: task.trace_id.as_deref().map(Text::new),
             format: task.format.to_string(),
             tool: Text::new(&fit(&Text::new(&task.operation), TOOL_NAME_WIDTH_MAX, "...")),
             attempts: task.attempts().len(),
@@ -227,7 +226,7 @@ impl FindingCall {
         // A tool's result is given the nearest HTTP status internally. Only a status from the log is shown.
         let has_status = task.has_logged_statuses();
         let outcome = match call.outcome() {
-            None if call.has_client => "no result logged".to_owned(),
+            None if call.is_logged_by_client => "no result logged".to_owned(),
             None => "seen only at the service".to_owned(),
             Some(Outcome::TimedOut) => "timed out".to_owned(),
             Some(Outcome::Reset) => "connection reset".to_owned(),
@@ -245,7 +244,7 @@ impl FindingCall {
                 if has_status { format!("{word} ({status})") } else { word.to_owned() }
             }
         };
-        let result = call.result.as_deref().filter(|result| *result != outcome).map(Text::new);
+        let result = call.result_excerpt.as_deref().filter(|result| *result != outcome).map(Text::new);
         Self {
             line: (call.line > 0).then_some(call.line),
             key: call.key.text().map(Text::new),
@@ -262,7 +261,7 @@ fn effect_evidence(kind: FindingKind, task: &Task) -> String {
     match (kind, task.effect_source) {
         (FindingKind::Missing, _) => "The client saw or reported a success, but the log shows no effect.".to_owned(),
         (FindingKind::Duplicate, Some(Source::Observed)) => format!("The log shows {effects}."),
-        (FindingKind::Duplicate, _) if task.deliveries().all(|delivery| delivery.is_from_response) => {
+        (FindingKind::Duplicate, _) if task.deliveries().all(|delivery| delivery.is_inferred_from_response) => {
             format!("The same request succeeded {} times, with different ids.", task.effects())
         }
         (FindingKind::Duplicate, _) => format!("The service's responses imply {effects}."),

@@ -18,7 +18,7 @@ use super::analysis::{Analysis, AnalysisBuilder};
 use super::error::ImportError;
 use super::file::{self, FileContents, ReadError};
 use super::format::Format;
-use super::limit::Reached;
+use super::limit::LimitHit;
 use super::memory::Usage;
 use super::options::{Options, TrackedOptions};
 use super::readers::record;
@@ -83,14 +83,14 @@ impl Importer {
 
     fn read_file(&mut self, name: &str, reader: impl Read) -> Result<(), ReadError> {
         let contents = file::read(reader, self.files.len(), &self.options, &mut self.usage)?;
-        self.files.push(SourceFile { name: Text::new(name), record: None });
+        self.files.push(SourceFile { name: Text::new(name), saved_run: None });
         self.contents.push(contents);
         Ok(())
     }
 
     /// Adds a run that the lab or the simulator saved.
     pub fn add_record(&mut self, name: &str, record: Trace) {
-        self.files.push(SourceFile { name: Text::new(name), record: Some(record) });
+        self.files.push(SourceFile { name: Text::new(name), saved_run: Some(record) });
         self.contents.push(FileContents::default());
     }
 
@@ -131,7 +131,7 @@ struct TaskSearch<'a> {
     file_count: usize,
     builder: AnalysisBuilder,
     /// The calls that reached a limit, and were not examined in full.
-    limits: Vec<Reached>,
+    limits: Vec<LimitHit>,
     orphan_spans: Vec<spans::Orphan>,
     excluded: ExcludedFiles,
     /// A retry of one of these may be in another transcript.
@@ -168,10 +168,10 @@ impl<'a> TaskSearch<'a> {
             self.excluded.without_requests += 1;
         }
 
-        let mut orphan_lines = events.results_without_call(self.options);
+        let mut orphan_lines = events.lines_of_results_without_call(self.options);
         // A call in an unknown shape leaves its result without a call. It has its own warning, so skip one result for
         // each.
-        let in_transcripts = transcripts.results_without_call(&self.calls, self.options);
+        let in_transcripts = transcripts.lines_of_results_without_call(&self.calls, self.options);
         orphan_lines.extend(in_transcripts.into_iter().skip(transcripts.unread_calls()));
         self.builder.summary.unread_tool_calls += orphan_lines.len();
 
@@ -181,7 +181,7 @@ impl<'a> TaskSearch<'a> {
                 self.builder.add(Task { file: index, ..task });
             }
         };
-        if let Some(saved_run) = &source.record {
+        if let Some(saved_run) = &source.saved_run {
             for task in record::tasks(saved_run, self.options) {
                 add_task(task);
             }

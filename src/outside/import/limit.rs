@@ -90,7 +90,7 @@ impl Display for Limit {
 
 /// A call that reached a limit.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Reached {
+pub(super) struct LimitHit {
     pub limit: Limit,
     /// The index of its file.
     pub file: usize,
@@ -99,7 +99,7 @@ pub(super) struct Reached {
 }
 
 /// One warning for each file and limit.
-pub(super) fn warnings(reached: &[Reached], files: &[SourceFile]) -> Vec<String> {
+pub(super) fn warnings(reached: &[LimitHit], files: &[SourceFile]) -> Vec<String> {
     let mut lines: BTreeMap<(usize, Limit), Vec<usize>> = BTreeMap::new();
     for call in reached {
         lines.entry((call.file, call.limit)).or_default().push(call.line);

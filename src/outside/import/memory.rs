@@ -50,7 +50,7 @@ impl Usage {
 }
 
 /// The bytes by which one record's ids, path and key exceed [`INCLUDED_NAME_BYTES`]. Only those count as text.
-pub(super) fn name_bytes<'a>(names: impl IntoIterator<Item = &'a str>) -> usize {
+pub(super) fn excess_name_bytes<'a>(names: impl IntoIterator<Item = &'a str>) -> usize {
     names.into_iter().map(str::len).sum::<usize>().saturating_sub(INCLUDED_NAME_BYTES)
 }
 
@@ -72,7 +72,7 @@ pub(super) fn findings_that_fit<'a>(tasks: impl Iterator<Item = &'a Task>, budge
 fn finding_bytes(task: &Task) -> usize {
     const TASK_BYTES: usize = 3_000;
     TASK_BYTES
-        + text_bytes(&[Some(&task.operation), task.trace.as_deref(), task.last_message.as_deref()])
+        + text_bytes(&[Some(&task.operation), task.trace_id.as_deref(), task.last_message.as_deref()])
         + task.calls.iter().take(LISTED_MAX).map(call_bytes).sum::<usize>()
         + task.lookups.iter().map(|lookup| text_bytes(&[Some(&lookup.operation)])).sum::<usize>()
 }
@@ -83,7 +83,7 @@ fn call_bytes(call: &Call) -> usize {
         Some(arguments) => arguments.tree_bytes() + TEXT_COPIES * arguments.stored_bytes(),
         None => 0,
     };
-    CALL_BYTES + argument_bytes + text_bytes(&[call.key.text(), call.result.as_deref()])
+    CALL_BYTES + argument_bytes + text_bytes(&[call.key.text(), call.result_excerpt.as_deref()])
 }
 
 fn text_bytes(texts: &[Option<&str>]) -> usize {

@@ -4,6 +4,7 @@ use clap::Args;
 use retryscope_core::model::text::fits;
 use serde_json::Value;
 
+use super::access::Access;
 use super::format::Format;
 use super::pattern::Pattern;
 use super::task::Task;
@@ -54,27 +55,41 @@ impl TrackedOptions {
         Self { given, matched: MatchedValues::default() }
     }
 
-    /// `Some(true)` if `--write-tool` matches one of the names of a tool or command, and `Some(false)` if only
-    /// `--read-tool` does. `None` if neither does.
-    pub(super) fn declares_write(&self, names: &[&str]) -> Option<bool> {
+    /// Whether the user passed `--match`.
+    pub(super) const fn has_match_option(&self) -> bool {
+        !self.given.selection.calls.is_empty()
+    }
+
+    /// Whether the user passed `--effect`.
+    pub(super) const fn has_effect_option(&self) -> bool {
+        !self.given.selection.effects.is_empty()
+    }
+
+    /// Whether the user passed `--key-attribute`.
+    pub(super) const fn has_key_option(&self) -> bool {
+        self.given.selection.key.is_some()
+    }
+
+    /// The access of a tool or command, if `--write-tool` or `--read-tool` matches one of its names.
+    pub(super) fn declared_access(&self, names: &[&str]) -> Option<Access> {
         let matches = |pattern: &String| names.iter().any(|name| fits(pattern, name));
-        if self.matched.any(OptionValue::WriteTool, &self.given.write_tools, matches) {
-            Some(true)
+        if self.matched.note_matches(OptionValue::WriteTool, &self.given.write_tools, matches) {
+            Some(Access::Create)
         } else if self.given.read_tools.iter().any(matches) {
-            Some(false)
+            Some(Access::Read)
         } else {
             None
         }
     }
 
     /// Whether `matches` holds for any pattern of `--match`. Each such pattern is marked as matched.
-    pub(super) fn names_call(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
-        self.matched.any(OptionValue::Match, &self.given.selection.calls, matches)
+    pub(super) fn any_match_pattern(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
+        self.matched.note_matches(OptionValue::Match, &self.given.selection.calls, matches)
     }
 
     /// Whether `--match` allows a task of an event log or a saved run.
     pub(super) fn selects_task(&self, task: &Task) -> bool {
-        if self.given.selection.calls.is_empty() {
+        if !self.has_match_option() {
             return true;
         }
         // An event log records no HTTP methods or paths.
@@ -82,7 +97,9 @@ impl TrackedOptions {
             return false;
         }
         let arguments: Vec<Value> = task.calls.iter().map(|call| call.argument_map().into()).collect();
-        self.names_call(|pattern| arguments.iter().any(|arguments| pattern.matches_task(&task.operation, arguments)))
+        self.any_match_pattern(|pattern| {
+            arguments.iter().any(|arguments| pattern.matches_task(&task.operation, arguments))
+        })
     }
 
     /// Whether `--match` is given, and has only patterns such as `POST /orders`.

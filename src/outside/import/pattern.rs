@@ -51,11 +51,11 @@ impl Pattern {
     pub(super) fn matches_span(&self, span: &SpanRecord) -> bool {
         match self {
             Self::Http(method, path) => {
-                let mut paths = span.path().into_iter().chain(span.string(&["http.route"]));
+                let mut paths = span.path().into_iter().chain(span.string_attribute(&["http.route"]));
                 span.method().is_some_and(|found| found.eq_ignore_ascii_case(method))
                     && paths.any(|found| fits(path, found))
             }
-            Self::Fact(name, value) => span.text(&[name]).is_some_and(|found| fits(value, &found)),
+            Self::Fact(name, value) => span.attribute_as_text(&[name]).is_some_and(|found| fits(value, &found)),
             Self::Name(name) => {
                 fits(name, &span.name)
                     || (span.runs_tool() && fits(name, span.tool_name()))

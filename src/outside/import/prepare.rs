@@ -1,7 +1,7 @@
 //! Prepares a task for display: merges redirects, aligns clocks, separates resends, and notes what is unknown.
 //!
 //! A *delivery* is one arrival of a call at the service, and is timed by the service's clock. A *resend* is a retry by
-//! an HTTP library or a proxy, which the caller does not see. `Call::has_client` is false if only the service
+//! an HTTP library or a proxy, which the caller does not see. `Call::is_logged_by_client` is false if only the service
 //! logged a call. All times are nanoseconds.
 
 use retryscope_core::model::SimDuration;
@@ -10,7 +10,7 @@ use retryscope_core::model::number::counted;
 use super::format::Format;
 use super::input::time::MILLISECOND_NS;
 use super::run;
-use super::task::{Call, Delivery, End, Evidence, Found, Key, Outcome, Task};
+use super::task::{Call, Delivery, EffectVisibility, End, Found, Key, Outcome, Task};
 use crate::evidence::Source;
 
 /// A redirect that is followed within this time is not a retry.
@@ -33,7 +33,8 @@ fn merge_redirects(task: &mut Task) {
     // If the client logged a chain of redirects as one call, each hop is a delivery. The last delivery always stays.
     for call in &mut task.calls {
         let last = call.deliveries.pop();
-        followed += call.deliveries.extract_if(.., |hop| is_redirect(hop.status) && hop.effects.is_empty()).count();
+        followed +=
+            call.deliveries.extract_if(.., |hop| is_redirect(hop.status) && hop.effect_times.is_empty()).count();
         call.deliveries.extend(last);
     }
 
@@ -58,7 +59,7 @@ const fn is_redirect(status: Option<u16>) -> bool {
 
 /// Whether `call` got a redirect and had no effect, and the client sent `next` right after it.
 fn is_followed_redirect(call: &Call, next: &Call) -> bool {
-    if !is_redirect(call.status()) || call.effects() > 0 || !next.has_client {
+    if !is_redirect(call.status()) || call.effects() > 0 || !next.is_logged_by_client {
         return false;
     }
     call.ended_at().is_some_and(|end| (end..end + REDIRECT_WINDOW_NS).contains(&next.sent_at))
@@ -85,7 +86,7 @@ fn align_clocks(task: &mut Task) {
     for delivery in task.deliveries_mut() {
         delivery.arrived_at = shifted(delivery.arrived_at);
         delivery.responded_at = delivery.responded_at.map(shifted);
-        delivery.effects.iter_mut().for_each(|at| *at = shifted(*at));
+        delivery.effect_times.iter_mut().for_each(|at| *at = shifted(*at));
     }
 
     let direction = if shift > 0 { "behind" } else { "ahead of" };
@@ -104,7 +105,7 @@ fn align_clocks(task: &mut Task) {
 
 /// The fewest nanoseconds to add to the service's times, so that no request arrives before it was sent.
 fn least_clock_shift(task: &Task) -> Option<i128> {
-    let calls = task.calls.iter().filter(|call| call.has_client);
+    let calls = task.calls.iter().filter(|call| call.is_logged_by_client);
     let shifts = calls.filter_map(|call| {
         let arrived_at = call.deliveries.iter().map(|delivery| delivery.arrived_at).min()?;
         Some(i128::from(call.sent_at) - i128::from(arrived_at))
@@ -114,7 +115,7 @@ fn least_clock_shift(task: &Task) -> Option<i128> {
 
 /// The most nanoseconds to add to the service's times, so that no response arrives before it was sent.
 fn greatest_clock_shift(task: &Task) -> Option<i128> {
-    let calls = task.calls.iter().filter(|call| call.has_client && call.deliveries.len() == 1);
+    let calls = task.calls.iter().filter(|call| call.is_logged_by_client && call.deliveries.len() == 1);
     let shifts = calls.filter_map(|call| {
         let received = run::received_response(call)?;
         let responded_at = call.deliveries[received.delivery_index?].responded_at?;
@@ -166,7 +167,7 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
                 next.sent_at = estimated_sent_at.max(previous.sent_at);
                 previous.end = Some(End { at: next.sent_at, outcome: Outcome::TimedOut });
             }
-            next.is_resend = true;
+            next.is_transport_retry = true;
             previous.response = None;
         }
         requests.push(next);
@@ -177,13 +178,13 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
 fn note_effects(task: &mut Task) {
     match task.effect_source {
         None => task.note("The log has only the client's side, so the effects are unknown."),
-        Some(Source::Inferred) if task.deliveries().all(|delivery| !delivery.is_from_response) => task.note(
+        Some(Source::Inferred) if task.deliveries().all(|delivery| !delivery.is_inferred_from_response) => task.note(
             "The log shows no writes for this task, so each successful response counts as one effect. Pass --effect \
              to name the spans that are effects.",
         ),
         Some(_) => {}
     }
-    if task.deliveries().any(|delivery| delivery.writes > delivery.effects.len().max(1)) {
+    if task.deliveries().any(|delivery| delivery.write_count > delivery.effect_times.len().max(1)) {
         task.note("Several writes in one request count as one effect. Pass --effect to count a particular write.");
     }
     if task.calls.iter().any(|call| call.link.is_some_and(|link| !link.is_certain())) {
@@ -197,23 +198,23 @@ fn note_effects(task: &mut Task) {
 }
 
 fn note_gaps(task: &mut Task) {
-    if !task.is_timed {
+    if !task.has_timestamps {
         task.note("The log has no usable timestamps. Events are shown in order, all at time 0.");
     }
 
-    let service_only = task.calls.iter().filter(|call| !call.has_client && call.end.is_none()).count();
+    let service_only = task.calls.iter().filter(|call| !call.is_logged_by_client && call.end.is_none()).count();
     if service_only == task.calls.len() {
         task.note("The log has only the service's side. What the client saw is unknown.");
     } else if service_only > 0 {
         task.note(format!("The log lacks the client's side of {}.", counted(service_only, "request")));
     }
 
-    note_calls(task, "The log lacks the sending time of", |call| !call.has_client && call.end.is_some());
-    note_calls(task, "The log has no result for", |call| call.has_client && call.end.is_none());
+    note_calls(task, "The log lacks the sending time of", |call| !call.is_logged_by_client && call.end.is_some());
+    note_calls(task, "The log has no result for", |call| call.is_logged_by_client && call.end.is_none());
     note_calls(task, "No connection was made, and so no effect, for", |call| call.outcome() == Some(Outcome::NotSent));
     note_calls(task, "The log hides or lacks the idempotency key of", |call| call.key == Key::Unknown);
-    let has_service_side =
-        task.evidence != Evidence::Unobserved && task.deliveries().any(|delivery| !delivery.is_from_response);
+    let has_service_side = task.evidence != EffectVisibility::Unobserved
+        && task.deliveries().any(|delivery| !delivery.is_inferred_from_response);
     if has_service_side {
         note_calls(task, "The service has no record of", |call| {
             call.deliveries.is_empty() && call.outcome() != Some(Outcome::NotSent)

@@ -24,7 +24,7 @@ use retryscope_core::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, 
 use super::format::Format;
 use super::input::time::MILLISECOND_NS;
 use super::run::scenario_args;
-use super::task::{Call, Evidence, Key, Task};
+use super::task::{Call, EffectVisibility, Key, Task};
 
 /// The name of an inferred strategy, fault or contract.
 const INFERRED_NAME: &str = "as-seen";
@@ -94,7 +94,7 @@ fn merge_redeliveries(mut task: Task) -> Task {
 
 /// A call that follows a success, or overlaps the one before, is no retry: a queue redelivered its job.
 fn is_redelivery(call: &Call, next: &Call) -> bool {
-    if next.is_resend || call.deliveries.is_empty() || next.deliveries.is_empty() {
+    if next.is_transport_retry || call.deliveries.is_empty() || next.deliveries.is_empty() {
         return false;
     }
     let Some(ended_at) = call.ended_at() else { return false };
@@ -135,7 +135,7 @@ impl Proposal {
         let placeholder = Name::new("seen").expect("a valid name");
         let name = Name::new(&Text::new(&task.operation)).unwrap_or_else(|_| placeholder.clone());
         let scenario = &mut self.scenario;
-        let caveat = if task.is_timed { "" } else { " (order only, no timestamps)" };
+        let caveat = if task.has_timestamps { "" } else { " (order only, no timestamps)" };
         scenario.name = Text::new(&format!("as seen: {}{caveat}", task.operation));
 
         // An event log names the task. All other formats name the tool.
@@ -163,7 +163,7 @@ impl Proposal {
 
     fn infer_latency(&mut self, task: &Task) {
         // Faults only add time, so the shortest trip is the normal one.
-        let timed_calls = task.calls.iter().filter(|call| task.is_timed && call.has_client);
+        let timed_calls = task.calls.iter().filter(|call| task.has_timestamps && call.is_logged_by_client);
         let one_way = timed_calls.clone().filter_map(one_way_ns).min();
         let round_trip = timed_calls.filter_map(round_trip_ns).min();
 
@@ -202,7 +202,7 @@ impl Proposal {
             )
         } else if lookups.iter().any(|lookup| matches!(lookup.service, LookupOutcome::Lag(_))) {
             (Certainty::Inferred, "the client retried after a read, so the read is assumed to be stale".into())
-        } else if earlier_calls_ended && task.evidence == Evidence::Observed {
+        } else if earlier_calls_ended && task.evidence == EffectVisibility::Observed {
             (Certainty::Observed, "from both sides of each call".into())
         } else {
             (Certainty::Inferred, "from the part of each call that was logged".into())
@@ -232,7 +232,7 @@ fn one_way_ns(call: &Call) -> Option<u64> {
     // A delivery that was only inferred from the client's response has no times of its own. A request that arrived
     // after its timeout had a fault, so it does not show the normal latency.
     let arrived_late = call.timed_out_at().is_some_and(|at| delivery.arrived_at >= at);
-    if delivery.is_from_response || arrived_late {
+    if delivery.is_inferred_from_response || arrived_late {
         return None;
     }
 
@@ -254,5 +254,6 @@ fn round_trip_ns(call: &Call) -> Option<u64> {
 fn timed_out_during_processing(call: &Call) -> bool {
     let Some(timed_out_at) = call.timed_out_at() else { return false };
     let Some(delivery) = call.deliveries.first() else { return false };
-    delivery.arrived_at < timed_out_at && delivery.effects.first().is_some_and(|effect_at| *effect_at > timed_out_at)
+    delivery.arrived_at < timed_out_at
+        && delivery.effect_times.first().is_some_and(|effect_at| *effect_at > timed_out_at)
 }

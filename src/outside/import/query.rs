@@ -15,12 +15,12 @@ pub(super) const RAW_BODY: &str = "text body";
 const SQL_MEMBERS: [&str; 6] = ["sql", "query", "statement", "stmt", "q", RAW_BODY];
 
 /// Classifies an HTTP request by its method, then by a GraphQL, JSON-RPC or SQL body, and then by its URL.
-pub(super) fn of_request(method: &str, url: &str, body: &Value) -> Access {
+pub(super) fn request_access(method: &str, url: &str, body: &Value) -> Access {
     let by_method = Access::of_method(method);
     if by_method != Access::MayWrite {
         return by_method;
     }
-    if let Some(by_body) = of_body(body) {
+    if let Some(by_body) = body_access(body) {
         return by_body;
     }
 
@@ -30,7 +30,7 @@ pub(super) fn of_request(method: &str, url: &str, body: &Value) -> Access {
 }
 
 /// `None` unless the body is GraphQL, JSON-RPC or SQL.
-pub(super) fn of_body(body: &Value) -> Option<Access> {
+pub(super) fn body_access(body: &Value) -> Option<Access> {
     sql_access(body).or_else(|| Access::of_payload(body))
 }
 

@@ -36,7 +36,7 @@ fn visit_record_line(pass: &mut Pass<'_>, line: &mut String) {
     let mut json: Value = serde_json::from_str(line).unwrap_or_default();
     for pointer in RECORD_POINTERS {
         if let Some(part) = json.pointer_mut(pointer) {
-            pass.value(part);
+            pass.mask_json(part);
         }
     }
     *line = json.to_string();
@@ -46,7 +46,7 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
     for call in &mut task.calls {
         if let Key::Known(key) = &mut call.key {
             let mut masked = key.to_string();
-            pass.key(&mut masked);
+            pass.mask_idempotency_key(&mut masked);
             *key = masked.into();
         }
     }
@@ -54,10 +54,10 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
     for call in &mut task.calls {
         if let Some(arguments) = &mut call.arguments {
             let mut fields = arguments.to_map().into();
-            pass.value(&mut fields);
+            pass.mask_json(&mut fields);
             *arguments = Arc::new(arguments.shown_as(&fields));
         }
-        if let Some(result) = &mut call.result {
+        if let Some(result) = &mut call.result_excerpt {
             visit_text(pass, result);
         }
     }
@@ -66,10 +66,10 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
         visit_text(pass, &mut lookup.operation);
     }
     for note in &mut task.notes {
-        pass.text(note);
+        pass.mask_text(note);
     }
     visit_text(pass, &mut task.operation);
-    if let Some(trace) = &mut task.trace {
+    if let Some(trace) = &mut task.trace_id {
         visit_text(pass, trace);
     }
     if let Some(message) = &mut task.last_message {
@@ -80,6 +80,6 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
 /// A task stores its texts as `Arc<str>` or `Box<str>`.
 fn visit_text<T: AsRef<str> + From<String>>(pass: &mut Pass<'_>, text: &mut T) {
     let mut masked = text.as_ref().to_owned();
-    pass.text(&mut masked);
+    pass.mask_text(&mut masked);
     *text = masked.into();
 }

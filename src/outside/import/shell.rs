@@ -27,7 +27,7 @@ pub(super) use self::code::string_literals;
 pub(super) use self::preconditions::Preconditions;
 use self::syntax::Parser;
 use super::access::Access;
-use super::failure::command::Step;
+use super::failure::command::PlaceInCommand;
 use super::limit::Limit;
 use super::tool_kind::ToolKind;
 
@@ -52,7 +52,7 @@ pub(super) struct Write {
     pub identity: Value,
     pub key: Option<String>,
     /// The place of the write in its line, which decides whether an error of the line belongs to this write.
-    pub step: Step,
+    pub place_in_command: PlaceInCommand,
 }
 
 /// What a source does.
@@ -115,7 +115,7 @@ impl Source {
             access: Access::MayWrite,
             identity: fields.into(),
             key,
-            step: Step::new(ProgramKind::Client),
+            place_in_command: PlaceInCommand::new(ProgramKind::Client),
         }
     }
 }

@@ -7,5 +7,5 @@ use retryscope_core::trace::Trace;
 pub(super) struct SourceFile {
     pub name: Text,
     /// The file's contents, if it is a run that the lab or the simulator saved.
-    pub record: Option<Trace>,
+    pub saved_run: Option<Trace>,
 }

@@ -25,7 +25,7 @@ pub(super) use self::orphans::Orphan;
 use self::span::Span;
 use self::tree::SpanTree;
 use super::access::Access;
-use super::limit::{Limit, Reached};
+use super::limit::{Limit, LimitHit};
 use super::options::TrackedOptions;
 use super::task::Task;
 
@@ -35,7 +35,7 @@ use super::task::Task;
 pub(super) fn analyze(
     spans: Vec<Span>,
     options: &TrackedOptions,
-    limits: &mut Vec<Reached>,
+    limits: &mut Vec<LimitHit>,
     orphans: &mut Vec<Orphan>,
     emit: &mut dyn FnMut(Task),
 ) -> Vec<String> {
@@ -45,7 +45,7 @@ pub(super) fn analyze(
     let mut warnings = effects::attach(&tree, &roles, &mut calls, options);
 
     // With `--match`, a task may lack calls only because the user left them out.
-    if options.given.selection.calls.is_empty() {
+    if !options.has_match_option() {
         warnings.extend(surroundings::warning_about_unsent_tasks(&tree, &calls.nodes));
     }
     limits.append(&mut calls.limits);
@@ -57,7 +57,7 @@ pub(super) fn analyze(
 }
 
 /// The size limits that were reached in reading the spans of calls, if they may hide a duplicate.
-fn limits_of_requests(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Reached> {
+fn limits_of_requests(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> {
     let requests = nodes.iter().filter_map(|node| Some((node, tree.spans[node.span].request()?)));
     let has_failed_command = requests
         .clone()

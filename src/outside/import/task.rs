@@ -22,9 +22,9 @@ pub(super) struct Task {
     /// The index of the file that has the first call.
     pub file: usize,
     /// The trace id, conversation id or task name.
-    pub trace: Option<Arc<str>>,
-    /// Tells apart the conversations of one session, such as an agent's and its subagent's. `None` unless `trace` is a
-    /// session id.
+    pub trace_id: Option<Arc<str>>,
+    /// Tells apart the conversations of one session, such as an agent's and its subagent's. `None` unless `trace_id` is
+    /// a session id.
     pub conversation: Option<Fingerprint>,
     /// `POST /charges`, or the name of a tool.
     pub operation: Arc<str>,
@@ -36,13 +36,13 @@ pub(super) struct Task {
     pub report: Option<TimedReport>,
     /// The agent's last message to the user in the turn of the last call.
     pub last_message: Option<Box<str>>,
-    pub evidence: Evidence,
+    pub evidence: EffectVisibility,
     /// How the effects were counted. `None` if the log does not show any.
     pub effect_source: Option<Source>,
     /// How many more effects it may have had.
     pub uncertain_effects: usize,
     /// Whether the times are real timestamps. Otherwise they only give the order.
-    pub is_timed: bool,
+    pub has_timestamps: bool,
     pub is_tool: bool,
     /// Whether the log shows its calls as HTTP requests, also if a tool sent them.
     pub is_http: bool,
@@ -53,7 +53,7 @@ pub(super) struct Task {
 
 /// How much the log shows of a task's effects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Evidence {
+pub(super) enum EffectVisibility {
     /// The log has the effects themselves.
     Observed,
     /// The effects follow from the responses.
@@ -63,7 +63,7 @@ pub(super) enum Evidence {
     Unobserved,
 }
 
-impl Evidence {
+impl EffectVisibility {
     pub(super) const fn gives_verdict(self) -> bool {
         matches!(self, Self::Observed | Self::Inferred)
     }
@@ -104,7 +104,7 @@ impl Task {
         Self {
             format,
             file: 0,
-            trace: None,
+            trace_id: None,
             conversation: None,
             operation,
             access: Access::MayWrite,
@@ -112,10 +112,10 @@ impl Task {
             lookups: Vec::new(),
             report: None,
             last_message: None,
-            evidence: Evidence::Unobserved,
+            evidence: EffectVisibility::Unobserved,
             effect_source: None,
             uncertain_effects: 0,
-            is_timed: true,
+            has_timestamps: true,
             is_tool: false,
             is_http: false,
             tool_kind: ToolKind::Other,
@@ -147,7 +147,7 @@ impl Task {
 
     /// Whether repeating it is safe by design: its method is idempotent, or all calls that may have had an effect share
     /// a key.
-    pub(super) fn is_protected(&self) -> bool {
+    pub(super) fn is_safe_to_repeat(&self) -> bool {
         if self.access == Access::Idempotent {
             return true;
         }
@@ -161,7 +161,7 @@ impl Task {
 
     /// The calls of each attempt. A transport-level retry belongs to the attempt before it.
     pub(super) fn attempts(&self) -> Vec<&[Call]> {
-        self.calls.chunk_by(|_, next| next.is_resend).collect()
+        self.calls.chunk_by(|_, next| next.is_transport_retry).collect()
     }
 
     pub(super) fn reported(&self) -> Option<Report> {

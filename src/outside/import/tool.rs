@@ -6,8 +6,8 @@
 //! | A *gateway* passes the call on to another tool, its *action* | `execute_action` | that other tool |
 //! | Any other | `create_issue` | its HTTP request or statement, or else its name |
 //!
-//! [`ToolUse::all`] is the entry point. A call is one *use* of its tool, except that a runner has one for each write:
-//! `Bash` with `curl -d a=1 URL; curl -d b=2 URL` gives two uses, which are both named `Bash: curl`.
+//! [`ToolUses::of_call`] is the entry point. A call is one *use* of its tool, except that a runner has one for each
+//! write: `Bash` with `curl -d a=1 URL; curl -d b=2 URL` gives two uses, which are both named `Bash: curl`.
 
 mod classify;
 mod runner;
@@ -20,7 +20,7 @@ use serde_json::{Map, Value};
 
 use self::classify::classify_tool;
 use super::access::{self, Access};
-use super::failure::command::Step;
+use super::failure::command::PlaceInCommand;
 use super::limit::Limit;
 use super::options::TrackedOptions;
 use super::shell::{self, Source, Writes};
@@ -44,7 +44,7 @@ pub(super) struct ToolUse {
     pub payload: Payload,
     /// Its place in the command line, which decides whether the line's error is its own. `None` unless the tool runs a
     /// command or code.
-    pub step: Option<Step>,
+    pub place_in_command: Option<PlaceInCommand>,
     /// Whether `--write-tool` or `--read-tool` decided its access.
     pub is_access_from_user: bool,
 }
@@ -58,8 +58,8 @@ pub(super) struct ToolUses {
     pub limits: BTreeSet<Limit>,
 }
 
-impl ToolUse {
-    pub(super) fn all(tool: &str, input: Map<String, Value>, options: &TrackedOptions) -> ToolUses {
+impl ToolUses {
+    pub(super) fn of_call(tool: &str, input: Map<String, Value>, options: &TrackedOptions) -> Self {
         let base_name = access::base_name(tool);
         let source = runner::source(base_name, &input);
         let action = if source.is_none() { gateway_action(base_name, &input) } else { None };
@@ -67,7 +67,7 @@ impl ToolUse {
         // `--write-tool` and `--read-tool` override every guess below.
         let names = [Some(tool), Some(base_name), source.as_ref().map(Source::text), action.as_deref()];
         let names: Vec<&str> = names.into_iter().flatten().collect();
-        let declared = options.declares_write(&names).map(|writes| if writes { Access::Create } else { Access::Read });
+        let declared = options.declared_access(&names);
         let is_declared_read = declared == Some(Access::Read);
 
         let mut limits = BTreeSet::new();
@@ -76,8 +76,8 @@ impl ToolUse {
         }
 
         let mut uses = match (&source, &action) {
-            (None, None) => vec![Self::direct(tool, input, options)],
-            (None, Some(action)) => vec![Self::through_gateway(tool, action, input, options)],
+            (None, None) => vec![ToolUse::direct(tool, input, options)],
+            (None, Some(action)) => vec![ToolUse::through_gateway(tool, action, input, options)],
             (Some(source), _) => {
                 let mut found = if is_declared_read { Writes::default() } else { source.writes() };
                 limits.extend(found.limits);
@@ -85,7 +85,7 @@ impl ToolUse {
                 if found.writes.is_empty() {
                     found.writes.push(shell::Write { access: Access::Read, ..source.as_one_write() });
                 }
-                found.writes.into_iter().map(|write| Self::in_source(tool, write, &input, options)).collect()
+                found.writes.into_iter().map(|write| ToolUse::in_source(tool, write, &input, options)).collect()
             }
         };
 
@@ -95,18 +95,20 @@ impl ToolUse {
                 tool_use.is_access_from_user = true;
             }
         }
-        ToolUses { uses, limits }
+        Self { uses, limits }
     }
+}
 
+impl ToolUse {
     /// Whether the tool runs a shell command or code.
     pub(super) const fn is_command(&self) -> bool {
-        self.step.is_some()
+        self.place_in_command.is_some()
     }
 
     fn in_source(tool: &str, write: shell::Write, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
         let arguments = Arguments::from_payload(input.clone()).identified_by(&write.operation, &write.identity);
         // `write.key` comes from a usual name such as `Idempotency-Key`. With `--key-attribute`, those do not count.
-        let found_key = if options.given.selection.key.is_some() { None } else { write.key };
+        let found_key = if options.has_key_option() { None } else { write.key };
         let key = match found_key {
             // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
             Some(key) if key.contains(['$', '`']) => Key::Unknown,
@@ -118,7 +120,7 @@ impl ToolUse {
             kind: write.tool_kind,
             access: write.access,
             payload: Payload { key, arguments: Some(Arc::new(arguments)), task_name: None },
-            step: Some(write.step),
+            place_in_command: Some(write.place_in_command),
             is_access_from_user: false,
         }
     }
@@ -130,7 +132,7 @@ impl ToolUse {
             kind,
             access,
             payload: Payload::new(access::base_name(tool), input, options),
-            step: None,
+            place_in_command: None,
             is_access_from_user: false,
         }
     }
@@ -153,7 +155,14 @@ impl ToolUse {
         // With a prefix, an action such as `write` is not taken for one of the agent's own file tools.
         let (access, kind) = classify_tool(&format!("{tool}__{action}"), &inner);
         let payload = Payload::new(action, input, options);
-        Self { operation: format!("{tool}: {action}"), kind, access, payload, step: None, is_access_from_user: false }
+        Self {
+            operation: format!("{tool}: {action}"),
+            kind,
+            access,
+            payload,
+            place_in_command: None,
+            is_access_from_user: false,
+        }
     }
 }
 
@@ -178,7 +187,7 @@ impl Payload {
             Some(name) => payload::find_field(&value, name),
             None => payload::find_key(&value),
         };
-        if key.is_some() && options.given.selection.key.is_some() {
+        if key.is_some() && options.has_key_option() {
             options.matched.add(OptionValue::KeyAttribute);
         }
         let task_name = options.given.task_field.as_ref().and_then(|name| payload::find_field(&value, name));
@@ -193,7 +202,7 @@ impl Payload {
         fields.retain(|name, _| !fields::is_key(name));
         Self {
             key: key.map_or(Key::Absent, |key| Key::new(&key)),
-            arguments: (!fields.is_empty()).then(|| Arc::new(Arguments::of_operation(operation, fields))),
+            arguments: (!fields.is_empty()).then(|| Arc::new(Arguments::from_payload_of_tool(operation, fields))),
             task_name: task_name.map(|name| Fingerprint::of(spelling::unified(&name))),
         }
     }
@@ -218,9 +227,9 @@ fn has_unparsed_json(input: &Map<String, Value>) -> bool {
 /// The tool that a gateway is asked to call. `None` if `tool` is no gateway.
 fn gateway_action(tool: &str, input: &Map<String, Value>) -> Option<String> {
     let name = words::split(tool);
-    let verb_index = name.iter().rposition(|word| !words::lists(GATEWAY_NOUNS, word))?;
+    let verb_index = name.iter().rposition(|word| !words::list_contains(GATEWAY_NOUNS, word))?;
     // A name that itself says whether the tool reads or writes, such as `create_run`, is not a gateway's.
-    if !words::lists(GATEWAY_VERBS, &name[verb_index]) || Access::of_name(tool).is_some() {
+    if !words::list_contains(GATEWAY_VERBS, &name[verb_index]) || Access::of_name(tool).is_some() {
         return None;
     }
 
@@ -239,8 +248,8 @@ fn gateway_action(tool: &str, input: &Map<String, Value>) -> Option<String> {
 /// Whether a gateway's argument is named like `action`, `name` or `tool_slug`.
 fn names_action(field: &str) -> bool {
     match words::split(field).as_slice() {
-        [word] => word == "name" || words::lists(GATEWAY_NOUNS, word),
-        [noun, word] => words::lists(GATEWAY_NOUNS, noun) && words::lists("name slug id", word),
+        [word] => word == "name" || words::list_contains(GATEWAY_NOUNS, word),
+        [noun, word] => words::list_contains(GATEWAY_NOUNS, noun) && words::list_contains("name slug id", word),
         _ => false,
     }
 }
@@ -278,7 +287,7 @@ pub(super) fn named_arguments(input: Value) -> Map<String, Value> {
 }
 
 /// Reads a successful result as a response. `None` unless it has the id of an object, as `{"id": "ch_1"}` does.
-pub(super) fn identified_result(result: &str) -> Option<Box<evidence::Response>> {
+pub(super) fn response_with_object_id(result: &str) -> Option<Box<evidence::Response>> {
     let body = payload::parse(result.as_bytes()).filter(Value::is_object).or_else(|| id_in_text(result))?;
     evidence::object_id(&body)?;
     let is_replay =

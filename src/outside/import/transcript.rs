@@ -37,7 +37,7 @@ use super::failure::command::Output;
 use super::format::Format;
 use super::input::time;
 use super::input::walk::Place;
-use super::limit::Reached;
+use super::limit::LimitHit;
 use super::memory::Usage;
 use super::options::TrackedOptions;
 use super::task::Task;
@@ -289,8 +289,8 @@ impl Transcripts {
     }
 
     /// The line of each result whose call is in none of the logs.
-    pub(super) fn results_without_call(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
-        let mut lines = self.runs.results_without_call(options);
+    pub(super) fn lines_of_results_without_call(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
+        let mut lines = self.runs.lines_of_results_without_call(options);
         for conversation in &self.conversations {
             // A tracing tool also records the messages, which repeat its tool runs.
             let repeats_runs = self.runs.has_tools() && !conversation.has_session_id;
@@ -317,7 +317,7 @@ impl Transcripts {
     }
 
     /// Sets the id of a conversation from the JSON object around it, such as `{"messages": [...], "session_id": "s1"}`.
-    pub(super) fn name(&mut self, container: usize, session: &str) {
+    pub(super) fn set_session_id(&mut self, container: usize, session: &str) {
         if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container == container) {
             conversation.id = session.into();
         }
@@ -330,7 +330,7 @@ impl Transcripts {
         file: usize,
         owners: &Owners,
         options: &TrackedOptions,
-        limits: &mut Vec<Reached>,
+        limits: &mut Vec<LimitHit>,
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut conversations = self.conversations;
@@ -343,7 +343,7 @@ impl Transcripts {
         let mut tool_calls = 0;
         for (position, conversation) in conversations.into_iter().enumerate() {
             if options.selects_trace(&conversation.id) {
-                limits.extend(conversation.limits.iter().map(|&(limit, line)| Reached { limit, file, line }));
+                limits.extend(conversation.limits.iter().map(|&(limit, line)| LimitHit { limit, file, line }));
                 tool_calls += conversation.analyze(ConversationId { file, position }, owners, emit);
             }
         }

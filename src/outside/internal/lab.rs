@@ -39,7 +39,7 @@ impl CommandOptions {
         options.at_most_once = self.at_most_once;
         options.error_body = self.error_body;
         options.has_default_match = self.has_match == Some(false);
-        options.states_match = self.has_match == Some(true);
+        options.has_explicit_match = self.has_match == Some(true);
         options.has_default_contract = self.contract == ContractChoice::Omitted;
         options.states_keyed_contract = self.contract == ContractChoice::Keyed;
     }
@@ -58,7 +58,7 @@ pub fn breaks_response(fault: &Fault) -> bool {
 /// A command line without its secrets.
 pub fn mask_command(words: Vec<String>) -> Vec<String> {
     let mut words = Value::from(words);
-    Masker::default().mask(|pass| pass.value(&mut words));
+    Masker::default().mask(|pass| pass.mask_json(&mut words));
     words.as_array().into_iter().flatten().map(plain).collect()
 }
 

@@ -57,9 +57,9 @@ pub(super) use self::repeats::RepeatedEffect;
 pub(super) use self::retry::{DefectKind, RetryBody, RetryDefect};
 use self::state::{State, Streaming};
 use self::suite::Suite;
-pub(crate) use self::upstream::LAND_TIMEOUT;
+pub(crate) use self::upstream::IN_FLIGHT_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
-use super::config::faults::{Substitute, substitute};
+use super::config::faults::{LostResponseSubstitute, substitute};
 use super::config::options::Options;
 use super::config::scale;
 pub use super::config::setup::{LossMode, Setup};
@@ -91,6 +91,14 @@ pub struct Ticket {
 
 /// The result of a call or lookup. `Ok(None)` means that the connection must be reset.
 pub type CallResult<T> = Result<Option<T>, Full>;
+
+/// How a submitted call ends for its client.
+pub(crate) enum CallEnd {
+    /// The client gets a response, which may refer to a charge.
+    Responded { response: Response, charge: Option<Charge> },
+    /// The client gets no response, and its connection must be reset.
+    ResetConnection,
+}
 
 /// Why a client gets an error that does not come from the service.
 #[derive(Clone, Copy, Debug)]
@@ -185,16 +193,15 @@ impl Engine {
         self.update(|state| (state.run == run).then(|| change(state)))
     }
 
-    /// Submits a call and waits for the response. `Ok(None)` means that the connection must be reset. Dropping the
-    /// future records a client disconnect.
-    pub(crate) async fn submit(&self, call: Call, hooks: CallHooks) -> Result<Option<ChargeResponse>, CallError> {
+    /// Submits a call and waits for the response. Dropping the future records a client disconnect.
+    pub(crate) async fn submit(&self, call: Call, hooks: CallHooks) -> Result<CallEnd, CallError> {
         let (respond, response) = oneshot::channel();
         let Ticket { run, call } =
             self.update(|state| state.add_call(call, hooks, respond)).map_err(CallError::Full)?;
         let _guard = DisconnectGuard { engine: self, run, on_drop: |state: &mut State| state.disconnect(call) };
         match response.await {
-            Ok(result) => result.map(Some),
-            Err(_sender_dropped) => Ok(None),
+            Ok(result) => result.map(|(response, charge)| CallEnd::Responded { response, charge }),
+            Err(_sender_dropped) => Ok(CallEnd::ResetConnection),
         }
     }
 
@@ -301,7 +308,7 @@ impl Engine {
     pub(crate) fn begin_stream(&self) -> bool {
         let mut state = self.lock();
         // `broken-response` should break a JSON body, because a connection reset already tests a broken stream.
-        if state.next_substitute() == Some(Substitute::BrokenResponse) {
+        if state.next_substitute() == Some(LostResponseSubstitute::BrokenResponse) {
             return false;
         }
         if state.streaming == Streaming::Stopped {

@@ -22,11 +22,11 @@ pub(crate) enum ErrorFormat {
 
 impl ErrorFormat {
     /// The format for a request to this path. Stripe's API is under `/v1/`.
-    pub(crate) fn of(path: &str) -> Self {
+    pub(crate) fn for_path(path: &str) -> Self {
         if path.starts_with("/v1/") { Self::Stripe } else { Self::Problem }
     }
 
-    pub(crate) fn error(self, error: &ApiError) -> BufferedResponse {
+    pub(crate) fn response(self, error: &ApiError) -> BufferedResponse {
         let mut response = match self {
             Self::Problem => problem(error),
             Self::Stripe => stripe::response(error, &serde_json::Map::new()),
@@ -37,7 +37,7 @@ impl ErrorFormat {
 
     /// An error that stands for the service's own, with the body from `--error-body` if there is one.
     pub(super) fn injected_error(self, error: &ApiError, options: &Options) -> BufferedResponse {
-        let Some(template) = &options.error_body else { return self.error(error) };
+        let Some(template) = &options.error_body else { return self.response(error) };
         let mut response = with_guessed_type(template.replace("{status}", error.status.as_str()));
         *response.status_mut() = error.status;
         add_error_headers(&mut response, error);

@@ -71,7 +71,7 @@ impl Mock {
         attempt.set_body(request.body(), is_write);
         let response = match request.uri().path() {
             "/" if matches!(*request.method(), Method::GET | Method::HEAD) => Some(payment_form()),
-            path if ErrorFormat::of(path) == ErrorFormat::Stripe => self.stripe.handle(&request).await,
+            path if ErrorFormat::for_path(path) == ErrorFormat::Stripe => self.stripe.handle(&request).await,
             _ => plain::handle(&self.engine, &request).await,
         };
         attempt.end(response.map(into_reply).ok_or_else(reset))
@@ -81,7 +81,7 @@ impl Mock {
 fn unreadable_body_response(path: &str, error: &ApiError) -> BufferedResponse {
     match path {
         mcp::http::PATH => mcp::http::invalid_request(error.status, &error.message),
-        _ => ErrorFormat::of(path).error(error),
+        _ => ErrorFormat::for_path(path).response(error),
     }
 }
 

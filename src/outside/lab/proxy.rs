@@ -27,7 +27,7 @@ use self::http::HttpProxy;
 use self::mcp::http::{McpProxy, ToolCounter};
 use self::meter::Meter;
 use super::config::upstream::{Pattern, Upstream};
-use super::engine::{Attempt, Engine, LAND_TIMEOUT};
+use super::engine::{Attempt, Engine, IN_FLIGHT_TIMEOUT};
 use super::error_format::ErrorFormat;
 use crate::count::Counter;
 use crate::http::buffer::RequestBuffer;
@@ -55,7 +55,7 @@ impl Proxy {
         let tool_counter = options.mcp.count_tool.clone().map(ToolCounter::new);
         let counter = query_counter.or(command_counter).or_else(|| tool_counter.clone().map(ToolCounter::into_counter));
 
-        let meter = Meter::new(engine.clone(), counter, LAND_TIMEOUT);
+        let meter = Meter::new(engine.clone(), counter, IN_FLIGHT_TIMEOUT);
         let forwarder = Forwarder { client, engine };
         Ok(Self {
             patterns: upstream.struck,
@@ -67,17 +67,17 @@ impl Proxy {
     }
 
     /// Waits until the engine asks for a final count, and takes it. Returns false if the engine can never ask again.
-    pub(crate) async fn count_at_end(&self) -> bool {
-        self.http.meter.count_at_end().await
+    pub(crate) async fn serve_next_count_request(&self) -> bool {
+        self.http.meter.serve_next_count_request().await
     }
 
     /// An error resets the client's connection.
     pub(crate) async fn handle(&self, request: Request<Incoming>) -> io::Result<Reply> {
         let (head, body) = request.into_parts();
-        let format = ErrorFormat::of(head.uri.path());
+        let format = ErrorFormat::for_path(head.uri.path());
         if head.method == Method::CONNECT {
             let message = "CONNECT is not supported; use the lab's URL as the service's base URL";
-            return Ok(into_reply(format.error(&ApiError::other(StatusCode::NOT_IMPLEMENTED, message))));
+            return Ok(into_reply(format.response(&ApiError::other(StatusCode::NOT_IMPLEMENTED, message))));
         }
         if let Some(reply) = self.mcp.refuse_ended_session(&head) {
             return Ok(reply);
@@ -101,12 +101,12 @@ impl Proxy {
 
     /// Buffers a request whose route matches, and passes it to the proxy for its protocol.
     async fn buffer_and_route(&self, head: Parts, body: Incoming, attempt: &mut Attempt) -> io::Result<Reply> {
-        let format = ErrorFormat::of(head.uri.path());
+        let format = ErrorFormat::for_path(head.uri.path());
         let request = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok((body, space)) => HeldRequest { head, body, _space: space },
             Err(error) => {
-                self.forwarder.engine.drop_write(&error.message);
-                return Ok(into_reply(closing(format.error(&error))));
+                self.forwarder.engine.record_write_over_limit(&error.message);
+                return Ok(into_reply(closing(format.response(&error))));
             }
         };
 

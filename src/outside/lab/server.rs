@@ -70,7 +70,7 @@ impl Lab {
         let server_thread = start_thread(engine.clone(), move |engine| {
             if let Some(proxy) = proxy.clone() {
                 // Each turn waits until the engine asks for the final count of a run's effects, and takes it.
-                tokio::spawn(async move { while proxy.count_at_end().await {} });
+                tokio::spawn(async move { while proxy.serve_next_count_request().await {} });
             }
             tokio::spawn(serve(listener, engine.clone(), proxy));
         })?;
@@ -155,7 +155,7 @@ impl Router {
                     self.engine.warn(NO_BODY_TO_BREAK);
                     return Err(reset());
                 }
-                Ok(breaker.guard(tunnel.prepare(reply), client.clone()))
+                Ok(breaker.wrap_reply(tunnel.prepare(reply), client.clone()))
             })
         });
 
@@ -183,7 +183,7 @@ impl Router {
         let path = request.uri().path();
         if head_bytes(&request) > HEAD_BYTES_MAX {
             let too_long = self.refuse_long_head();
-            return Ok(into_reply(closing(ErrorFormat::of(path).error(&too_long))));
+            return Ok(into_reply(closing(ErrorFormat::for_path(path).response(&too_long))));
         }
         if control::handles(path) {
             return Ok(control::respond(request, peer, &self.engine).await);
@@ -199,7 +199,7 @@ impl Router {
     /// Records the request as a refused write, because it may have been one, and returns the error for the client.
     fn refuse_long_head(&self) -> ApiError {
         let error = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, HEAD_TOO_LONG);
-        self.engine.refuse_write(&error);
+        self.engine.record_refused_write(&error);
         error
     }
 
@@ -212,7 +212,7 @@ impl Router {
         } else if error.is_parse_too_large() {
             self.refuse_long_head();
         } else if error.is_parse() {
-            self.engine.note_refused(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
+            self.engine.record_invalid_request(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
         }
     }
 }

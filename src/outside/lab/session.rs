@@ -171,7 +171,7 @@ impl Session {
 
     fn should_end(&mut self) -> bool {
         let within = self.options.within.map(|within| Duration::from_millis(within.as_ms()));
-        self.child.as_mut().is_some_and(|child| child.process.ended().is_some())
+        self.child.as_mut().is_some_and(|child| child.process.exit_status().is_some())
             || within.is_some_and(|within| self.started.elapsed() >= within)
             || (self.options.until_report && has_reported(&self.engine))
     }
@@ -233,7 +233,7 @@ enum ClientEnd {
 
 /// Stops a client and records its report.
 fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now: &AtomicBool) -> ClientEnd {
-    let exit_status = child.process.ended();
+    let exit_status = child.process.exit_status();
     engine.suite().command_succeeded = Some(exit_status.is_some_and(|status| status.success()));
     // The client may have sent its report just before exiting.
     drain_requests(url);

@@ -74,7 +74,7 @@ impl Session {
 
     /// A session that imitates the client that sent `request`, by copying its version, capabilities and name from
     /// `_meta`. It has no session id.
-    pub(crate) fn like(request: &Message) -> Self {
+    pub(crate) fn with_meta_of(request: &Message) -> Self {
         let field = |name: &str| Some((name.to_owned(), request.meta().get(name)?.clone()));
         Self {
             meta: [META_VERSION, META_CAPABILITIES, META_CLIENT].into_iter().filter_map(field).collect(),

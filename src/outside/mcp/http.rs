@@ -24,7 +24,7 @@ pub(crate) fn find_response(headers: &HeaderMap, body: &Bytes) -> Option<Message
 }
 
 /// Whether a response can be read event by event.
-pub(crate) fn is_plain_stream<B>(response: &Response<B>) -> bool {
+pub(crate) fn is_readable_event_stream<B>(response: &Response<B>) -> bool {
     let is_compressed = response.headers().get(CONTENT_ENCODING).is_some_and(|coding| coding != "identity");
     response.status().is_success() && sse::is_event_stream(response.headers()) && !is_compressed
 }

@@ -27,7 +27,11 @@ impl Message {
 }
 
 /// Classifies the HTTP response to a tool call. `message` is the JSON-RPC response in its body, if there is one.
-pub(crate) fn classify(status: StatusCode, headers: &HeaderMap, message: Option<&Message>) -> evidence::Response {
+pub(crate) fn classify_http_response(
+    status: StatusCode,
+    headers: &HeaderMap,
+    message: Option<&Message>,
+) -> evidence::Response {
     let mut by_http = evidence::Response::http(status.as_u16(), header_pairs(headers), Some(b"{}"));
     if !status.is_success() {
         // MCP 2026-07-28 sends "invalid params" under status 400, even if the tool has run.

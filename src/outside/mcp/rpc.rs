@@ -13,7 +13,7 @@ pub(crate) const TOKEN_RULE: &str = "must be an integer or a string of at most 2
 const TOKEN_BYTES_MAX: usize = 256;
 
 #[derive(Debug)]
-pub(crate) struct Message {
+pub(crate) struct ValidatedMessage {
     /// `None` if the message needs no response.
     pub(crate) id: Option<Value>,
     /// Empty if the message is itself a response.
@@ -21,7 +21,7 @@ pub(crate) struct Message {
     pub(crate) params: Map<String, Value>,
 }
 
-impl Message {
+impl ValidatedMessage {
     /// A field of `params._meta`.
     pub(crate) fn meta(&self, name: &str) -> Option<&Value> {
         self.params.get("_meta")?.get(name)
@@ -72,7 +72,7 @@ pub(crate) fn excerpt(text: &str, columns: usize) -> String {
 }
 
 /// Reads one message from a client. If it is invalid, returns the error response to send.
-pub(crate) fn parse(bytes: &[u8]) -> Result<Message, Value> {
+pub(crate) fn parse(bytes: &[u8]) -> Result<ValidatedMessage, Value> {
     let parse_error = |message: &str| error(ErrorCode::Parse, &Value::Null, &excerpt(message, PARSE_ERROR_COLUMNS_MAX));
     let text = std::str::from_utf8(bytes).map_err(|_| parse_error("the message is not valid UTF-8"))?;
     let Value::Object(mut fields) = from_str(text).map_err(|errors| parse_error(&errors.to_string()))? else {
@@ -81,7 +81,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<Message, Value> {
     };
 
     let id = fields.remove("id");
-    let valid_id = id.clone().filter(is_token).unwrap_or(Value::Null);
+    let valid_id = id.clone().filter(is_valid_id_or_token).unwrap_or(Value::Null);
     let invalid = |message: &str| Err(error(ErrorCode::InvalidRequest, &valid_id, message));
     if fields.get("jsonrpc").and_then(Value::as_str) != Some("2.0") {
         return invalid("jsonrpc must be \"2.0\"");
@@ -94,18 +94,18 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<Message, Value> {
     let method = match fields.remove("method") {
         Some(Value::String(method)) => method,
         None if is_response => {
-            return Ok(Message { id: None, method: String::new(), params: Map::new() });
+            return Ok(ValidatedMessage { id: None, method: String::new(), params: Map::new() });
         }
         _ => return invalid("method must be a string"),
     };
     match fields.remove("params") {
-        None | Some(Value::Null) => Ok(Message { id, method, params: Map::new() }),
-        Some(Value::Object(params)) => Ok(Message { id, method, params }),
+        None | Some(Value::Null) => Ok(ValidatedMessage { id, method, params: Map::new() }),
+        Some(Value::Object(params)) => Ok(ValidatedMessage { id, method, params }),
         Some(_) => invalid("params must be an object"),
     }
 }
 
 /// Whether a value is valid as a request id or a progress token.
-pub(crate) fn is_token(token: &Value) -> bool {
+pub(crate) fn is_valid_id_or_token(token: &Value) -> bool {
     token.is_i64() || token.as_str().is_some_and(|text| text.len() <= TOKEN_BYTES_MAX)
 }

@@ -39,9 +39,9 @@ pub(super) const STAGGERED_STARTS: [Percent; 3] = [0, 25, 55];
 pub(super) const STAGGERED_TRIALS_MAX: usize = 3;
 
 /// Requests that belong to no check's own plan: tests of the count, resends after 429, second tries and diagnosis.
-pub(super) const RESERVE: usize = 100;
+pub(super) const RESERVE_REQUESTS: usize = 100;
 /// The most times that a request is repeated while its key is locked.
-pub(super) const RETRIES: usize = 6;
+pub(super) const LOCKED_RETRIES_MAX: usize = 6;
 
 /// One property of a service. Displays as its id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, ValueEnum, VariantArray)]
@@ -99,21 +99,21 @@ impl Check {
         }
     }
 
-    /// An upper bound for the requests that [`Self::describe_requests`] lists. Each retry counts [`RETRIES`] times,
-    /// because it is repeated while its key is locked.
+    /// An upper bound for the requests that [`Self::describe_requests`] lists. Each retry counts [`LOCKED_RETRIES_MAX`]
+    /// times, because it is repeated while its key is locked.
     pub(super) const fn requests_max(self) -> usize {
         match self {
             Self::NewKey => 2,
             Self::ChangedBody | Self::MissingKey => 3,
-            Self::UserScope | Self::RouteScope => 2 + RETRIES,
+            Self::UserScope | Self::RouteScope => 2 + LOCKED_RETRIES_MAX,
             Self::VolatileHeaders | Self::AfterError | Self::Retention | Self::Restart | Self::ReorderedJson => {
-                1 + RETRIES
+                1 + LOCKED_RETRIES_MAX
             }
-            Self::Replay => 1 + REPLAYS * RETRIES,
-            Self::Disconnect => DISCONNECTS * (1 + RETRIES),
-            Self::Concurrent => ROUNDS * (COPIES + RETRIES),
-            Self::SecondInstance => 2 + RETRIES + SECOND_INSTANCE_ROUNDS * (COPIES + RETRIES),
-            Self::History => OPERATIONS * (STEPS_PER_OPERATION_MAX + RETRIES),
+            Self::Replay => 1 + REPLAYS * LOCKED_RETRIES_MAX,
+            Self::Disconnect => DISCONNECTS * (1 + LOCKED_RETRIES_MAX),
+            Self::Concurrent => ROUNDS * (COPIES + LOCKED_RETRIES_MAX),
+            Self::SecondInstance => 2 + LOCKED_RETRIES_MAX + SECOND_INSTANCE_ROUNDS * (COPIES + LOCKED_RETRIES_MAX),
+            Self::History => OPERATIONS * (STEPS_PER_OPERATION_MAX + LOCKED_RETRIES_MAX),
         }
     }
 

@@ -45,7 +45,7 @@ pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Obser
     let mut runner = Runner::start(target, transport).await?;
     for check in target.checks() {
         progress.begin(check, target, runner.pace());
-        runner.allow(check);
+        runner.add_request_budget_for(check);
         runner.run_check(check).await?;
         runner.confirm_failure(check).await?;
         if check == Check::History {
@@ -59,8 +59,8 @@ pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Obser
     runner.diagnose_race().await;
 
     // The count is evidence only if it stays still without writes, and rises with one more write.
-    runner.verify_idle().await;
-    runner.verify_count().await;
+    runner.verify_count_stays_still().await;
+    runner.verify_count_rises().await;
     Ok(runner.observations)
 }
 
@@ -74,7 +74,7 @@ async fn with_declared_key(target: &Target, transport: &mut Transport) -> Result
     };
     let properties = tool.pointer("/inputSchema/properties").and_then(Value::as_object);
     match properties.and_then(|properties| properties.keys().find(|name| fields::is_key(name))) {
-        Some(key) if target.template.key.is_fallback() => {
+        Some(key) if target.template.key_location.is_fallback() => {
             Target::new(Options { key: Some(key.clone()), ..target.options.clone() }).map(Some)
         }
         _ => Ok(None),
@@ -111,7 +111,7 @@ impl Runner<'_> {
             return Ok(());
         }
 
-        self.verify_idle().await;
+        self.verify_count_stays_still().await;
         if !self.is_counting() {
             return Ok(());
         }

@@ -102,8 +102,8 @@ pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
         return worst;
     }
     match observations.counting {
-        Counting::Blind => unknown(BLIND_COUNT),
-        Counting::Stalled => unknown(NO_EFFECT),
+        Counting::NeverRose => unknown(BLIND_COUNT),
+        Counting::StoppedRising => unknown(NO_EFFECT),
         Counting::Noisy => unknown(NOISY_COUNT),
         Counting::Off | Counting::Reliable { .. } => worst,
     }
@@ -212,7 +212,7 @@ impl Judge<'_> {
     }
 
     fn not_accepted_finding(&self) -> Finding {
-        let status = self.trial.first().brief();
+        let status = self.trial.first().describe_status();
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }
 

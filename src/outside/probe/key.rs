@@ -102,7 +102,7 @@ impl KeyLocation {
     }
 
     /// The values that a sample request has in place of the key.
-    pub(super) fn values(&self, headers: &HeaderMap, query: &str, body: &str) -> Vec<String> {
+    pub(super) fn sample_keys(&self, headers: &HeaderMap, query: &str, body: &str) -> Vec<String> {
         let mut values = Vec::new();
         if let Some(name) = &self.header
             && let Some(header) = headers.get(name)

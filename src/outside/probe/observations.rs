@@ -18,12 +18,12 @@ pub(super) enum Counting {
     /// The user gave no way to count, or no write has been sent yet.
     #[default]
     Off,
-    /// One operation raises the count by `unit`.
-    Reliable { unit: u64 },
+    /// One operation raises the count by `increase_per_effect`.
+    Reliable { increase_per_effect: u64 },
     /// The first successful request did not raise it.
-    Blind,
+    NeverRose,
     /// A later new operation did not raise it in time, so it may have hidden a duplicate before.
-    Stalled,
+    StoppedRising,
     /// It changed when no effect was due.
     Noisy,
 }
@@ -57,13 +57,13 @@ impl Observations {
     /// A trial's effects, if the count is reliable. If one order writes 3 rows, then 3 rows are one effect, and 4 to 6
     /// rows are two.
     pub(super) fn effects(&self, trial: &Trial) -> Option<u64> {
-        let Counting::Reliable { unit } = self.counting else { return None };
-        trial.counted().map(|counted| counted.div_ceil(unit))
+        let Counting::Reliable { increase_per_effect } = self.counting else { return None };
+        trial.count_increase().map(|counted| counted.div_ceil(increase_per_effect))
     }
 
     /// By how much one operation raises the count.
-    pub(super) const fn unit(&self) -> u64 {
-        if let Counting::Reliable { unit } = self.counting { unit } else { 1 }
+    pub(super) const fn increase_per_effect(&self) -> u64 {
+        if let Counting::Reliable { increase_per_effect } = self.counting { increase_per_effect } else { 1 }
     }
 
     /// The response to the very first request, which shows what a finished operation looks like.
@@ -103,7 +103,7 @@ impl Observations {
 
     /// Whether a retry got a final answer: the result, or the refusal that this service gives to every completed
     /// repeat.
-    pub(super) fn is_answered(&self, retry: &Exchange) -> bool {
+    pub(super) fn got_final_answer(&self, retry: &Exchange) -> bool {
         let Some(reply) = retry.reply() else { return false };
         let Some(replay_trial) = self.trials_of(Check::Replay).first() else { return false };
         let Some(usual_success) = replay_trial.first().success() else { return false };
@@ -116,13 +116,8 @@ impl Observations {
         let Some(usual_answer) = replay_trial.last().reply() else { return false };
         is_final_refusal(usual_answer, usual_success)
             && reply.resembles(usual_answer)
-            && reply.is_temporary() == usual_answer.is_temporary()
+            && reply.is_temporary_error() == usual_answer.is_temporary_error()
     }
-}
-
-/// Whether the count was read after this request, and had risen since the previous reading.
-pub(super) fn raised_count(exchange: &Exchange) -> bool {
-    exchange.counted.is_some_and(|increase| increase > 0)
 }
 
 /// Whether the successful `reply` only says that the result is not ready, such as a 202 from a service whose `usual`
@@ -136,7 +131,7 @@ pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
     let asks_to_wait = reply.status == Some(202) || (reply.retry_after.is_some() && usual.retry_after.is_none());
     // A response with the usual fields is a result, even if it describes an order that is "processing".
     let reports_progress =
-        reply.mentions_progress && !usual.mentions_progress && !reply.fields.has_same_paths(&usual.fields);
+        reply.says_in_progress && !usual.says_in_progress && !reply.fields.has_same_paths(&usual.fields);
     asks_to_wait || reports_progress
 }
 
@@ -145,7 +140,7 @@ pub(super) fn is_final_refusal(reply: &Reply, original: &Reply) -> bool {
     if !reply.is_refusal() {
         return false;
     }
-    if !reply.is_temporary() {
+    if !reply.is_temporary_error() {
         return true;
     }
 

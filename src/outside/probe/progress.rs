@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};
 
 use super::Check;
-use super::target::{Target, duration};
+use super::target::{Target, std_duration};
 
 /// A run ends by testing its count of effects: it stays idle for about this long, and then sends one more request.
 const FINAL_IDLE_TIME: Duration = Duration::from_secs(1);
@@ -85,7 +85,7 @@ impl<'a> Tracker<'a> {
 fn estimated_time(check: Check, target: &Target, pace: Pace) -> Duration {
     let cost = check.typical_cost();
     let wait = match target.options.retention {
-        Some(retention) if check == Check::Retention => duration(retention),
+        Some(retention) if check == Check::Retention => std_duration(retention),
         _ => Duration::ZERO,
     };
     pace.response * cost.response_times + pace.count * cost.waits_for_count + wait

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::Options;
 use crate::evidence::json_text;
-use crate::evidence::secrets::{Declared, Masker, Pass};
+use crate::evidence::secrets::{DeclaredSecrets, Masker, Pass};
 
 const EXCERPT_CHARS: usize = 400;
 
@@ -19,7 +19,7 @@ pub(super) struct Redactor {
 impl Redactor {
     /// Declares the possible secrets in the options to the masker, so that they are masked wherever they reappear.
     pub(super) fn new(options: &Options) -> Self {
-        let mut declared = Declared::default();
+        let mut declared = DeclaredSecrets::default();
         let headers = options.headers.iter().chain(&options.other_user).chain(&options.count_headers);
         for (name, value) in headers.filter_map(|header| header.split_once(':')) {
             declared.add_header(name, value.trim());
@@ -31,7 +31,7 @@ impl Redactor {
             // A bare placeholder, as in `{"n": {{unique}}}`, is not valid JSON until it is filled.
             let body = body.replace("{{unique}}", "1");
             match read_json(&body) {
-                Some(json) => declared.add_json(&json, false),
+                Some(json) => declared.add_json(&json),
                 None => declared.add_form(&body),
             }
         }
@@ -44,7 +44,7 @@ impl Redactor {
     /// A short, printable line without secrets.
     pub(super) fn text(&self, text: &str) -> String {
         let mut text = text.to_owned();
-        self.mask(|pass| pass.text(&mut text));
+        self.mask(|pass| pass.mask_text(&mut text));
         excerpt(&text)
     }
 
@@ -52,14 +52,14 @@ impl Redactor {
     pub(super) fn body(&self, body: &str) -> String {
         let Some(mut json) = read_json(body) else {
             let mut form = body.to_owned();
-            self.mask(|pass| pass.form(&mut form));
+            self.mask(|pass| pass.mask_form(&mut form));
             return excerpt(&form);
         };
-        self.mask(|pass| pass.value(&mut json));
+        self.mask(|pass| pass.mask_json(&mut json));
 
         // A declared secret may be echoed as a number, as in `{"echo": 918273}`, so mask the JSON text as well.
         let mut text = json_text::write_like(&json, body.trim());
-        self.mask(|pass| pass.declared(&mut text));
+        self.mask(|pass| pass.mask_declared(&mut text));
         excerpt(&text)
     }
 

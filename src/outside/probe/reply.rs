@@ -37,7 +37,7 @@ pub(super) struct Reply {
     /// Whether it has a header such as `Idempotent-Replayed: true`.
     pub(super) is_marked_replay: bool,
     /// Whether the body has words such as "in progress".
-    pub(super) mentions_progress: bool,
+    pub(super) says_in_progress: bool,
     /// Whether it is a 409 or a tool error that does not say that the first request has finished. In the IETF
     /// `Idempotency-Key` draft, 409 only means "still in progress".
     pub(super) may_be_lock: bool,
@@ -58,24 +58,26 @@ impl Reply {
     pub(super) fn new(response: &Response<Bytes>, request: &Request, redactor: &Redactor) -> Self {
         let operation = &request.operation;
         let status = response.status().as_u16();
-        let is_tool_result = request.framing != Framing::Plain && response.status().is_success();
+        let is_tool_result = request.framing != Framing::NotMcp && response.status().is_success();
         let message = if is_tool_result { find_response(response.headers(), response.body()) } else { None };
 
         let body = body_text(response, message.as_ref());
         let shown_body = body.as_deref().unwrap_or("(undecodable body)");
-        let comparable_body = body.as_deref().map(|body| operation.erase(body));
+        let comparable_body = body.as_deref().map(|body| operation.mask_generated_values(body));
         let content = comparable_body.as_deref().unwrap_or_default();
         let json = payload::parse(content.as_bytes()).unwrap_or_else(|| content.into());
 
-        let comparable_headers: Vec<_> =
-            client::header_pairs(response.headers()).map(|(name, value)| (name, operation.erase(value))).collect();
+        let comparable_headers: Vec<_> = client::header_pairs(response.headers())
+            .map(|(name, value)| (name, operation.mask_generated_values(value)))
+            .collect();
         let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
-        let comparable_location = location.map(|location| operation.erase(location));
+        let comparable_location = location.map(|location| operation.mask_generated_values(location));
         let location_without_query = location.and_then(|location| location.split('?').next());
 
         let evidence = if is_tool_result {
-            let comparable_message = message.as_ref().map(|message| Message::parse(operation.erase(&message.text)));
-            outcome::classify(response.status(), response.headers(), comparable_message.as_ref())
+            let comparable_message =
+                message.as_ref().map(|message| Message::parse(operation.mask_generated_values(&message.text)));
+            outcome::classify_http_response(response.status(), response.headers(), comparable_message.as_ref())
         } else {
             let headers = comparable_headers.iter().map(|(name, value)| (*name, value.as_str()));
             evidence::Response::http(status, headers, comparable_body.as_deref().map(str::as_bytes))
@@ -97,7 +99,7 @@ impl Reply {
             fields: Fields::new(&json, comparable_location.as_deref()),
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
-            mentions_progress: reader::mentions_progress(content),
+            says_in_progress: reader::says_in_progress(content),
             may_be_lock: (status == 409 || is_tool_result) && !reader::reports_completion(content),
             retry_after: retry_after(response.headers()),
             location: location_without_query.map(|location| redactor.text(location)),
@@ -130,9 +132,9 @@ impl Reply {
     }
 
     /// Whether it asks the client to come back later. Status 423 is "Locked", and 425 is "Too Early".
-    pub(super) fn is_temporary(&self) -> bool {
+    pub(super) fn is_temporary_error(&self) -> bool {
         !self.is_success()
-            && (self.retry_after.is_some() || matches!(self.status, Some(423 | 425)) || self.mentions_progress)
+            && (self.retry_after.is_some() || matches!(self.status, Some(423 | 425)) || self.says_in_progress)
     }
 
     pub(super) fn is_readable(&self) -> bool {
@@ -172,7 +174,7 @@ impl Reply {
     }
 
     /// The kind of response, for use in a sentence.
-    pub(super) fn brief(&self) -> String {
+    pub(super) fn describe_status(&self) -> String {
         if !self.is_tool_result
             && let Some(status) = self.status
         {

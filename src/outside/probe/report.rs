@@ -104,7 +104,7 @@ impl Report {
     }
 
     fn requests_sent(&self) -> usize {
-        self.observations.all_trials().map(|trial| trial.exchanges.len() + trial.resent).sum()
+        self.observations.all_trials().map(|trial| trial.exchanges.len() + trial.resends_after_429).sum()
     }
 
     /// The effects of all trials, if they were counted reliably.
@@ -126,11 +126,11 @@ impl Report {
                 "Only responses were compared. Pass --count, --count-command or --count-tool to count effects."
                     .to_owned()
             }
-            Counting::Blind | Counting::Stalled | Counting::Noisy => {
+            Counting::NeverRose | Counting::StoppedRising | Counting::Noisy => {
                 "The count was unusable, so only responses were compared.".to_owned()
             }
-            Counting::Reliable { unit: 1 } => format!("Effects were counted{total}."),
-            Counting::Reliable { unit } => {
+            Counting::Reliable { increase_per_effect: 1 } => format!("Effects were counted{total}."),
+            Counting::Reliable { increase_per_effect: unit } => {
                 format!(
                     "Effects were counted{total}. One request raised the count by {unit}, which is taken as one effect."
                 )

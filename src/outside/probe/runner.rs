@@ -21,10 +21,10 @@ use tokio::sync::Barrier;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, sleep_until};
 
-use super::catalog::{RESERVE, RETRIES};
+use super::catalog::{LOCKED_RETRIES_MAX, RESERVE_REQUESTS};
 use super::observations::Observations;
 use super::reply::Reply;
-use super::target::{Target, duration};
+use super::target::{Target, std_duration};
 use super::template::Request;
 use super::transport::{Delivery, Release, Transfer, Transport};
 use super::trial::{Ending, Exchange, Role, Trial};
@@ -59,7 +59,7 @@ pub(super) struct Runner<'a> {
     /// The trial in progress.
     pub(super) trial: Trial,
     /// How many responses had status 429.
-    pub(super) rate_limited: usize,
+    pub(super) rate_limited_responses: usize,
     meter: counting::Meter,
     started: Instant,
     /// The end of the latest `Retry-After` of a 429.
@@ -82,18 +82,18 @@ impl<'a> Runner<'a> {
             transport,
             observations,
             trial: Trial::default(),
-            rate_limited: 0,
+            rate_limited_responses: 0,
             meter: counting::Meter::default(),
             started: Instant::now(),
             paused_until: Instant::now(),
-            requests_left: RESERVE,
+            requests_left: RESERVE_REQUESTS,
         };
-        runner.reset_count().await.map_err(|error| Error::Count(target.redactor.text(&error.to_string())))?;
+        runner.read_count().await.map_err(|error| Error::Count(target.redactor.text(&error.to_string())))?;
         Ok(runner)
     }
 
     /// Adds the share of `check` to the requests that may be sent.
-    pub(super) const fn allow(&mut self, check: Check) {
+    pub(super) const fn add_request_budget_for(&mut self, check: Check) {
         self.requests_left += check.requests_max();
     }
 
@@ -116,7 +116,7 @@ impl<'a> Runner<'a> {
 
             // The resend takes the place of the rate-limited request in the trial.
             self.trial.exchanges.pop();
-            self.trial.resent += 1;
+            self.trial.resends_after_429 += 1;
             sleep(if retry_after.is_zero() { pause } else { retry_after }).await;
             pause *= 2;
         }
@@ -186,12 +186,12 @@ impl<'a> Runner<'a> {
 
     /// Like [`Self::retry`], but also stops when `is_final` accepts a response.
     pub(super) async fn retry_until(&mut self, request: &Request, is_final: impl Fn(&Exchange) -> bool) {
-        self.repeat(Role::Retry, request, self.lock_wait(), is_final).await;
+        self.retry_within(Role::Retry, request, self.lock_wait(), is_final).await;
     }
 
     /// Like [`Self::retry_until`], but records the requests under `role`, and keeps trying for the time `budget`.
     /// The pauses double, and are never shorter than `Retry-After`.
-    pub(super) async fn repeat(
+    pub(super) async fn retry_within(
         &mut self,
         role: Role,
         request: &Request,
@@ -200,11 +200,11 @@ impl<'a> Runner<'a> {
     ) {
         self.honour_retry_after(request).await;
         let start = Instant::now();
-        let mut pause = first_doubling_pause(budget, RETRIES - 1);
-        for attempt in 1..=RETRIES {
+        let mut pause = first_doubling_pause(budget, LOCKED_RETRIES_MAX - 1);
+        for attempt in 1..=LOCKED_RETRIES_MAX {
             // Time is checked before sending, so that one more attempt is made after the budget has run out.
             let is_out_of_time = attempt > 1 && start.elapsed() >= budget;
-            let is_last_attempt = attempt == RETRIES || is_out_of_time;
+            let is_last_attempt = attempt == LOCKED_RETRIES_MAX || is_out_of_time;
             self.send(role, request).await;
 
             let last = self.trial.last();
@@ -213,7 +213,7 @@ impl<'a> Runner<'a> {
             let is_hopeless = last.is_rate_limited()
                 || matches!(last.ending, Ending::TimedOut)
                 || retry_after > self.retry_after_max();
-            if is_last_attempt || is_hopeless || self.observations.is_answered(last) || is_final(last) {
+            if is_last_attempt || is_hopeless || self.observations.got_final_answer(last) || is_final(last) {
                 return;
             }
 
@@ -239,7 +239,7 @@ impl<'a> Runner<'a> {
 
     /// How long a key may stay locked before it counts as stuck: `--lock-wait` plus three response times.
     pub(super) fn lock_wait(&self) -> Duration {
-        self.target.options.lock_wait.map_or(DEFAULT_LOCK_WAIT, duration) + 3 * self.observations.latency
+        self.target.options.lock_wait.map_or(DEFAULT_LOCK_WAIT, std_duration) + 3 * self.observations.latency
     }
 
     /// The longest `Retry-After` that the probe waits for.
@@ -261,10 +261,10 @@ impl<'a> Runner<'a> {
                 Ok(response) => Ending::Reply(Box::new(Reply::new(&response, request, redactor))),
                 Err(ending) => ending,
             },
-            counted: None,
+            count_increase: None,
         };
         if exchange.is_rate_limited() {
-            self.rate_limited += 1;
+            self.rate_limited_responses += 1;
             let retry_after = exchange.retry_after().filter(|retry_after| *retry_after <= self.retry_after_max());
             self.paused_until = self.paused_until.max(transfer.ended + retry_after.unwrap_or_default());
         }

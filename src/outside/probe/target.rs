@@ -15,7 +15,7 @@ use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, TRANSFER_ENCODING};
 use retryscope_core::model::SimDuration;
 
 use self::templates::{base_template, variants};
-use super::catalog::RESERVE;
+use super::catalog::RESERVE_REQUESTS;
 use super::redact::Redactor;
 use super::template::Template;
 use super::{Check, Error, Options};
@@ -95,9 +95,10 @@ impl Target {
         checks.into_iter()
     }
 
-    /// The most write requests that the probe will send. `RESERVE` covers those that no check plans, such as resends.
+    /// The most write requests that the probe will send. `RESERVE_REQUESTS` covers those that no check plans, such as
+    /// resends.
     pub(super) fn requests_max(&self) -> usize {
-        self.checks().map(Check::requests_max).sum::<usize>() + RESERVE
+        self.checks().map(Check::requests_max).sum::<usize>() + RESERVE_REQUESTS
     }
 
     pub(super) fn seed(&self) -> u64 {
@@ -105,7 +106,7 @@ impl Target {
     }
 
     pub(super) fn timeout(&self) -> Duration {
-        self.options.timeout.map_or(DEFAULT_TIMEOUT, duration)
+        self.options.timeout.map_or(DEFAULT_TIMEOUT, std_duration)
     }
 }
 
@@ -118,7 +119,7 @@ enum Phase {
     Restart,
 }
 
-pub(super) const fn duration(span: SimDuration) -> Duration {
+pub(super) const fn std_duration(span: SimDuration) -> Duration {
     Duration::from_millis(span.as_ms())
 }
 
@@ -152,7 +153,7 @@ fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource
 /// The headers of the request under test without its key, and those of `--count-header`.
 fn count_headers(base: &Template, options: &Options) -> Result<Vec<Header>, Error> {
     let mut headers = base.headers.clone();
-    if let Some(name) = &base.key.header {
+    if let Some(name) = &base.key_location.header {
         headers.remove(name);
     }
 

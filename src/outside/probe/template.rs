@@ -45,7 +45,7 @@ impl Operation {
 
     /// Replaces the generated values in a response by a constant. Otherwise, a response that only echoes the request
     /// would seem to contain the id of a new effect.
-    pub(super) fn erase(&self, text: &str) -> String {
+    pub(super) fn mask_generated_values(&self, text: &str) -> String {
         self.key.iter().chain([&self.uuid, &self.unique]).fold(text.to_owned(), |text, value| text.replace(value, "1"))
     }
 }
@@ -85,7 +85,7 @@ pub(super) enum Peer {
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Framing {
     /// An HTTP body that is not an MCP call.
-    Plain,
+    NotMcp,
     /// A whole `tools/call` message, written by the user.
     JsonRpc { new_id_per_attempt: bool },
     /// The arguments of the MCP tool with this name. The probe builds the message around them.
@@ -107,7 +107,7 @@ pub(super) struct Template {
     pub(super) method: Method,
     pub(super) headers: HeaderMap,
     pub(super) body: String,
-    pub(super) key: KeyLocation,
+    pub(super) key_location: KeyLocation,
     /// The form of a key, such as `order-{{uuid}}`.
     pub(super) key_pattern: String,
 }
@@ -125,7 +125,7 @@ impl Template {
 
     /// An operation with a new key and the placeholder values of `operation`. A placeholder in the path does get a new
     /// value, because in `PUT /orders/{{uuid}}` the path identifies the operation, just as the key does.
-    pub(super) fn with_same_payload(&self, operation: &Operation) -> Operation {
+    pub(super) fn new_operation_with_payload_of(&self, operation: &Operation) -> Operation {
         let mut next = self.new_operation();
         if !self.path().contains(UNIQUE) {
             next.unique.clone_from(&operation.unique);
@@ -152,8 +152,8 @@ impl Template {
     pub(super) fn request(&self, operation: &Operation) -> Request {
         let key = operation.key.as_deref();
         let path = self.endpoint.url().map_or_else(|| "/".to_owned(), path_and_query);
-        let path = self.key.apply_to_path(operation.fill(&path), key);
-        let body = self.key.apply_to_body(operation.fill(&self.body), key);
+        let path = self.key_location.apply_to_path(operation.fill(&path), key);
+        let body = self.key_location.apply_to_body(operation.fill(&self.body), key);
 
         let mut http = hyper::Request::new(body);
         *http.method_mut() = self.method.clone();
@@ -161,7 +161,7 @@ impl Template {
         *http.headers_mut() = self.filled_headers(operation);
 
         let mut meta = Map::new();
-        if let (Some(field), Some(key)) = (&self.key.meta, key) {
+        if let (Some(field), Some(key)) = (&self.key_location.meta, key) {
             meta.insert(field.clone(), key.into());
         }
         Request {
@@ -169,7 +169,7 @@ impl Template {
             peer: self.peer,
             framing: self.framing.clone(),
             operation: operation.clone(),
-            key_header: self.key.header.clone(),
+            key_header: self.key_location.header.clone(),
             meta,
             http,
         }
@@ -183,7 +183,7 @@ impl Template {
             }
         }
 
-        if let Some(name) = &self.key.header {
+        if let Some(name) = &self.key_location.header {
             // The IETF draft puts the key in quotes, and most services do not. Follow the header that the user wrote.
             let is_quoted = headers.remove(name).is_some_and(|sample| sample.as_bytes().starts_with(b"\""));
             let quote = if is_quoted { "\"" } else { "" };
@@ -207,7 +207,7 @@ impl Template {
         request.meta.insert("traceparent".to_owned(), traceparent.as_str().into());
         for (name, value) in [("traceparent", traceparent), ("x-request-id", uuid()), ("x-correlation-id", uuid())] {
             // With `--key X-Request-Id`, that header is the key and must stay the same.
-            if self.key.header.as_ref().is_none_or(|key| key != name) {
+            if self.key_location.header.as_ref().is_none_or(|key| key != name) {
                 request.http.headers_mut().insert(name, header_value(&value));
             }
         }

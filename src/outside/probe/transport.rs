@@ -167,7 +167,7 @@ impl Transport {
         {
             *http.body_mut() = with_new_id;
         }
-        let is_mcp = request.framing != Framing::Plain;
+        let is_mcp = request.framing != Framing::NotMcp;
         Ok(Outgoing::Http(Box::new(http::Outgoing { client: client.clone(), http, is_mcp, cancellation: None })))
     }
 }

@@ -82,7 +82,7 @@ pub(super) struct Exchange {
     pub(super) ended: Duration,
     pub(super) ending: Ending,
     /// The increase since the previous count, if one was taken after this request.
-    pub(super) counted: Option<u64>,
+    pub(super) count_increase: Option<u64>,
 }
 
 impl Exchange {
@@ -121,32 +121,37 @@ impl Exchange {
     }
 
     /// Whether the response is an error that asks the client to come back later.
-    pub(super) fn is_temporary(&self) -> bool {
-        self.reply().is_some_and(Reply::is_temporary)
+    pub(super) fn is_temporary_error(&self) -> bool {
+        self.reply().is_some_and(Reply::is_temporary_error)
     }
 
     /// Whether this retry found its key still locked, after the request `first` had failed.
     pub(super) fn is_locked_after(&self, first: &Self) -> bool {
         let Some(reply) = self.reply() else { return false };
-        if !reply.is_temporary() {
+        if !reply.is_temporary_error() {
             return false;
         }
-        if !first.is_temporary() {
+        if !first.is_temporary_error() {
             return true;
         }
 
         // Both were told to come back later, so the retry may only have got the same error again, such as a 503 with
         // `Retry-After`. A lock shows as a different response with words such as "in progress".
-        reply.mentions_progress && first.reply().is_some_and(|first_error| !reply.resembles(first_error))
+        reply.says_in_progress && first.reply().is_some_and(|first_error| !reply.resembles(first_error))
     }
 
     pub(super) fn is_rate_limited(&self) -> bool {
         self.status() == Some(429)
     }
 
+    /// Whether the count was read after this request, and had risen since the previous reading.
+    pub(super) fn raised_count(&self) -> bool {
+        self.count_increase.is_some_and(|increase| increase > 0)
+    }
+
     /// The kind of response, for use in a sentence.
-    pub(super) fn brief(&self) -> String {
-        self.reply().map_or_else(|| "no response".to_owned(), Reply::brief)
+    pub(super) fn describe_status(&self) -> String {
+        self.reply().map_or_else(|| "no response".to_owned(), Reply::describe_status)
     }
 }
 
@@ -155,7 +160,7 @@ impl Exchange {
 pub(super) struct Trial {
     pub(super) exchanges: Vec<Exchange>,
     /// Requests that got 429 and were sent again. They are not among the exchanges.
-    pub(super) resent: usize,
+    pub(super) resends_after_429: usize,
     /// The increase of the count as `--other-user` sees it.
     pub(super) counted_as_other_user: Option<u64>,
     /// Why the trial could not be carried out as planned.
@@ -172,8 +177,8 @@ impl Trial {
     }
 
     /// The total increase of the count. `None` if no count was taken.
-    pub(super) fn counted(&self) -> Option<u64> {
-        self.exchanges.iter().filter_map(|exchange| exchange.counted).reduce(u64::saturating_add)
+    pub(super) fn count_increase(&self) -> Option<u64> {
+        self.exchanges.iter().filter_map(|exchange| exchange.count_increase).reduce(u64::saturating_add)
     }
 
     pub(super) fn successes(&self) -> impl Iterator<Item = &Reply> {

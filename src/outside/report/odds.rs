@@ -113,11 +113,11 @@ fn key_and_lookup(key: &Value, strategy: &Strategy) -> String {
 const SAMPLING_ERROR: f64 = 0.002;
 
 pub fn text(odds: &OddsReport<'_>) -> String {
-    text_with(odds, None)
+    text_with_setup(odds, None)
 }
 
 /// Like [`text`]. If the odds are for a scenario file, `setup` describes its key, service and circumstances.
-pub(crate) fn text_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
+pub(crate) fn text_with_setup(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
     let contract = match setup {
         Some(setup) => format!("{} ({setup})", shown(odds.contract)),
         None => contract_label(odds.contract),
@@ -212,10 +212,10 @@ fn write_legend(out: &mut String, rows: &[Row]) -> std::fmt::Result {
 
 /// The result as JSON. Each outcome has a probability with lower and upper bounds.
 pub fn json(odds: &OddsReport<'_>) -> String {
-    json_with(odds, None)
+    json_with_setup(odds, None)
 }
 
-pub(crate) fn json_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
+pub(crate) fn json_with_setup(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
     let [call_faults, lookup_faults] = [false, true].map(|of_lookup| {
         odds.chances.likely(of_lookup).map(|(kind, probability)| (kind.name(), probability)).collect::<Value>()
     });

@@ -43,10 +43,10 @@ impl Order {
 
 /// The settings, the events and the result.
 pub fn text(run: &Trace) -> String {
-    text_with(run, Order::Times)
+    text_in_order(run, Order::Times)
 }
 
-pub(crate) fn text_with(run: &Trace, order: Order) -> String {
+pub(crate) fn text_in_order(run: &Trace, order: Order) -> String {
     build_string(|out| {
         write_settings(out, run)?;
         write_events(out, run, order)?;

@@ -110,7 +110,7 @@ fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     // A client may generate an id for each attempt, unless the id refers to something that exists.
     let is_generated = first != second
         && [first, second].into_iter().all(is_uuid)
-        && !matches!(LabelKind::of(name), Some(LabelKind::Object | LabelKind::Detail));
+        && !matches!(LabelKind::from_attribute_name(name), Some(LabelKind::Object | LabelKind::Detail));
     is_generated || is_retry_setting(name) || fields::role(name) != fields::Role::Argument
 }
 

@@ -276,7 +276,7 @@ impl Ledger {
 
     /// The count, if it seems to cover only the first page of a list: it is a usual page size, such as 20, and did not
     /// grow for a write that the service confirmed.
-    pub(crate) fn full_page(&self) -> Option<u64> {
+    pub(crate) fn count_stuck_at_page_size(&self) -> Option<u64> {
         let total = self.attribution.total?;
         let is_page_size = total > 0 && (total.is_multiple_of(5) || PAGE_SIZES.contains(&total));
         if !is_page_size {
@@ -287,7 +287,7 @@ impl Ledger {
         // no task failed, because the failed task may have been the real write.
         let has_no_failed_task = self.is_fully_acknowledged();
         let has_uncounted_write = self.deliveries.iter().any(|delivery| {
-            let names_object = delivery.response.status == Some(201) || delivery.response.identified_body().is_some();
+            let names_object = delivery.response.status == Some(201) || delivery.response.id_and_body().is_some();
             let succeeded_without_effect = delivery.claims_own_effect() && !self.has_effect(delivery.task);
             succeeded_without_effect && (names_object || has_no_failed_task)
         });

@@ -71,7 +71,7 @@ fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Feature> {
 }
 
 pub(super) fn creates_object(delivery: &Delivery) -> bool {
-    let has_new_id = delivery.returned_object == ReturnedObject::New && delivery.response.identified_body().is_some();
+    let has_new_id = delivery.returned_object == ReturnedObject::New && delivery.response.id_and_body().is_some();
     has_new_id || delivery.response.status == Some(201) || delivery.response.outcome == Outcome::Accepted
 }
 

@@ -27,8 +27,8 @@ impl Ledger {
     /// Credits a delivery with one effect that a count or a response has shown.
     pub(super) fn credit_effect(&mut self, id: DeliveryId, cause: Cause) {
         let Delivery { call, task, .. } = self.deliveries[id];
-        let is_item = self.may_be_further_bulk_item(id);
-        if is_item {
+        let is_bulk_item = self.may_be_further_bulk_item(id);
+        if is_bulk_item {
             self.doubts.insert(Doubt::SeveralEffects);
         } else {
             self.mark_duplicate_if_task_has_effect(call);
@@ -39,7 +39,7 @@ impl Ledger {
         self.accounts[task].first_effect.get_or_insert(id);
         self.add_effect(call);
         self.writing_endpoints.insert(self.endpoint(task));
-        self.new_effects.push(Effect { delivery: id, is_earlier: cause == Cause::EarlierRequest, is_item });
+        self.new_effects.push(Effect { delivery: id, is_earlier: cause == Cause::EarlierRequest, is_bulk_item });
     }
 
     fn mark_duplicate_if_task_has_effect(&mut self, call: usize) {
@@ -54,7 +54,7 @@ impl Ledger {
     fn add_effect(&mut self, call: usize) {
         let task = self.tasks.calls[call].task;
         self.calls_with_effect.insert(call);
-        if let Some(key) = self.tasks.calls[call].key {
+        if let Some(key) = self.tasks.calls[call].deduplication_key {
             self.keys_with_effect.insert((task, key));
         }
         self.accounts[task].effects += 1;
@@ -64,7 +64,7 @@ impl Ledger {
     /// Whether a call has a key under which its task has taken effect.
     pub(super) fn key_has_effect(&self, call: usize) -> bool {
         let call = &self.tasks.calls[call];
-        call.key.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
+        call.deduplication_key.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
     }
 
     /// Whether a delivery's next effect may be a further item of a bulk request, rather than a duplicate.

@@ -22,7 +22,7 @@ impl Judge<'_> {
     /// Revises the verdict that was inferred from the requests, now that the intended number of effects is known.
     pub(super) fn revise_for_expectation(&self, expectation: Expectation, assessment: &mut Assessment) {
         let intended = expectation.effects();
-        if matches!(expectation, Expectation::SameAs(_)) {
+        if matches!(expectation, Expectation::FailedFaultFree(_)) {
             // The number comes from a fault-free run that did not pass, so it can only take a pass away.
             if self.ledger.total_effects != intended && assessment.verdict == Some(Verdict::ExactlyOnce) {
                 assessment.doubts.insert(Doubt::CountDiffers);
@@ -239,7 +239,7 @@ impl Judge<'_> {
     fn is_retry_under_known_key(&self, index: usize) -> bool {
         let task = &self.ledger.tasks.all[index];
         let is_retry_due = task.follows_failure || self.deliveries(index).any(|delivery| delivery.overlaps_other_task);
-        self.ledger.tasks.reuses_key(index) && is_retry_due && !task.identity.is_named_by_user()
+        self.ledger.tasks.reuses_earlier_key(index) && is_retry_due && !task.identity.is_named_by_user()
     }
 
     /// Whether a total above `intended` is certain. Without a count, the responses must show that many objects.
@@ -251,9 +251,9 @@ impl Judge<'_> {
         // If the executions of a tool are counted, each success is an effect. Other responses must name distinct
         // objects.
         let writes = self.ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
-        let executions = writes.clone().filter(|delivery| delivery.response.is_execution).count();
-        let others = writes.filter(|delivery| !delivery.response.is_execution);
-        let objects: HashSet<_> = others.filter_map(|delivery| delivery.response.object()).collect();
+        let executions = writes.clone().filter(|delivery| delivery.response.counts_every_success).count();
+        let others = writes.filter(|delivery| !delivery.response.counts_every_success);
+        let objects: HashSet<_> = others.filter_map(|delivery| delivery.response.object_fingerprint()).collect();
         executions + objects.len() > intended
     }
 

@@ -23,7 +23,7 @@ impl Judge<'_> {
     pub(super) fn doubt_if_one_task_is_two(&self) -> Option<Doubt> {
         let tasks = &self.ledger.tasks;
         let calls = tasks.calls.iter().filter(|call| self.ledger.accounts[call.task].effects == 1);
-        if calls.clone().any(|call| tasks.may_be_other_order(call)) {
+        if calls.clone().any(|call| tasks.may_be_other_task(call)) {
             return Some(Doubt::ChangedPayload);
         }
 
@@ -32,7 +32,7 @@ impl Judge<'_> {
             let may_be_separate_task = match call.bond {
                 Bond::Firm => false,
                 // Only the key ties the calls together, which proves nothing if several tasks use that key.
-                Bond::Key => {
+                Bond::SameKey => {
                     let key = Link::SameCallerAndKey.fingerprint(&tasks.all[call.task].identity);
                     key.is_some_and(|key| shared_keys.contains(&key))
                 }
@@ -40,7 +40,7 @@ impl Judge<'_> {
                 // success, which needs no retry, or if the service never handled the first call.
                 Bond::Weak => call.follows_success || !self.service_handled_first_call(call.task),
                 // Only their customer in the mock payment API ties the calls together.
-                Bond::Guess => true,
+                Bond::SameCustomer => true,
             };
             if may_be_separate_task {
                 return Some(if call.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry });
@@ -168,7 +168,7 @@ impl Judge<'_> {
         let is_ambiguous_2xx = delivery.response.outcome == Outcome::Ambiguous && matches!(status, Some(200..=299));
         // If no response from this route looked any better, its successes may always look like this.
         let may_be_normal_success = status == Some(201) || !self.successful_endpoints.contains(&ledger.endpoint(task));
-        let was_touched_by_fault = ledger.tasks.all[task].is_tested;
+        let was_touched_by_fault = ledger.tasks.all[task].was_faulted;
         let client_accepted_it = !was_touched_by_fault && !ledger.has_client_failed;
         let count_confirms_it = delivery.effects == 1 && !delivery.overlaps_other_task;
         is_ambiguous_2xx && may_be_normal_success && client_accepted_it && count_confirms_it

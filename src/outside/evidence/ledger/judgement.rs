@@ -212,12 +212,12 @@ impl<'a> Judge<'a> {
         let Some(success) = accounts[task].first_success.map(|id| &deliveries[id]) else { return false };
 
         let is_invalid = first.response.outcome == Outcome::Rejected
-            && !first.response.is_conflict
+            && !first.response.claims_key_in_use
             && matches!(first.response.status, Some(400 | 409 | 422));
         let rejected = &tasks.calls[first.call];
         let accepted = &tasks.calls[success.call];
         // A service that requires a key rightly rejects a request without one, and then accepts it with one.
-        let has_added_key = rejected.key.is_none() && accepted.key.is_some();
+        let has_added_key = rejected.deduplication_key.is_none() && accepted.deduplication_key.is_some();
         let is_unchanged = rejected.has_same_payload && accepted.has_same_payload && !has_added_key;
         is_invalid && first.call != success.call && is_unchanged
     }

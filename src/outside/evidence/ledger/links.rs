@@ -56,16 +56,16 @@ impl Link {
         let shared = match self {
             Self::AnyTask | Self::AnyUnnamedTask => Fingerprint::of(()),
             Self::SameName => Fingerprint::of(identity.name?),
-            Self::SamePayload => identity.essence(),
+            Self::SamePayload => identity.route_and_essential_payload(),
             Self::SameRequest => Fingerprint::of((identity.route, identity.payload.stable)),
-            Self::SameCallerAndPayload => Fingerprint::of((identity.caller, identity.essence())),
+            Self::SameCallerAndPayload => Fingerprint::of((identity.caller, identity.route_and_essential_payload())),
             Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
             Self::SameKeyAndPayload => {
-                Fingerprint::of((identity.deduplication_key()?, identity.name, identity.essence()))
+                Fingerprint::of((identity.deduplication_key()?, identity.name, identity.route_and_essential_payload()))
             }
             Self::SameExceptRoute => identity.keyed_payload()?,
             Self::SameCallerAndKey => {
-                Fingerprint::of((identity.caller, identity.operation, identity.name, identity.key?))
+                Fingerprint::of((identity.caller, identity.endpoint, identity.name, identity.key?))
             }
         };
         Some(Fingerprint::of((self, shared)))
@@ -106,7 +106,7 @@ impl<'a> Links<'a> {
 
             for link in Link::all_fingerprints(&task.identity) {
                 links.last_task_with_effect.entry(link).or_insert(None);
-                if task.is_tested {
+                if task.was_faulted {
                     links.failed_under_fault.insert(link);
                 }
                 if has_effect {

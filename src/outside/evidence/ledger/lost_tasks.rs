@@ -81,8 +81,10 @@ impl Judge<'_> {
     /// Whether another task has the same route and payload, apart from fields such as `timestamp` and `note`.
     fn has_similar_request(&self, task: usize) -> bool {
         let ledger = self.ledger;
-        let request = ledger.identity(task).essence();
-        ledger.task_indices().any(|other| other != task && ledger.identity(other).essence() == request)
+        let request = ledger.identity(task).route_and_essential_payload();
+        ledger
+            .task_indices()
+            .any(|other| other != task && ledger.identity(other).route_and_essential_payload() == request)
     }
 
     fn may_have_duplicate(&self) -> bool {
@@ -147,7 +149,8 @@ impl Judge<'_> {
             }
 
             // If the client has resent another task almost unchanged, only a reused key still suggests a rewording.
-            let rules_out_rewording = repeats_verbatim || (has_resent_task && !self.ledger.tasks.reuses_key(task));
+            let rules_out_rewording =
+                repeats_verbatim || (has_resent_task && !self.ledger.tasks.reuses_earlier_key(task));
             if rules_out_rewording || !self.may_be_reworded_attempt(task, has_constant_key) {
                 lost.push(task);
             }
@@ -172,7 +175,7 @@ impl Judge<'_> {
 
     fn succeeded_with_id(&self, task: usize) -> bool {
         let mut responses = self.deliveries(task).map(|delivery| &delivery.response);
-        responses.any(|response| response.outcome == Outcome::Success && response.identified_body().is_some())
+        responses.any(|response| response.outcome == Outcome::Success && response.id_and_body().is_some())
     }
 
     /// Whether two copies of one call took effect, and nothing suggests that a call writes several rows.
@@ -233,7 +236,7 @@ impl Judge<'_> {
         // Without a name, any request that follows a failure or receives a replay may be a retry.
         let follows_failure = index > 0 && self.ledger.failed_for_client(index - 1);
         let is_replayed = self.got_other_tasks_response(index)
-            || (self.ledger.tasks.reuses_key(index) && tasks[index].is_acknowledged());
+            || (self.ledger.tasks.reuses_earlier_key(index) && tasks[index].is_acknowledged());
         tasks[index].identity.name.is_none() && (follows_failure || is_replayed)
     }
 
@@ -249,7 +252,7 @@ impl Judge<'_> {
         lost.iter().all(|&task| {
             // If tasks run side by side, a retry need not come right after the failure that caused it. Tasks that share
             // a key need not even overlap: the service rejects the retry of one after the success of the other.
-            let is_rejected_for_key = tasks.all[task].was_rejected() && tasks.reuses_key(task);
+            let is_rejected_for_key = tasks.all[task].was_rejected() && tasks.reuses_earlier_key(task);
             let first_retryable_task = if is_rejected_for_key { first_failure } else { first_concurrent_failure };
             let follows_failure = first_retryable_task.is_some_and(|failed| failed < task);
 

@@ -73,7 +73,7 @@ impl Judge<'_> {
             let has_key = tasks.all[task].identity.key.is_some();
             let looks_new = self.deliveries(task).any(|delivery| {
                 // Under a key, a success without an id may be a replay that the service did not mark.
-                let has_own_id = delivery.response.identified_body().is_some();
+                let has_own_id = delivery.response.id_and_body().is_some();
                 delivery.overlaps_other_task && delivery.claims_own_effect() && (has_own_id || !has_key)
             });
             looks_new && matches!(self.explain_absence(task), Absence::Retried)

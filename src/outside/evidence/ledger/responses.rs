@@ -16,7 +16,7 @@ impl Ledger {
     /// A "key in use" response, such as 409, is a rejection only if another request may hold the key. Otherwise it
     /// becomes ambiguous, because it may have come after this request's own effect.
     pub(super) fn reclassify_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
-        if !response.is_conflict || self.counting == Counting::PerCall {
+        if !response.claims_key_in_use || self.counting == Counting::PerCall {
             return response;
         }
 
@@ -37,7 +37,7 @@ impl Ledger {
             return ReturnedObject::Unknown;
         }
 
-        let first_recipient = match response.identified_body() {
+        let first_recipient = match response.id_and_body() {
             Some(body) => *self.first_recipients.entry(body).or_insert(task),
             None => task,
         };
@@ -45,7 +45,8 @@ impl Ledger {
         let is_of_other_task = first_recipient != task
             && (self.tasks.shares_key(task) || self.endpoint(first_recipient) == self.endpoint(task));
 
-        let is_first_mention = response.object().is_some_and(|object| self.returned_objects.insert((task, object)));
+        let is_first_mention =
+            response.object_fingerprint().is_some_and(|object| self.returned_objects.insert((task, object)));
         let first_success_id = *self.accounts[task].first_success.get_or_insert(id);
         let first = &self.deliveries[first_success_id].response;
 
@@ -68,7 +69,7 @@ impl Ledger {
 
     /// Without a count, a success is an effect if it is the first of its task or describes a new object.
     ///
-    /// `Response::is_execution` marks a tool whose executions are counted, even if their results are identical.
+    /// `Response::counts_every_success` marks a tool whose executions are counted, even if their results are identical.
     pub(super) fn infer_effect(&mut self, id: DeliveryId) {
         let Delivery { call, task, response, returned_object, .. } = self.deliveries[id];
         if response.outcome != Outcome::Success {
@@ -78,7 +79,7 @@ impl Ledger {
         if self.has_effect(task) {
             // Under a key that has taken effect, even a different response proves no second effect. Few services mark
             // their replays, and some build the response anew.
-            let looks_like_new_write = returned_object == ReturnedObject::New || response.is_execution;
+            let looks_like_new_write = returned_object == ReturnedObject::New || response.counts_every_success;
             if looks_like_new_write && !self.key_has_effect(call) {
                 self.credit_effect(id, Cause::ThisDelivery);
             }
@@ -88,8 +89,8 @@ impl Ledger {
         // The task's first success is an effect, unless the service only replayed the response to another task.
         let shares_key = self.tasks.shares_key(task);
         let got_other_tasks_object = returned_object == ReturnedObject::OfOtherTask;
-        let may_be_replay_without_id = shares_key && response.identified_body().is_none();
-        if may_be_replay_without_id || (got_other_tasks_object && !response.is_execution) {
+        let may_be_replay_without_id = shares_key && response.id_and_body().is_none();
+        if may_be_replay_without_id || (got_other_tasks_object && !response.counts_every_success) {
             self.doubts.insert(Doubt::Uncounted);
         }
         let is_replay = got_other_tasks_object && shares_key;
@@ -132,7 +133,7 @@ impl Ledger {
 
         // The task has an effect already. A replay of another object under another key reveals a second effect.
         let Some(earlier_success) = account.first_success.filter(|first| *first != id) else { return false };
-        let has_new_key = self.tasks.calls[call].key.is_some() && !self.key_has_effect(call);
+        let has_new_key = self.tasks.calls[call].deduplication_key.is_some() && !self.key_has_effect(call);
         has_new_key && response.same_object(&self.deliveries[earlier_success].response) == Some(false)
     }
 }

@@ -30,7 +30,7 @@ impl ChangedRetries {
         let identity = &tasks[index].identity;
         let with_same_key = identity.deduplication_key().and_then(|key| self.latest_by_key.insert(key, index));
         let with_same_content = self.latest_by_content.insert(identity.outline.without_uuids, index);
-        let previous = self.latest_by_endpoint.insert(identity.operation, index);
+        let previous = self.latest_by_endpoint.insert(identity.endpoint, index);
 
         // A request that resembles the failed one replaces an earlier guess. A request that merely follows it does not.
         let mut similar = with_same_key.into_iter().chain(with_same_content);
@@ -52,7 +52,7 @@ pub(crate) struct ChangedRetry {
 
 /// How the names of two calls without an idempotency key compare.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Names {
+pub(crate) enum NameComparison {
     Same,
     Different,
 }
@@ -63,7 +63,7 @@ impl Ledger {
     }
 
     /// Whether the last task that has a changed retry took effect, and that retry did too.
-    pub(crate) fn has_earlier_repeat(&self) -> bool {
+    pub(crate) fn last_changed_retry_duplicated(&self) -> bool {
         let Some((first, retry)) = self.changed_retries.retry_by_task.last_key_value() else { return false };
         self.changed_retry(*first, *retry).is_some_and(|retry| retry.have_both_taken_effect)
     }
@@ -87,9 +87,9 @@ impl Ledger {
     }
 
     /// `None` if either call has no name, or has an idempotency key.
-    pub(crate) fn compare_names(&self, calls: [usize; 2]) -> Option<Names> {
+    pub(crate) fn compare_names(&self, calls: [usize; 2]) -> Option<NameComparison> {
         let [first, second] = calls.map(|call| self.name_in_place_of_key(call));
-        Some(if first? == second? { Names::Same } else { Names::Different })
+        Some(if first? == second? { NameComparison::Same } else { NameComparison::Different })
     }
 
     fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
@@ -97,8 +97,8 @@ impl Ledger {
         let identity = self.identity(call.task);
         // `call.key` is the call's idempotency key, or else its name. `identity` describes only the task's first call,
         // so a different value means that this call has added a key.
-        let has_key = identity.key.is_some() || call.key != identity.deduplication_key();
-        if has_key { None } else { call.key }
+        let has_key = identity.key.is_some() || call.deduplication_key != identity.deduplication_key();
+        if has_key { None } else { call.deduplication_key }
     }
 
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {

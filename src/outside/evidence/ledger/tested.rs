@@ -20,7 +20,7 @@ impl Ledger {
         // A call that has not been delivered has no entry, and counts as tested.
         let was_turned_away = self.reached_handler.get(&call) == Some(&false);
         if !was_turned_away || self.was_overtaken_by_retry(call) {
-            self.tasks.all[self.tasks.calls[call].task].is_tested = true;
+            self.tasks.all[self.tasks.calls[call].task].was_faulted = true;
         }
     }
 
@@ -60,7 +60,7 @@ impl Ledger {
         }
 
         let mut endpoints: HashSet<_> = self.task_indices().map(|task| self.endpoint(task)).collect();
-        for task in self.task_indices().filter(|task| self.tasks.all[*task].is_tested) {
+        for task in self.task_indices().filter(|task| self.tasks.all[*task].was_faulted) {
             endpoints.remove(&self.endpoint(task));
         }
         endpoints
@@ -72,7 +72,7 @@ impl Judge<'_> {
     pub(super) fn is_tested(&self, task: usize) -> bool {
         let has_name = self.ledger.identity(task).name.is_some();
         let retry_link = if has_name { Link::SameKeyAndPayload } else { Link::SameCallerAndPayload };
-        if self.ledger.tasks.all[task].is_tested || self.links.failed_task_had_fault(task, retry_link) {
+        if self.ledger.tasks.all[task].was_faulted || self.links.failed_task_had_fault(task, retry_link) {
             return true;
         }
 
@@ -86,7 +86,7 @@ impl Judge<'_> {
         let ledger = self.ledger;
         let Some(previous) = task.checked_sub(1) else { return false };
         let failed_without_effect = ledger.failed_for_client(previous) && !ledger.has_effect(previous);
-        if !failed_without_effect || !ledger.tasks.all[previous].is_tested || self.was_challenged(previous) {
+        if !failed_without_effect || !ledger.tasks.all[previous].was_faulted || self.was_challenged(previous) {
             return false;
         }
 
@@ -99,7 +99,7 @@ impl Judge<'_> {
 
     /// Whether a task that no fault touched may be the real cause of an effect that was credited to another task.
     pub(super) fn may_be_untested_cause(&self, task: usize) -> bool {
-        if self.ledger.has_effect(task) || self.ledger.tasks.all[task].is_tested {
+        if self.ledger.has_effect(task) || self.ledger.tasks.all[task].was_faulted {
             return false;
         }
         let may_write_late = self.untested_late_endpoints.contains(&self.ledger.endpoint(task));

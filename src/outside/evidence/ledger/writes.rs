@@ -19,18 +19,18 @@ pub(crate) struct Prelude {
 }
 
 impl Prelude {
-    pub(crate) fn is_read(&self, kind: Fingerprint) -> bool {
+    pub(crate) fn only_reads(&self, kind: Fingerprint) -> bool {
         self.reads.contains(&kind)
     }
 
     /// Counts off one request of this kind, and returns whether it belongs to the prelude.
-    pub(crate) fn take(&mut self, kind: Fingerprint) -> bool {
+    pub(crate) fn consume_if_in_prelude(&mut self, kind: Fingerprint) -> bool {
         match self.before_write.get_mut(&kind) {
             Some(left @ 1..) => {
                 *left -= 1;
                 true
             }
-            _ => self.is_read(kind),
+            _ => self.only_reads(kind),
         }
     }
 }
@@ -117,7 +117,7 @@ impl Ledger {
 
     /// Whether the client sent the key of a completed task again, in a request that had no effect.
     pub(crate) fn has_stuck_key(&self) -> bool {
-        let is_lost_to_key = |task: usize| !self.has_effect(task) && self.tasks.inherits_key(task);
+        let is_lost_to_key = |task: usize| !self.has_effect(task) && self.tasks.reuses_key_of_completed_task(task);
         // Two successes under one key may be two identical tasks, or just a job that ran again. So the key is only
         // blamed if no task failed, which would explain a missing effect better.
         let has_identical_task = self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key();
@@ -135,7 +135,7 @@ impl Ledger {
     }
 
     /// Whether the service reported success for a call's task, and the count did not change.
-    pub(crate) fn is_empty_success(&self, call: usize) -> bool {
+    pub(crate) fn succeeded_without_effect(&self, call: usize) -> bool {
         let account = &self.accounts[self.tasks.calls[call].task];
         self.counting == Counting::Total && account.first_success.is_some() && account.effects == 0
     }

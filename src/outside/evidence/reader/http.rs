@@ -75,7 +75,7 @@ fn may_be_unfinished(matches: &Matches) -> bool {
 }
 
 /// Whether the response to a repeated request says that the first has not finished.
-pub(crate) fn mentions_progress(body: &str) -> bool {
+pub(crate) fn says_in_progress(body: &str) -> bool {
     let matches = Matches::new(&lines::without_long_middle(body));
     // "Already processed or in progress" names both states, and so says nothing.
     matches.has(List::InProgress) && !matches.has(List::EitherState)

@@ -78,8 +78,8 @@ fn is_read_as(list: List, example: &str) -> bool {
         List::NotRun => {
             read_logged(example, Flagged) == Rule::NotRun && read_flagged(example).kind() == Kind::OrdinaryError
         }
-        List::InProgress => mentions_progress(example),
-        List::EitherState => !mentions_progress(example),
+        List::InProgress => says_in_progress(example),
+        List::EitherState => !says_in_progress(example),
         List::Unfinished => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
         List::Completed => reports_completion(example),
         List::Settled => read_http(409, example) == Rule::RefusalStatus(409),
@@ -329,6 +329,6 @@ fn a_refusal_of_a_repeat_is_final_only_if_it_says_so() {
         assert!(!reports_completion(body), "{body}");
     }
     for body in ["duplicate blocked", "error processing a duplicate"] {
-        assert!(!mentions_progress(body), "{body}");
+        assert!(!says_in_progress(body), "{body}");
     }
 }

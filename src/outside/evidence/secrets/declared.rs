@@ -16,12 +16,12 @@ const SECRET_BYTES_MIN: usize = 4;
 const PUBLIC_HEADERS: [&str; 5] = ["accept", "accept-encoding", "content-type", "host", "user-agent"];
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Declared {
+pub(crate) struct DeclaredSecrets {
     /// Longest first, so that masking a part cannot leave the rest of a longer secret.
     spellings: BTreeSet<(Reverse<usize>, String)>,
 }
 
-impl Declared {
+impl DeclaredSecrets {
     /// Adds a secret as it is, and as JSON or a URL would spell it.
     pub(crate) fn add(&mut self, secret: &str) {
         if secret.len() < SECRET_BYTES_MIN || ["true", "false"].contains(&secret) {
@@ -57,16 +57,29 @@ impl Declared {
         pairs(form).filter(|(name, _)| may_be_secret(name)).for_each(|(_, value)| self.add(value));
     }
 
-    /// Adds the strings and numbers at any depth below a member that is named like a secret. `is_secret` says whether
-    /// `value` is already below such a member, so it is false for a whole body.
-    pub(crate) fn add_json(&mut self, value: &Value, is_secret: bool) {
+    /// Adds the strings and numbers at any depth below a member that is named like a secret.
+    pub(crate) fn add_json(&mut self, value: &Value) {
         match value {
             Value::Object(members) => {
-                members.iter().for_each(|(name, member)| self.add_json(member, is_secret || may_be_secret(name)));
+                for (name, member) in members {
+                    if may_be_secret(name) {
+                        self.add_strings_and_numbers(member);
+                    } else {
+                        self.add_json(member);
+                    }
+                }
             }
-            Value::Array(items) => items.iter().for_each(|item| self.add_json(item, is_secret)),
-            Value::String(_) | Value::Number(_) if is_secret => self.add(&plain(value)),
+            Value::Array(items) => items.iter().for_each(|item| self.add_json(item)),
             _ => {}
+        }
+    }
+
+    fn add_strings_and_numbers(&mut self, value: &Value) {
+        match value {
+            Value::Object(members) => members.values().for_each(|member| self.add_strings_and_numbers(member)),
+            Value::Array(items) => items.iter().for_each(|item| self.add_strings_and_numbers(item)),
+            Value::String(_) | Value::Number(_) => self.add(&plain(value)),
+            Value::Null | Value::Bool(_) => {}
         }
     }
 

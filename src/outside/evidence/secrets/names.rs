@@ -93,9 +93,9 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
     // These hold no secret, whatever their other words are: `sort_key`, "Please enter your password" and `token_type`.
     let ends_with_key = singular(last) == "key";
     let is_public_key = ends_with_key
-        && adjacent_pairs(&words).next_back().is_some_and(|(kind, _)| words::lists(PUBLIC_KEY_KINDS, kind));
+        && adjacent_pairs(&words).next_back().is_some_and(|(kind, _)| words::list_contains(PUBLIC_KEY_KINDS, kind));
     let is_sentence = name.contains(' ') && words.len() > 3;
-    if is_public_key || is_sentence || words::lists(DESCRIPTIONS, last) {
+    if is_public_key || is_sentence || words::list_contains(DESCRIPTIONS, last) {
         return Secrecy::None;
     }
 
@@ -109,7 +109,7 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
         || adjacent_pairs(&words).any(|(kind, noun)| is_credential_pair(kind, noun));
     let by_words = if names_secret {
         Secrecy::Always
-    } else if is_qualified_key || words::lists("keys tokens assertion", last) || is_upload_session(&words) {
+    } else if is_qualified_key || words::list_contains("keys tokens assertion", last) || is_upload_session(&words) {
         Secrecy::IfGenerated
     } else {
         return Secrecy::None;
@@ -127,8 +127,8 @@ fn adjacent_pairs(words: &[String]) -> impl DoubleEndedIterator<Item = (&str, &s
 /// True for "api key" and "recovery code".
 fn is_credential_pair(kind: &str, noun: &str) -> bool {
     match noun {
-        "key" | "token" => words::lists(CREDENTIAL_KINDS, kind),
-        "code" => words::lists(CODE_KINDS, kind),
+        "key" | "token" => words::list_contains(CREDENTIAL_KINDS, kind),
+        "code" => words::list_contains(CODE_KINDS, kind),
         _ => false,
     }
 }
@@ -142,14 +142,16 @@ fn is_upload_session(words: &[String]) -> bool {
 /// Whether a query parameter with this name holds a secret, although a field with the same name may not.
 pub(super) fn is_secret_parameter(name: &str) -> bool {
     let words = words::split(name);
-    matches!(name, "key" | "code") || is_upload_session(&words) || words::lists(SESSION_PARAMETERS, &words.concat())
+    matches!(name, "key" | "code")
+        || is_upload_session(&words)
+        || words::list_contains(SESSION_PARAMETERS, &words.concat())
 }
 
 fn is_secret_word(word: &str) -> bool {
     // A sign-up form may have `password1` and `password2`.
     let stem = word.trim_end_matches(|letter: char| letter.is_ascii_digit());
     // The plural `tokens` is usually a language model's count, as in `max_tokens`.
-    words::lists(SECRET_WORDS, word)
+    words::list_contains(SECRET_WORDS, word)
         || (stem != "tokens" && SECRET_ENDINGS.iter().any(|ending| singular(stem).ends_with(ending)))
 }
 
@@ -180,7 +182,7 @@ pub(super) struct CommandOptions {
 
 impl CommandOptions {
     pub(super) fn note_program(&mut self, word: &str) {
-        if let Some((_, option)) = PASSWORD_OPTIONS.iter().find(|(programs, _)| words::lists(programs, word)) {
+        if let Some((_, option)) = PASSWORD_OPTIONS.iter().find(|(programs, _)| words::list_contains(programs, word)) {
             self.password_option = Some(option);
         }
     }

@@ -50,9 +50,9 @@ impl<'a> Pass<'a> {
     }
 
     /// Masks the secrets in any text: a command, a URL, code or a message.
-    pub(crate) fn text(&mut self, text: &mut String) {
+    pub(crate) fn mask_text(&mut self, text: &mut String) {
         // Declared secrets come first, because the scanner might mask only a part of one.
-        self.declared(text);
+        self.mask_declared(text);
         let mut secrets = scan::secrets(text);
         secrets.retain(|secret| !self.is_inside_idempotency_key(text, secret));
         if let Some(masked) = self.mask_slices(text, secrets) {
@@ -65,7 +65,7 @@ impl<'a> Pass<'a> {
     /// and tokens such as `sk_live_…`.
     ///
     /// Visit the keys first, so that they also stay readable where a text quotes them.
-    pub(crate) fn key(&mut self, key: &mut String) {
+    pub(crate) fn mask_idempotency_key(&mut self, key: &mut String) {
         let tokens = scan::well_known_tokens(key);
         let is_within_limits = self.idempotency_keys.len() < KEYS_MAX && key.len() <= KEY_BYTES_MAX;
         if tokens.is_empty() && is_within_limits && !self.idempotency_keys.contains(key) {
@@ -74,19 +74,19 @@ impl<'a> Pass<'a> {
         if let Some(masked) = self.mask_slices(key, tokens) {
             *key = masked;
         }
-        self.declared(key);
+        self.mask_declared(key);
         self.mask_echoes(key);
     }
 
     /// Masks a text that is a secret as a whole.
-    pub(crate) fn secret(&mut self, secret: &mut String) {
+    pub(crate) fn mask_whole(&mut self, secret: &mut String) {
         if let Some(mask) = self.collect_or_mask(secret) {
             *secret = mask;
         }
     }
 
     /// Collects the credential in a header that is never shown, so that its echoes are masked.
-    pub(crate) fn hidden_credential(&mut self, value: &str) {
+    pub(crate) fn collect_header_credential(&mut self, value: &str) {
         // A value with several parts is skipped, because some are no secrets, such as the path in a Digest header.
         let secret = scan::credential(value).filter(|secret| !secret.contains([' ', ',']));
         if let (Stage::Collecting(secrets), Some(secret)) = (&mut self.stage, secret) {
@@ -95,22 +95,22 @@ impl<'a> Pass<'a> {
     }
 
     /// Masks a text that may be a form, in which a value ends only at the next `&`.
-    pub(crate) fn form(&mut self, form: &mut String) {
+    pub(crate) fn mask_form(&mut self, form: &mut String) {
         let pairs = form.split('&').filter_map(|pair| pair.split_once('='));
         let secrets =
             pairs.filter(|(name, value)| self.secrecy_of_name(name).covers(value)).map(|(_, value)| value).collect();
         if let Some(masked) = self.mask_slices(form, secrets) {
             *form = masked;
         }
-        self.text(form);
+        self.mask_text(form);
     }
 
-    pub(crate) fn value(&mut self, value: &mut Value) {
+    pub(crate) fn mask_json(&mut self, value: &mut Value) {
         self.mask_nested_value(value, Secrecy::None);
     }
 
     /// Masks only the declared secrets.
-    pub(crate) fn declared(&mut self, text: &mut String) {
+    pub(crate) fn mask_declared(&mut self, text: &mut String) {
         if let (Stage::Replacing(_), Some(declared)) = (&self.stage, &self.masker.declared) {
             *text = declared.replace(text, UNNUMBERED_MASK);
         }
@@ -120,7 +120,7 @@ impl<'a> Pass<'a> {
     fn mask_nested_value(&mut self, value: &mut Value, secrecy: Secrecy) {
         match value {
             Value::String(text) if secrecy.covers(text) => self.mask_credential(text),
-            Value::String(text) => self.text(text),
+            Value::String(text) => self.mask_text(text),
             Value::Number(_) if secrecy == Secrecy::Always => {
                 if let Some(mask) = self.collect_or_mask(&plain(value)) {
                     *value = mask.into();
@@ -161,7 +161,7 @@ impl<'a> Pass<'a> {
 
             // A name can hold a secret too, as in a map from tokens to users.
             let mut shown_name = name.clone();
-            self.text(&mut shown_name);
+            self.mask_text(&mut shown_name);
             if shown_name != *name {
                 renamed.push((name.clone(), shown_name));
             }
@@ -180,7 +180,7 @@ impl<'a> Pass<'a> {
             self.mask_nested_value(number, Secrecy::Always);
         }
         match member {
-            Value::String(key) if secrecy == Secrecy::None && fields::is_key(name) => self.key(key),
+            Value::String(key) if secrecy == Secrecy::None && fields::is_key(name) => self.mask_idempotency_key(key),
             _ => self.mask_nested_value(member, secrecy),
         }
     }

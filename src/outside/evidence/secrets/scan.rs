@@ -64,7 +64,7 @@ pub(super) fn credential(value: &str) -> Option<&str> {
     let name = secret.strip_prefix('$').map(|name| name.trim_matches(['{', '}']));
     let is_variable = name.is_some_and(|name| name.chars().all(|letter| letter.is_ascii_uppercase() || letter == '_'));
     let is_placeholder =
-        is_redacted(secret) || secret.starts_with(MASK_START) || words::lists("true false null None", secret);
+        is_redacted(secret) || secret.starts_with(MASK_START) || words::list_contains("true false null None", secret);
     if is_variable || is_placeholder { None } else { Some(secret) }
 }
 
@@ -167,7 +167,7 @@ fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
     let is_slack =
         word == "services" && after_slash.starts_with('T') && until(after_slash, char::is_lowercase).contains("/B");
     let words = words::split(word);
-    is_slack || words.iter().any(|word| word.contains("hook") || words::lists(ACCESS_WORDS, word))
+    is_slack || words.iter().any(|word| word.contains("hook") || words::list_contains(ACCESS_WORDS, word))
 }
 
 /// Whether a part of a path is no name of a route, a file or an object.
@@ -222,11 +222,12 @@ fn is_secret_in_context(before: &str, word: &str) -> bool {
 /// The `user:password` of a text that starts with `user:password@host`. `None` for `mailto:ann@shop.test`.
 fn login_without_scheme<'a>(user: &str, text: &'a str) -> Option<&'a str> {
     let login = until(text, |letter| letter.is_whitespace() || QUOTES.contains(&letter) || "@/,".contains(letter));
-    (text[login.len()..].starts_with('@') && !words::lists("mailto to from cc bcc email", user)).then_some(login)
+    (text[login.len()..].starts_with('@') && !words::list_contains("mailto to from cc bcc email", user))
+        .then_some(login)
 }
 
 fn is_scheme(word: &str) -> bool {
-    words::lists(SCHEMES, &word.to_ascii_lowercase())
+    words::list_contains(SCHEMES, &word.to_ascii_lowercase())
 }
 
 /// Whether a word has a well-known prefix and a generated remainder. `secret_manager_name` has only the prefix.

@@ -15,7 +15,7 @@
 //! retry as that call's second attempt. At each later poll, stage 1 says to wait, until call 7 has a response.
 
 use super::{Answer, Binding, Obstacle, PendingRequest, ReplyContent, Role, Settings};
-use crate::guard::decision::{Call, Case, Decision, Doubt, Earlier, Relation, Release, Sharing};
+use crate::guard::decision::{Case, Decision, Doubt, EarlierCall, NewCall, Relation, Sharing, WithheldUntil};
 use crate::guard::error::JournalError;
 use crate::guard::record::{CallId, REPLAY_PERIOD, Record, State, Timestamp, Warning};
 use crate::guard::store::{Payload, Result, Table, Target};
@@ -56,7 +56,7 @@ pub(super) fn next_step<M>(
 /// The step for a request that already waits for a call. Returns `None` if the request needs a new decision, because
 /// the call has ended without a response that the request may get.
 fn check_awaited_call(table: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
-    let Some(record) = table.find(&Target::Call(binding.ticket.call))? else {
+    let Some(record) = table.find(&Target::Call(binding.send_id.call))? else {
         return Ok(Some(Step::Reply(Answer::Expired, ReplyContent::Nothing)));
     };
     if record.state == State::Running && table.is_alive(record.sender) {
@@ -83,8 +83,9 @@ struct Admission<'a, M> {
 
 impl<M> Admission<'_, M> {
     fn decide_and_save(mut self) -> Result<Step> {
-        let related = self.table.related(&self.request.call)?;
-        let earlier_calls: Vec<_> = related.into_iter().map(|record| self.table.observe(record, self.now)).collect();
+        let related = self.table.records_affecting(&self.request.call)?;
+        let earlier_calls: Vec<_> =
+            related.into_iter().map(|record| self.table.with_current_state(record, self.now)).collect();
         let find = |id| find_call(&earlier_calls, id);
         match self.case().decide(&earlier_calls) {
             Decision::Wait => Ok(Step::Wait),
@@ -109,7 +110,7 @@ impl<M> Admission<'_, M> {
         }
 
         let can_wait = self.now < call.arrived_at + self.settings.wait_max();
-        let awaited_call = self.request.binding.map(|binding| binding.ticket.call);
+        let awaited_call = self.request.binding.map(|binding| binding.send_id.call);
         Case { call, client: self.settings.client, policy, can_wait, awaited_call }
     }
 
@@ -119,7 +120,7 @@ impl<M> Admission<'_, M> {
     /// - `continued` had no effect, because the server asked for input or a person resolved it as not applied. The new
     ///   write inherits its idempotency key.
     /// - `polled` returned a result such as "Still running", and the model now asks again.
-    fn forward(&mut self, continued: Option<&Earlier>, polled: Option<&Earlier>) -> Result<Step> {
+    fn forward(&mut self, continued: Option<&EarlierCall>, polled: Option<&EarlierCall>) -> Result<Step> {
         let call = &self.request.call;
         let client = self.settings.client;
         let mut record = self.new_record();
@@ -131,11 +132,16 @@ impl<M> Admission<'_, M> {
 
         // A continued call keeps its record, unless it is foreign: its late response must not answer this environment.
         let reuses_record = continued.is_some_and(|earlier| earlier.record.has_environment(&client.environment));
-        if let Some(Earlier { record: previous, .. }) = continued {
+        if let Some(EarlierCall { record: previous, .. }) = continued {
             inherit_key(&mut record, previous, call);
             if reuses_record {
                 // The counters go on, so that a late response to the previous send is recognised as such.
-                record = Record { id: previous.id, send: previous.send, attempt: previous.attempt, ..record };
+                record = Record {
+                    id: previous.id,
+                    latest_send: previous.latest_send,
+                    latest_attempt: previous.latest_attempt,
+                    ..record
+                };
                 // A person can resolve a call while a request still waits for it. The record stops tracking that
                 // request here, so it counts as abandoned.
                 record.was_abandoned = previous.state == State::NotApplied;
@@ -148,7 +154,7 @@ impl<M> Admission<'_, M> {
         record.begin_attempt(client.process, self.request.deadline);
         record.begin_send(client.process);
         // This write may undo earlier ones, so their stored results become out of date.
-        self.table.supersede_all_but(None)?;
+        self.table.mark_all_results_outdated()?;
         if reuses_record {
             self.table.save(&record)?;
             self.table.set_arguments(record.id, &call.arguments)?;
@@ -178,7 +184,7 @@ impl<M> Admission<'_, M> {
     }
 
     /// Sends the earlier call's arguments and key again, so that a server that honours keys runs it only once.
-    fn resend(&mut self, earlier: &Earlier, sharing: Sharing) -> Result<Step> {
+    fn resend(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
         let mut record = self.record_with_next_attempt(earlier);
         record.is_resent = true;
         record.was_abandoned = true;
@@ -192,7 +198,7 @@ impl<M> Admission<'_, M> {
         }
 
         record.begin_send(self.settings.client.process);
-        self.table.supersede_all_but(Some(record.id))?;
+        self.table.mark_results_outdated_except(Some(record.id))?;
         self.table.save(&record)?;
         self.table.set_response(record.id, None)?;
         let binding = Binding::new(&record, Role::Sender, sharing);
@@ -200,19 +206,19 @@ impl<M> Admission<'_, M> {
     }
 
     /// Makes the request wait for the earlier call, without sending anything.
-    fn join(&mut self, earlier: &Earlier, sharing: Sharing) -> Result<Binding> {
+    fn join(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Binding> {
         let record = self.record_with_next_attempt(earlier);
         self.table.save(&record)?;
         Ok(Binding::new(&record, Role::Follower, sharing))
     }
 
     /// Answers with the stored result. The request joins the call first, so that its reply can count as seen.
-    fn replay(&mut self, earlier: &Earlier) -> Result<Step> {
+    fn replay(&mut self, earlier: &EarlierCall) -> Result<Step> {
         let binding = self.join(earlier, Sharing::Allowed)?;
         let response = self.table.payload(earlier.record.id)?.response;
         // If the stored response answers this request's own send, it must not be labelled as a replay.
         let answers_own_send = self.request.has_role(Role::FormerSender)
-            && self.request.binding.is_some_and(|previous| previous.ticket == binding.ticket);
+            && self.request.binding.is_some_and(|previous| previous.send_id == binding.send_id);
         let answer = match response {
             Some(response) if answers_own_send => Answer::Response(response),
             response => Answer::Replay(binding.citation(), response),
@@ -221,25 +227,29 @@ impl<M> Admission<'_, M> {
     }
 
     /// Answers that the same operation is unknown, and that a person must resolve it.
-    fn refuse(&mut self, earlier: &Earlier) -> Result<Step> {
-        let doubt = Doubt { call: earlier.record.id, relation: Relation::SameOperation, release: Release::Resolution };
+    fn refuse(&mut self, earlier: &EarlierCall) -> Result<Step> {
+        let doubt = Doubt {
+            call: earlier.record.id,
+            relation: Relation::SameOperation,
+            withheld_until: WithheldUntil::Resolved,
+        };
         let mut obstacle = self.obstacle(doubt, earlier);
         self.add_quotation(&mut obstacle)?;
         Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ReplyContent::Nothing))
     }
 
     /// Answers with a warning about the calls that the request may repeat, from the latest.
-    fn withhold(&mut self, doubts: Vec<Doubt>, earlier_calls: &[Earlier]) -> Result<Step> {
+    fn withhold(&mut self, doubts: Vec<Doubt>, earlier_calls: &[EarlierCall]) -> Result<Step> {
         let is_late = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
         for mut doubt in doubts.iter().rev().copied() {
             // A warning after the client's timeout does not count as read, so the repeat will get another.
-            if is_late && doubt.release == Release::Warning {
-                doubt.release = Release::NextWarning;
+            if is_late && doubt.withheld_until == WithheldUntil::Warned {
+                doubt.withheld_until = WithheldUntil::WarnedAgain;
             }
             let mut obstacle = self.obstacle(doubt, find_call(earlier_calls, doubt.call)?);
             // A call from another working directory is never quoted.
-            if obstacles.len() < QUOTED_CALLS_MAX && doubt.relation != Relation::OtherDirectory {
+            if obstacles.len() < QUOTED_CALLS_MAX && doubt.relation != Relation::SameOperationElsewhere {
                 self.add_quotation(&mut obstacle)?;
             }
             obstacles.push(obstacle);
@@ -247,7 +257,7 @@ impl<M> Admission<'_, M> {
         Ok(Step::Reply(Answer::Withheld(obstacles), ReplyContent::Warning(doubts)))
     }
 
-    fn obstacle(&self, doubt: Doubt, earlier: &Earlier) -> Obstacle {
+    fn obstacle(&self, doubt: Doubt, earlier: &EarlierCall) -> Obstacle {
         let is_foreign = !earlier.record.has_environment(&self.settings.client.environment);
         Obstacle { doubt, earlier: earlier.clone(), is_foreign, payload: Payload::default() }
     }
@@ -258,15 +268,15 @@ impl<M> Admission<'_, M> {
         obstacle.payload = self.table.payload(record.id)?;
         if obstacle.is_foreign {
             obstacle.payload.response = None;
-        } else if record.state.has_result() && !record.was_shown {
+        } else if record.state.has_result() && !record.was_shown_in_warning {
             // A client that reads the result here and still calls again means a new write, and must not get a replay.
-            self.table.save(&Record { was_shown: true, ..record.clone() })?;
+            self.table.save(&Record { was_shown_in_warning: true, ..record.clone() })?;
         }
         Ok(())
     }
 
     /// The earlier call's record, with this request as the one that waits for its result.
-    fn record_with_next_attempt(&self, earlier: &Earlier) -> Record {
+    fn record_with_next_attempt(&self, earlier: &EarlierCall) -> Record {
         let mut record = earlier.record.clone();
         if !earlier.is_awaited && record.seen_at.is_none() {
             // The client has given up on the earlier request, so the server's time to respond is now limited.
@@ -278,7 +288,7 @@ impl<M> Admission<'_, M> {
     }
 }
 
-fn find_call(calls: &[Earlier], id: CallId) -> Result<&Earlier> {
+fn find_call(calls: &[EarlierCall], id: CallId) -> Result<&EarlierCall> {
     calls.iter().find(|earlier| earlier.record.id == id).ok_or(JournalError::Corrupt)
 }
 
@@ -286,7 +296,7 @@ fn find_call(calls: &[Earlier], id: CallId) -> Result<&Earlier> {
 ///
 /// A key has *failed* if a person resolved a call with that key as not applied. After the second failure the key is
 /// dropped, because the service may have stored an error under it.
-fn inherit_key(record: &mut Record, previous: &Record, call: &Call) {
+fn inherit_key(record: &mut Record, previous: &Record, call: &NewCall) {
     if call.key.is_none() || previous.key.is_none() {
         return;
     }

@@ -6,7 +6,7 @@
 //! For example, request 1 starts call 7, and is bound to it as its [`Role::Sender`]. The client times out and retries.
 //! Request 2 is not sent, but is bound to call 7 as a [`Role::Follower`], and gets the response to the first send.
 
-use super::{Citation, ReplyContent, Ticket};
+use super::{Citation, ReplyContent, SendId};
 use crate::guard::decision::Sharing;
 use crate::guard::record::{Change, NEVER, Record, State, Timestamp};
 use crate::guard::store::{Target, Update};
@@ -15,7 +15,7 @@ use crate::guard::store::{Target, Update};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Binding {
     /// The call, and the send whose response the request waits for.
-    pub(super) ticket: Ticket,
+    pub(super) send_id: SendId,
     /// When the call was first sent.
     pub(super) sent_at: Timestamp,
     /// The number of this request among the call's requests, from 1.
@@ -40,15 +40,15 @@ pub(super) enum Role {
 impl Binding {
     /// Binds the latest attempt of `record` to its latest send.
     pub(super) const fn new(record: &Record, role: Role, sharing: Sharing) -> Self {
-        let ticket = Ticket { call: record.id, send: record.send };
-        Self { ticket, sent_at: record.started_at, attempt: record.attempt, role, sharing }
+        let send_id = SendId { call: record.id, send: record.latest_send };
+        Self { send_id, sent_at: record.started_at, attempt: record.latest_attempt, role, sharing }
     }
 
-    /// Whether the request's wait is over once the send `ticket` has ended in `state`.
-    pub(super) fn is_wait_ended_by(self, ticket: Ticket, state: State) -> bool {
+    /// Whether the request's wait is over once the send `send_id` has ended in `state`.
+    pub(super) fn is_wait_ended_by(self, send_id: SendId, state: State) -> bool {
         // The success of any send settles the whole call. An error says nothing about the call's other sends.
-        let has_call_succeeded = self.ticket.call == ticket.call && state.is_success();
-        self.ticket == ticket || has_call_succeeded
+        let has_call_succeeded = self.send_id.call == send_id.call && state.is_success();
+        self.send_id == send_id || has_call_succeeded
     }
 
     /// Whether the request may be answered with the response that ended the call in `state`.
@@ -59,23 +59,23 @@ impl Binding {
         // A sender that may not share has resent an earlier call's key. The server may replay the old success, which
         // the client would mistake for a new write. An error cannot mislead in that way.
         let may_be_success =
-            state.is_success() || matches!(state, State::Accepted | State::Task | State::GuessedTimeout);
+            state.is_success() || matches!(state, State::StillWorking | State::Task | State::GuessedTimeout);
         self.role == Role::Sender && !may_be_success
     }
 
     pub(super) const fn citation(self) -> Citation {
-        Citation { call: self.ticket.call, sent_at: self.sent_at }
+        Citation { call: self.send_id.call, sent_at: self.sent_at }
     }
 
     /// What the client learns if it receives the response that ended the call in `state`.
     pub(super) const fn reply_content(self, state: State) -> ReplyContent {
-        ReplyContent::Result { target: Target::Call(self.ticket.call), attempt: Some(self.attempt), state }
+        ReplyContent::Result { target: Target::Call(self.send_id.call), attempt: Some(self.attempt), state }
     }
 
     /// The journal update for a request that no longer waits. The server has until `overdue_at` to respond, after which
     /// the call's outcome is unknown.
     pub(super) const fn give_up(self, overdue_at: Timestamp) -> Update {
-        Update::of_call(self.ticket.call, Change::GiveUp { attempt: Some(self.attempt), overdue_at })
+        Update::of_call(self.send_id.call, Change::GiveUp { attempt: Some(self.attempt), overdue_at })
     }
 
     pub(super) const fn give_up_without_time_limit(self) -> Update {

@@ -6,10 +6,10 @@
 //! person, as opposed to a timeout.
 //!
 //! Writing a reply does not prove that the client read it. For example, the guard writes a result at 4.999 s, and
-//! [`Coordinator::confirm`] marks it as seen. But the client times out at 5 s, drops the reply and sends a
+//! [`Coordinator::note_reply_written`] marks it as seen. But the client times out at 5 s, drops the reply and sends a
 //! cancellation. [`Coordinator::cancel`] then finds the reply's receipt, and marks the result as not seen again.
 
-use super::{Coordinator, PendingRequest, Reason, Receipt};
+use super::{CancellationReason, Coordinator, PendingRequest, Receipt};
 use crate::guard::record::{BRIEF_RETENTION, CallId, Change, State, Timestamp};
 use crate::guard::store::{Durability, Store, Target, Update};
 
@@ -35,7 +35,7 @@ impl EndedRequest {
 
 impl<M: Clone> Coordinator<M> {
     /// Records that a reply was written to the client. `at` is the time at which the writing began.
-    pub(in crate::guard) fn confirm(&mut self, store: &mut impl Store, receipt: Receipt, at: Timestamp) {
+    pub(in crate::guard) fn note_reply_written(&mut self, store: &mut impl Store, receipt: Receipt, at: Timestamp) {
         if at < receipt.deadline || self.settings.trusts_late_replies {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
             self.commit_or_queue(store, Durability::ProcessCrash, updates);
@@ -44,7 +44,7 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// Records that the client did not learn what the receipt describes.
-    pub(in crate::guard) fn retract(&mut self, store: &mut impl Store, receipt: &Receipt) {
+    pub(in crate::guard) fn note_reply_lost(&mut self, store: &mut impl Store, receipt: &Receipt) {
         self.commit_or_queue(store, Durability::PowerLoss, receipt.update_if_lost());
     }
 
@@ -54,7 +54,7 @@ impl<M: Clone> Coordinator<M> {
         &mut self,
         store: &mut impl Store,
         request_id: &str,
-        reason: Reason,
+        reason: CancellationReason,
         now: Timestamp,
     ) -> bool {
         if let Some(index) = self.pending.iter().position(|pending| pending.id == request_id) {
@@ -69,9 +69,10 @@ impl<M: Clone> Coordinator<M> {
                 Some(EndedRequest::Answered { receipt, replied_at }) => {
                     // Some clients cancel every request, even after reading its reply. So the reason must suggest
                     // that the client has no result, and the cancellation must come soon after the reply.
-                    let lacks_result = reason == Reason::NoResult || may_be_timeout(reason, receipt.deadline, now);
+                    let lacks_result =
+                        reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
                     if lacks_result && now < replied_at + BRIEF_RETENTION {
-                        self.retract(store, &receipt);
+                        self.note_reply_lost(store, &receipt);
                     }
                 }
             }
@@ -81,9 +82,14 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// The journal updates for a request that was cancelled before its reply, and has left `self.pending`.
-    fn cancellation_updates(&self, cancelled: &PendingRequest<M>, reason: Reason, now: Timestamp) -> Vec<Update> {
+    fn cancellation_updates(
+        &self,
+        cancelled: &PendingRequest<M>,
+        reason: CancellationReason,
+        now: Timestamp,
+    ) -> Vec<Update> {
         let Some(binding) = cancelled.binding else { return Vec::new() };
-        let call = binding.ticket.call;
+        let call = binding.send_id.call;
         if self.is_awaited(call, now) {
             // Another request still waits for the call, so the call goes on, even after a Stop.
             return vec![binding.give_up_without_time_limit()];
@@ -93,7 +99,7 @@ impl<M: Clone> Coordinator<M> {
         if may_be_timeout(reason, cancelled.deadline, now) {
             return vec![give_up];
         }
-        let stop = Change::Stop { process: self.settings.client.process, send: binding.ticket.send };
+        let stop = Change::Stop { process: self.settings.client.process, send: binding.send_id.send };
         vec![Update::of_call(call, stop), give_up]
     }
 
@@ -119,7 +125,7 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// Forgets an ended request, because the client has used its id again.
-    pub(in crate::guard) fn reuse_id(&mut self, request_id: &str) {
+    pub(in crate::guard) fn forget_ended_request(&mut self, request_id: &str) {
         self.take_ended_request(request_id);
     }
 
@@ -153,13 +159,13 @@ impl<M: Clone> Coordinator<M> {
         let mut updates = Vec::new();
         for pending in self.pending.iter_mut().filter(|pending| !pending.is_past_deadline && pending.deadline <= now) {
             pending.is_past_deadline = true;
-            updates.extend(pending.binding.map(|binding| Update::of_call(binding.ticket.call, Change::PassDeadline)));
+            updates.extend(pending.binding.map(|binding| Update::of_call(binding.send_id.call, Change::PassDeadline)));
         }
         self.commit_or_queue(store, Durability::PowerLoss, updates);
     }
 }
 
 /// Some clients word a timeout like a Stop, so any cancellation after the request's deadline may be a timeout.
-fn may_be_timeout(reason: Reason, deadline: Timestamp, now: Timestamp) -> bool {
-    reason == Reason::Timeout || now >= deadline
+fn may_be_timeout(reason: CancellationReason, deadline: Timestamp, now: Timestamp) -> bool {
+    reason == CancellationReason::Timeout || now >= deadline
 }

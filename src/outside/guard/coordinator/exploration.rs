@@ -25,8 +25,8 @@ use foldhash::quality::FixedState;
 
 use self::memory::{MemoryJournal, StoredCall};
 use self::observer::{Checked, Observer, Response, Status};
-use super::{Action, Answer, Coordinator, Reason, Role, Settings, Ticket};
-use crate::guard::decision::{Call, Policy, Release};
+use super::{Action, Answer, CancellationReason, Coordinator, Role, SendId, Settings};
+use crate::guard::decision::{NewCall, Policy, WithheldUntil};
 use crate::guard::environment::Environment;
 use crate::guard::record::{Change, Client, NEVER, Outcome, ProcessId, Resolution, SECOND, State, Timestamp};
 use crate::guard::store::{Table as _, Update};
@@ -125,7 +125,7 @@ enum Defect {
 #[derive(Clone, Copy, Hash)]
 struct Flight {
     guard: usize,
-    ticket: Ticket,
+    send_id: SendId,
     write: usize,
     is_resend: bool,
 }
@@ -134,7 +134,7 @@ struct Flight {
 #[derive(Clone, Hash)]
 struct Question {
     request: usize,
-    subject: Ticket,
+    subject: SendId,
     write: usize,
 }
 
@@ -258,11 +258,11 @@ impl World {
             Event::Call { guard, operation } => self.call(guard, operation)?,
             Event::Cancel { request } => {
                 self.observer.cancel(request);
-                self.cancel(request, Reason::Timeout);
+                self.cancel(request, CancellationReason::Timeout);
             }
             Event::Stop { request } => {
                 self.observer.stop(request);
-                self.cancel(request, Reason::Other);
+                self.cancel(request, CancellationReason::Other);
             }
             Event::Pause => {
                 self.has_paused = true;
@@ -299,7 +299,7 @@ impl World {
 
         // `guard list` would ask a person to resolve every unknown call.
         let mut records = self.journal.calls.values().map(|stored| stored.record.clone());
-        if records.any(|record| self.journal.observe(record, self.now).state == State::Unknown) {
+        if records.any(|record| self.journal.with_current_state(record, self.now).state == State::Unknown) {
             self.observer.check_person_may_be_needed()?;
         }
         Ok(())
@@ -313,7 +313,7 @@ impl World {
         }
         for (index, request) in self.observer.requests.iter().enumerate() {
             if !request.status.can_be_cancelled() {
-                self.guards[request.guard].reuse_id(&index.to_string());
+                self.guards[request.guard].forget_ended_request(&index.to_string());
             }
         }
         if self.observer.requests.len() == self.setup.calls {
@@ -342,11 +342,11 @@ impl World {
         // The model writes a new key each time.
         let key = Some(index.to_string());
         let operation = OPERATIONS[request.operation].into();
-        let call = Call { operation, key, arrived_at: request.made_at, ..Call::default() };
+        let call = NewCall { operation, key, arrived_at: request.made_at, ..NewCall::default() };
         self.guards[request.guard].submit(&mut self.journal, index.to_string(), index, call, self.now)
     }
 
-    fn cancel(&mut self, request: usize, reason: Reason) {
+    fn cancel(&mut self, request: usize, reason: CancellationReason) {
         self.question.take_if(|question| question.request == request);
         let guard = self.observer.requests[request].guard;
         self.guards[guard].cancel(&mut self.journal, &request.to_string(), reason, self.now);
@@ -360,14 +360,14 @@ impl World {
         // The refused request now goes on, although its client may have timed out in the meantime.
         let refused = &mut self.observer.requests[request];
         refused.status = if self.now < refused.made_at + CLIENT_TIMEOUT { Status::Waiting } else { Status::TimedOut };
-        self.guards[guard].reuse_id(&request.to_string());
+        self.guards[guard].forget_ended_request(&request.to_string());
         self.guards[guard].resolve(&mut self.journal, subject, resolution, self.now).unwrap();
         let action = self.submit(request);
         self.perform(guard, action)
     }
 
     fn respond(&mut self, flight: usize, response: Response) -> Vec<Action<RequestIndex>> {
-        let Flight { guard, ticket, write, .. } = self.flights.remove(flight);
+        let Flight { guard, send_id, write, .. } = self.flights.remove(flight);
         let outcome = match response {
             Response::Success => Outcome::Success,
             Response::Rejection => Outcome::Rejected,
@@ -380,7 +380,7 @@ impl World {
             // The journal ignores other writes only while it records this response.
             self.journal.defect = Some(Defect::IgnoresLaterWrites);
         }
-        let actions = self.guards[guard].finish(&mut self.journal, ticket, outcome, Some(&text), self.now);
+        let actions = self.guards[guard].finish_send(&mut self.journal, send_id, outcome, Some(&text), self.now);
         self.journal.defect = self.setup.defect;
         actions
     }
@@ -396,22 +396,22 @@ impl World {
     fn perform(&mut self, guard: usize, actions: impl IntoIterator<Item = Action<RequestIndex>>) -> Checked {
         for action in actions {
             match action {
-                Action::Send { message, ticket, key, .. } => {
+                Action::Send { message, send_id, key, .. } => {
                     let earlier_writes = self.observer.writes.len();
-                    let write = self.observer.execute(message, ticket.call, key)?;
-                    self.flights.push(Flight { guard, ticket, write, is_resend: write < earlier_writes });
+                    let write = self.observer.execute(message, send_id.call, key)?;
+                    self.flights.push(Flight { guard, send_id, write, is_resend: write < earlier_writes });
                 }
                 Action::Reply { message, answer, mut receipt } => {
                     self.observer.reply(message, &answer)?;
                     if self.setup.defect == Some(Defect::CountsLateWarning) && matches!(answer, Answer::Withheld(_)) {
                         receipt.deadline = NEVER;
                     }
-                    self.guards[guard].confirm(&mut self.journal, receipt, self.now);
+                    self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
                     self.check_repeat_gets_through(message, &answer)?;
                     if self.question.is_none()
-                        && let Some(obstacle) = answer.open_question()
+                        && let Some(obstacle) = answer.call_to_ask_about()
                     {
-                        let subject = Ticket { call: obstacle.doubt.call, send: obstacle.earlier.record.send };
+                        let subject = SendId { call: obstacle.doubt.call, send: obstacle.earlier.record.latest_send };
                         let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
                         self.question = Some(Question { request: message, subject, write });
                     }
@@ -424,10 +424,10 @@ impl World {
     /// A client that reads a warning and repeats its call gets through as the warning says, even if it was late.
     fn check_repeat_gets_through(&self, request: usize, answer: &Answer) -> Checked {
         let Answer::Withheld(obstacles) = answer else { return Ok(()) };
-        let all_need = |release| obstacles.iter().all(|obstacle| obstacle.doubt.release == release);
-        let repeats_needed = if all_need(Release::Warning) {
+        let all_need = |event| obstacles.iter().all(|obstacle| obstacle.doubt.withheld_until == event);
+        let repeats_needed = if all_need(WithheldUntil::Warned) {
             1
-        } else if all_need(Release::NextWarning) {
+        } else if all_need(WithheldUntil::WarnedAgain) {
             2
         } else {
             return Ok(());
@@ -437,7 +437,8 @@ impl World {
         let request = &self.observer.requests[request];
         let mut guard = self.guards[request.guard].clone();
         let mut journal = self.journal.clone();
-        let call = Call { operation: OPERATIONS[request.operation].into(), arrived_at: self.now, ..Call::default() };
+        let call =
+            NewCall { operation: OPERATIONS[request.operation].into(), arrived_at: self.now, ..NewCall::default() };
         let mut warned: Vec<_> = obstacles.iter().map(|obstacle| obstacle.doubt.call).collect();
         for repeat in 1..=repeats_needed {
             let Some(Action::Reply { answer: Answer::Withheld(again), receipt, .. }) =
@@ -450,7 +451,7 @@ impl World {
             if repeat == repeats_needed && !warned.is_empty() {
                 return Err("a client was withheld again after it had read the warning");
             }
-            guard.confirm(&mut journal, receipt, self.now);
+            guard.note_reply_written(&mut journal, receipt, self.now);
         }
         Ok(())
     }

@@ -4,11 +4,11 @@
 //! the server. A *Stop* is a cancellation by a person. To *withhold* a request is to answer it with a warning instead
 //! of sending it.
 //!
-//! For example, a new request gives [`Action::Send`] with a [`Ticket`]. The proxy passes the server's response back
-//! with that ticket, and gets [`Action::Reply`]. It writes the [`Answer`] to the client, and then passes the
+//! For example, a new request gives [`Action::Send`] with a [`SendId`]. The proxy passes the server's response back
+//! with that id, and gets [`Action::Reply`]. It writes the [`Answer`] to the client, and then passes the
 //! [`Receipt`] back, so that the journal records that the client has seen the result.
 
-use crate::guard::decision::{Doubt, Earlier, Policy, Relation, Release};
+use crate::guard::decision::{Doubt, EarlierCall, Policy, Relation, WithheldUntil};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
 use crate::guard::store::{Payload, Target, Update};
 
@@ -43,7 +43,7 @@ impl Settings {
 
 /// Identifies one send of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(in crate::guard) struct Ticket {
+pub(in crate::guard) struct SendId {
     pub(in crate::guard) call: CallId,
     /// The number of the send, from 1.
     pub(in crate::guard) send: u32,
@@ -59,7 +59,7 @@ pub(in crate::guard) struct TaskEnd {
 
 /// The reason that a client gives for a cancellation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::guard) enum Reason {
+pub(in crate::guard) enum CancellationReason {
     /// The reason names a timeout or a broken connection.
     Timeout,
     /// The reason is missing, or is one that an SDK sends only if its caller got no result, such as "caller cancelled".
@@ -72,9 +72,9 @@ pub(in crate::guard) enum Reason {
 /// What the proxy must do next. `message` is the client's request.
 #[derive(Clone, Debug)]
 pub(in crate::guard) enum Action<M> {
-    /// Send these arguments and this key to the server, and pass its response to `finish`.
-    Send { message: M, ticket: Ticket, arguments: String, key: Option<String> },
-    /// Reply to the client, and then pass the receipt to `confirm`.
+    /// Send these arguments and this key to the server, and pass its response to `finish_send`.
+    Send { message: M, send_id: SendId, arguments: String, key: Option<String> },
+    /// Reply to the client, and then pass the receipt to `note_reply_written`.
     Reply { message: M, answer: Answer, receipt: Receipt },
 }
 
@@ -90,7 +90,7 @@ pub(in crate::guard) struct Citation {
 pub(in crate::guard) struct Obstacle {
     /// How the two calls are related, and what must happen before the new one is sent.
     pub(in crate::guard) doubt: Doubt,
-    pub(in crate::guard) earlier: Earlier,
+    pub(in crate::guard) earlier: EarlierCall,
     /// Whether the call was made with other environment variables, or by a version that did not record them.
     pub(in crate::guard) is_foreign: bool,
     /// The call's arguments and response. Each is empty unless the reply may quote it.
@@ -100,9 +100,9 @@ pub(in crate::guard) struct Obstacle {
 impl Obstacle {
     /// Whether the guard can ask "Did this call take effect?" about the earlier call.
     fn can_be_put_to_person(&self) -> bool {
-        let needs_person = self.doubt.release == Release::Resolution && self.earlier.state == State::Unknown;
+        let needs_person = self.doubt.withheld_until == WithheldUntil::Resolved && self.earlier.state == State::Unknown;
         // The question quotes the call, and a call from another working directory is never quoted.
-        needs_person && self.doubt.relation != Relation::OtherDirectory
+        needs_person && self.doubt.relation != Relation::SameOperationElsewhere
     }
 }
 
@@ -129,7 +129,7 @@ pub(in crate::guard) enum Answer {
 
 impl Answer {
     /// The unknown call that a person must resolve before this request can go on.
-    pub(in crate::guard) fn open_question(&self) -> Option<&Obstacle> {
+    pub(in crate::guard) fn call_to_ask_about(&self) -> Option<&Obstacle> {
         match self {
             Self::Refused(obstacle) => Some(obstacle),
             Self::Withheld(obstacles) => obstacles.iter().find(|obstacle| obstacle.can_be_put_to_person()),
@@ -173,7 +173,7 @@ impl Receipt {
             ReplyContent::Warning(ref doubts) => doubts
                 .iter()
                 // Nor is "wait for that call to end" recorded, so the client still gets a warning with the result.
-                .filter(|doubt| doubt.release != Release::End)
+                .filter(|doubt| doubt.withheld_until != WithheldUntil::CallEnds)
                 .map(|doubt| {
                     let is_repeat = doubt.relation.is_repeat();
                     Update::of_call(doubt.call, Change::Warn { client, is_repeat, at })

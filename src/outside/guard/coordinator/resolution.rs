@@ -4,12 +4,12 @@
 //! The question's *subject* is one send of that call to the server. The subject can be settled while the person thinks,
 //! for example because the server's response arrives late. The person's answer is then ignored.
 
-use super::{Answer, Coordinator, Ticket};
+use super::{Answer, Coordinator, SendId};
 use crate::guard::record::{Change, Resolution, State, Timestamp};
 use crate::guard::store::{self, Durability, Store, Table, Target, Update};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::guard) enum SubjectStatus {
+pub(in crate::guard) enum QuestionStatus {
     /// The person's answer is still needed.
     Open,
     /// The call has been resolved or sent again, or its result has arrived.
@@ -20,15 +20,15 @@ pub(in crate::guard) enum SubjectStatus {
 
 impl<M: Clone> Coordinator<M> {
     /// Whether a person's answer about `subject` is still needed.
-    pub(in crate::guard) fn check_subject(
+    pub(in crate::guard) fn question_status(
         &mut self,
         store: &mut impl Store,
-        subject: Ticket,
+        subject: SendId,
         now: Timestamp,
-    ) -> SubjectStatus {
+    ) -> QuestionStatus {
         let status = self.transaction(store, Durability::PowerLoss, |table| subject_status(table, subject, now));
         // If the journal cannot be read, the question stays open.
-        status.unwrap_or(SubjectStatus::Open)
+        status.unwrap_or(QuestionStatus::Open)
     }
 
     /// Records a person's resolution, if the subject is still open.
@@ -38,33 +38,33 @@ impl<M: Clone> Coordinator<M> {
     pub(in crate::guard) fn resolve(
         &mut self,
         store: &mut impl Store,
-        subject: Ticket,
+        subject: SendId,
         resolution: Resolution,
         now: Timestamp,
     ) -> Result<(), Answer> {
         let status = self.transaction(store, Durability::PowerLoss, |table| {
             let status = subject_status(table, subject, now)?;
-            if status == SubjectStatus::Open {
+            if status == QuestionStatus::Open {
                 table.update(&Update::of_call(subject.call, Change::Resolve(resolution)))?;
             }
             Ok(status)
         });
         match status {
-            Ok(SubjectStatus::Open | SubjectStatus::Settled) => Ok(()),
-            Ok(SubjectStatus::Expired) => Err(Answer::Expired),
+            Ok(QuestionStatus::Open | QuestionStatus::Settled) => Ok(()),
+            Ok(QuestionStatus::Expired) => Err(Answer::Expired),
             Err(error) => Err(Answer::Unavailable(error.to_string())),
         }
     }
 }
 
-fn subject_status(table: &dyn Table, subject: Ticket, now: Timestamp) -> store::Result<SubjectStatus> {
-    let Some(record) = table.find(&Target::Call(subject.call))? else { return Ok(SubjectStatus::Expired) };
-    let was_sent_again = record.send != subject.send;
+fn subject_status(table: &dyn Table, subject: SendId, now: Timestamp) -> store::Result<QuestionStatus> {
+    let Some(record) = table.find(&Target::Call(subject.call))? else { return Ok(QuestionStatus::Expired) };
+    let was_sent_again = record.latest_send != subject.send;
     if was_sent_again {
-        return Ok(SubjectStatus::Settled);
+        return Ok(QuestionStatus::Settled);
     }
-    match table.observe(record, now).state {
-        State::Unknown | State::Running => Ok(SubjectStatus::Open),
-        _ => Ok(SubjectStatus::Settled),
+    match table.with_current_state(record, now).state {
+        State::Unknown | State::Running => Ok(QuestionStatus::Open),
+        _ => Ok(QuestionStatus::Settled),
     }
 }

@@ -41,7 +41,7 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// Records the end of a task. `request_id` and `arrived_at` describe the client's request that asked about it. Pass
-    /// the returned receipt to [`Self::confirm`] once the reply to that request is written.
+    /// the returned receipt to [`Self::note_reply_written`] once the reply to that request is written.
     pub(in crate::guard) fn finish_task(
         &mut self,
         store: &mut impl Store,

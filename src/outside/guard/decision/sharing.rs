@@ -4,11 +4,11 @@
 //! the client meant a new write, that write is lost without a sign. For example, "set on" times out but succeeds, and
 //! the client then sends "set off" and "set on". With the first call's result, it believes that the value is on.
 
-use super::{Call, Earlier};
+use super::{EarlierCall, NewCall};
 use crate::guard::record::{Client, Record};
 
 /// Whether `call` may get the result of `earlier`. Every join, replay and resend asks this function.
-pub(super) fn may_share(call: &Call, client: &Client, earlier: &Earlier) -> bool {
+pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) -> bool {
     let record = &earlier.record;
     let is_same_request = call.is_same_operation(record) && has_same_inputs(call, record) && record.is_local_to(client);
     if !is_same_request {
@@ -23,7 +23,7 @@ pub(super) fn may_share(call: &Call, client: &Client, earlier: &Earlier) -> bool
         return true;
     }
     // A client that has read the result in a warning, and still calls again, means a new write.
-    if record.was_shown {
+    if record.was_shown_in_warning {
         return false;
     }
 
@@ -45,7 +45,7 @@ pub(in crate::guard) fn input_digests(answers_and_state: &str, answers: &str) ->
 }
 
 /// Whether the call gives the server no other answers than the earlier one did. See [`input_digests`].
-fn has_same_inputs(call: &Call, record: &Record) -> bool {
+fn has_same_inputs(call: &NewCall, record: &Record) -> bool {
     let Some((answers_and_state, answers)) = call.inputs.as_deref().and_then(|inputs| inputs.split_once(' ')) else {
         // SDKs start a retry without the answers, and expect to be asked again.
         return true;

@@ -20,7 +20,7 @@ fn client() -> Client {
 }
 
 /// A call that its client has given up on.
-fn unseen(state: State) -> Earlier {
+fn unseen(state: State) -> EarlierCall {
     let record = Record {
         id: 7,
         operation: "same".into(),
@@ -33,60 +33,60 @@ fn unseen(state: State) -> Earlier {
         replay_until: Some(NOW + 1),
         ..Record::default()
     };
-    Earlier { record, state, is_awaited: false }
+    EarlierCall { record, state, is_awaited: false }
 }
 
 /// A call whose result has reached its client.
-fn seen(state: State) -> Earlier {
+fn seen(state: State) -> EarlierCall {
     with(unseen(state), |record| record.seen_at = Some(50))
 }
 
 /// A seen call whose repeat needs a warning until this time.
-fn on_hold(state: State, until: Timestamp) -> Earlier {
+fn on_hold(state: State, until: Timestamp) -> EarlierCall {
     with(seen(state), |record| record.held_until = Some(until))
 }
 
 /// An unseen call whose result is too old to replay.
-fn too_old(state: State) -> Earlier {
+fn too_old(state: State) -> EarlierCall {
     with(unseen(state), |record| record.replay_until = Some(NOW))
 }
 
 /// An unseen call that another write has followed.
-fn superseded(state: State) -> Earlier {
+fn superseded(state: State) -> EarlierCall {
     with(unseen(state), |record| record.replay_until = None)
 }
 
-fn awaited() -> Earlier {
-    Earlier { is_awaited: true, ..unseen(State::Running) }
+fn awaited() -> EarlierCall {
+    EarlierCall { is_awaited: true, ..unseen(State::Running) }
 }
 
-fn with(mut earlier: Earlier, change: impl FnOnce(&mut Record)) -> Earlier {
+fn with(mut earlier: EarlierCall, change: impl FnOnce(&mut Record)) -> EarlierCall {
     change(&mut earlier.record);
     earlier
 }
 
-fn withhold(relation: Relation, release: Release) -> Decision {
-    Decision::Withhold(vec![Doubt { call: 7, relation, release }])
+fn withhold(relation: Relation, withheld_until: WithheldUntil) -> Decision {
+    Decision::Withhold(vec![Doubt { call: 7, relation, withheld_until }])
 }
 
 fn withhold_until_end() -> Decision {
-    withhold(Relation::SameOperation, Release::End)
+    withhold(Relation::SameOperation, WithheldUntil::CallEnds)
 }
 
 fn warn_repeat() -> Decision {
-    withhold(Relation::SameOperation, Release::Warning)
+    withhold(Relation::SameOperation, WithheldUntil::Warned)
 }
 
 fn warn_other() -> Decision {
-    withhold(Relation::SameTool, Release::Warning)
+    withhold(Relation::OtherArguments, WithheldUntil::Warned)
 }
 
 fn warn_elsewhere() -> Decision {
-    withhold(Relation::OtherDirectory, Release::Warning)
+    withhold(Relation::SameOperationElsewhere, WithheldUntil::Warned)
 }
 
-fn decide(operation: &str, client: Client, policy: Policy, earlier: &Earlier) -> Decision {
-    let call = Call { operation: operation.into(), key: Some("2".into()), arrived_at: NOW, ..Call::default() };
+fn decide(operation: &str, client: Client, policy: Policy, earlier: &EarlierCall) -> Decision {
+    let call = NewCall { operation: operation.into(), key: Some("2".into()), arrived_at: NOW, ..NewCall::default() };
     Case { call: &call, client, policy, can_wait: true, awaited_call: None }.decide(std::slice::from_ref(earlier))
 }
 
@@ -97,7 +97,7 @@ fn decisions_follow_the_published_table() {
 
     let expired_task = with(unseen(State::Task), |it| it.task_expires_at = Some(NOW));
     let old_task = with(too_old(State::Task), |it| it.started_at = NOW - REPLAY_PERIOD);
-    let shown_in_warning = with(unseen(State::Succeeded), |it| it.was_shown = true);
+    let shown_in_warning = with(unseen(State::Succeeded), |it| it.was_shown_in_warning = true);
     let with_inputs = with(unseen(State::Succeeded), |it| it.inputs = Some("yes".into()));
     let hidden_cause_on_hold = with(unseen(State::HiddenCause), |it| it.held_until = Some(NOW + 1));
     let hidden_cause_after_hold = with(unseen(State::HiddenCause), |it| it.held_until = Some(NOW));
@@ -108,7 +108,7 @@ fn decisions_follow_the_published_table() {
         (unseen(State::Rejected), FORWARD, FORWARD, FORWARD, FORWARD),
         (on_hold(State::Failed, NOW + 1), warn_repeat(), warn_repeat(), FORWARD, FORWARD),
         (on_hold(State::Succeeded, NOW + 1), warn_repeat(), warn_repeat(), FORWARD, FORWARD),
-        (on_hold(State::Accepted, NOW + 1), warn_repeat(), warn_repeat(), FORWARD, FORWARD),
+        (on_hold(State::StillWorking, NOW + 1), warn_repeat(), warn_repeat(), FORWARD, FORWARD),
         (on_hold(State::Failed, NOW), FORWARD, FORWARD, FORWARD, FORWARD),
         (seen(State::Failed), FORWARD, FORWARD, FORWARD, FORWARD),
         (awaited(), Join(7, Allowed), Join(7, Allowed), FORWARD, FORWARD),
@@ -148,7 +148,7 @@ fn decisions_follow_the_published_table() {
 
 #[test]
 fn another_environment_gets_every_refusal_and_warning_but_no_result() {
-    let being_delivered = Earlier { is_awaited: true, ..unseen(State::Succeeded) };
+    let being_delivered = EarlierCall { is_awaited: true, ..unseen(State::Succeeded) };
     for (earlier, for_repeat, for_other_call) in [
         (seen(State::Succeeded), FORWARD, FORWARD),
         (awaited(), FORWARD, FORWARD),

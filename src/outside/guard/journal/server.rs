@@ -46,7 +46,7 @@ impl Server {
 }
 
 /// Identifies the working directory. A server may act on it, even if its command line does not name it.
-pub(in crate::guard) fn directory() -> DirectoryId {
+pub(in crate::guard) fn working_directory_id() -> DirectoryId {
     // These 60 bits always fit a positive `i64`.
     const HEX_DIGITS: usize = 15;
     let path = std::env::current_dir().unwrap_or_default();
@@ -76,7 +76,7 @@ fn is_path(command: &[String], index: usize) -> bool {
     // The first operand is the first word after the program that is not an option. It is the script or the package.
     let is_first_operand = command[1..index].iter().all(|word| word.starts_with('-'));
     let is_python_module = command[index - 1] == "-m";
-    let is_package = is_first_operand && words::lists(PACKAGE_RUNNERS, program(command));
+    let is_package = is_first_operand && words::list_contains(PACKAGE_RUNNERS, program(command));
     if is_python_module || is_package {
         return false;
     }
@@ -99,7 +99,7 @@ fn is_spelled_like_file_name(word: &str) -> bool {
 /// Whether the command is like `npm start`, which names no file.
 fn runs_current_project(command: &[String]) -> bool {
     let [_, subcommand, arguments @ ..] = command else { return false };
-    words::lists(PROJECT_RUNNERS, program(command))
+    words::list_contains(PROJECT_RUNNERS, program(command))
         && (subcommand == "run" || subcommand == "start")
         && !arguments.iter().any(|argument| names_location(argument))
 }
@@ -107,7 +107,7 @@ fn runs_current_project(command: &[String]) -> bool {
 /// Whether an argument says where the server is, as `--prefix=mail` and `/srv/mail.py` do.
 fn names_location(argument: &str) -> bool {
     let option = argument.split('=').next().unwrap_or(argument);
-    words::lists(LOCATION_OPTIONS, option) || Path::new(argument).is_absolute()
+    words::list_contains(LOCATION_OPTIONS, option) || Path::new(argument).is_absolute()
 }
 
 /// The program and its script or package, such as "npx mail". The rest of a command line may hold credentials.

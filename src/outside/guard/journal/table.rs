@@ -9,18 +9,18 @@ use rusqlite::{Connection, OptionalExtension as _, Params, Row, params, params_f
 use super::Server;
 use super::liveness::Liveness;
 use super::row::{self, COLUMN_COUNT, COLUMNS};
-use crate::guard::decision::Call;
+use crate::guard::decision::NewCall;
 use crate::guard::record::{CallId, ProcessId, Record, Timestamp, now};
 use crate::guard::store::{Payload, Result, Table, Target};
 
 /// The table, within a transaction.
-pub(in crate::guard) struct Calls<'a> {
+pub(in crate::guard) struct CallsTable<'a> {
     pub(super) connection: &'a Connection,
     pub(super) server: &'a Server,
     pub(super) liveness: &'a Liveness,
 }
 
-impl Calls<'_> {
+impl CallsTable<'_> {
     /// The unresolved records of all servers, oldest first. They are the only ones without an expiry time.
     pub(in crate::guard) fn unresolved(&self) -> Result<Vec<Record>> {
         self.query("expires_at IS NULL ORDER BY id", [])
@@ -69,8 +69,8 @@ fn select_statement(condition: &str) -> String {
     format!("SELECT {COLUMNS}, id FROM calls WHERE {condition}")
 }
 
-impl Table for Calls<'_> {
-    fn related(&self, call: &Call) -> Result<Vec<Record>> {
+impl Table for CallsTable<'_> {
+    fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>> {
         let server = &self.server.digest;
         let condition = "server = ? AND tool = ? AND relevant_until > ?";
         let mut records = self.query(condition, params![server, call.tool, call.arrived_at])?;
@@ -128,7 +128,7 @@ impl Table for Calls<'_> {
         self.execute("UPDATE calls SET response = ? WHERE id = ?", params![response, id])
     }
 
-    fn supersede_all_but(&mut self, spared: Option<CallId>) -> Result<()> {
+    fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
         let statement =
             "UPDATE calls SET replay_until = NULL WHERE server = ? AND replay_until IS NOT NULL AND id IS NOT ?";
         self.execute(statement, params![self.server.digest, spared])

@@ -1,11 +1,11 @@
-//! Content is `Accepted` if neither MCP SDK throws on it, `Rejected` if it lacks a required field or has a wrong type,
-//! and `Disputed` if an SDK may throw for another reason.
+//! Content is `BothSdksAccept` if neither MCP SDK throws on it, `WrongShape` if it lacks a required field or has a
+//! wrong type, and `SdkMayThrow` if an SDK may throw for another reason.
 
 use std::net::TcpListener;
 
 use serde_json::{Map, Value, json};
 
-use super::Conformance::{self, Accepted, Disputed, Rejected};
+use super::Conformance::{self, BothSdksAccept, SdkMayThrow, WrongShape};
 use super::OutputSchema;
 
 const DRAFT_7: &str = "http://json-schema.org/draft-07/schema#";
@@ -31,20 +31,20 @@ fn a_missing_field_or_a_wrong_type_is_rejected() {
         "$defs": { "order line": { "type": "object", "required": ["sku"] } },
     }));
     for (content, expected) in [
-        (json!({ "id": "7", "count": 2.0, "note": "a", "owner": null, "other": 1 }), Accepted),
-        (json!({ "id": "7", "lines": [{ "sku": 1 }], "owner": { "sku": 1 }, "prices": { "a": 1 } }), Accepted),
-        (json!({ "id": "7", "parent": { "id": "6", "parent": null } }), Accepted),
-        (json!({ "id": "7", "note": null }), Disputed),
-        (Value::Null, Rejected),
-        (json!([]), Rejected),
-        (json!({}), Rejected),
-        (json!({ "id": 7 }), Rejected),
-        (json!({ "id": null }), Rejected),
-        (json!({ "id": "7", "count": 2.5 }), Rejected),
-        (json!({ "id": "7", "lines": [{ "sku": 1 }, {}] }), Rejected),
-        (json!({ "id": "7", "owner": "ada" }), Rejected),
-        (json!({ "id": "7", "prices": { "a": "1" } }), Rejected),
-        (json!({ "id": "7", "parent": { "id": "6", "parent": {} } }), Rejected),
+        (json!({ "id": "7", "count": 2.0, "note": "a", "owner": null, "other": 1 }), BothSdksAccept),
+        (json!({ "id": "7", "lines": [{ "sku": 1 }], "owner": { "sku": 1 }, "prices": { "a": 1 } }), BothSdksAccept),
+        (json!({ "id": "7", "parent": { "id": "6", "parent": null } }), BothSdksAccept),
+        (json!({ "id": "7", "note": null }), SdkMayThrow),
+        (Value::Null, WrongShape),
+        (json!([]), WrongShape),
+        (json!({}), WrongShape),
+        (json!({ "id": 7 }), WrongShape),
+        (json!({ "id": null }), WrongShape),
+        (json!({ "id": "7", "count": 2.5 }), WrongShape),
+        (json!({ "id": "7", "lines": [{ "sku": 1 }, {}] }), WrongShape),
+        (json!({ "id": "7", "owner": "ada" }), WrongShape),
+        (json!({ "id": "7", "prices": { "a": "1" } }), WrongShape),
+        (json!({ "id": "7", "parent": { "id": "6", "parent": {} } }), WrongShape),
     ] {
         assert_eq!(schema.check(&content), expected, "{content}");
     }
@@ -86,7 +86,7 @@ fn any_other_keyword_is_disputed() {
     ]);
     for row in rows.as_array().unwrap() {
         let [schema, valid, invalid] = [&row[0], &row[1], &row[2]];
-        assert_eq!([check(schema, valid), check(schema, invalid)], [Accepted, Disputed], "{row}");
+        assert_eq!([check(schema, valid), check(schema, invalid)], [BothSdksAccept, SdkMayThrow], "{row}");
     }
 }
 
@@ -112,7 +112,7 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
     for row in rows.as_array().unwrap() {
         let [source, accepted, disputed] = [&row[0], &row[1], &row[2]];
         let schema = OutputSchema::new(source.clone());
-        assert_eq!([schema.check(accepted), schema.check(disputed)], [Accepted, Disputed], "{row}");
+        assert_eq!([schema.check(accepted), schema.check(disputed)], [BothSdksAccept, SdkMayThrow], "{row}");
     }
 }
 
@@ -135,7 +135,7 @@ fn a_part_that_cannot_be_used_disputes_every_result_but_does_not_hide_the_shape(
             "$schema": remote, "required": ["a"], "properties": { "a": part }, "additionalProperties": false,
         });
         let verdicts = [json!({ "a": "a" }), json!({ "a": "a", "b": 1 }), json!({})].map(|it| check(&schema, &it));
-        assert_eq!(verdicts, [Disputed, Disputed, Rejected], "{part}");
+        assert_eq!(verdicts, [SdkMayThrow, SdkMayThrow, WrongShape], "{part}");
     }
     assert!(listener.accept().is_err(), "the validator fetched a schema");
 }
@@ -153,7 +153,7 @@ fn an_invalid_circular_or_explosive_schema_disputes_everything() {
         json!({ "properties": members }),
     ] {
         schema["required"] = json!(["id"]);
-        assert_eq!(check(&schema, &json!({})), Disputed);
+        assert_eq!(check(&schema, &json!({})), SdkMayThrow);
     }
 }
 
@@ -164,12 +164,12 @@ fn nested_lists(depth: usize) -> Value {
 #[test]
 fn a_validation_that_would_never_end_is_disputed() {
     let list = json!({ "items": { "$ref": "#" } });
-    assert_eq!(check(&json!({ "allOf": [list, list, list, list] }), &nested_lists(20)), Disputed);
+    assert_eq!(check(&json!({ "allOf": [list, list, list, list] }), &nested_lists(20)), SdkMayThrow);
 }
 
 #[test]
 fn the_deepest_content_under_the_deepest_schema_fits_the_stack() {
     let list = json!({ "type": "array", "items": { "$ref": "#" } });
     let schema = (0..15).fold(list, |inner, _| json!({ "allOf": [{}], "oneOf": [inner] }));
-    assert_eq!(check(&schema, &nested_lists(128)), Rejected);
+    assert_eq!(check(&schema, &nested_lists(128)), WrongShape);
 }

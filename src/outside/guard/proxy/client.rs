@@ -8,7 +8,7 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 
 use super::{OPEN_CALLS_MAX, Proxy, Relayed, warn};
-use crate::guard::outcome::read_reason;
+use crate::guard::outcome::cancellation_reason;
 use crate::guard::record::{Timestamp, now};
 use crate::guard::reply::ReplyWriter;
 use crate::guard::request::ToolRequest;
@@ -31,7 +31,7 @@ impl Proxy<'_> {
 
         if message.is_request() {
             // A client may reuse an id. A later cancellation then means this request, and not the earlier one.
-            self.coordinator.reuse_id(&message.id().to_string());
+            self.coordinator.forget_ended_request(&message.id().to_string());
             self.note_task_request(&message, arrived_at);
         }
         if message.json["method"] == "initialize" {
@@ -109,7 +109,8 @@ impl Proxy<'_> {
         }
 
         let reason = &params["reason"];
-        let is_guarded = self.coordinator.cancel(&mut self.journal, &id.to_string(), read_reason(reason), now());
+        let is_guarded =
+            self.coordinator.cancel(&mut self.journal, &id.to_string(), cancellation_reason(reason), now());
         if is_guarded {
             self.forward_stops(reason.as_str());
         }
@@ -120,7 +121,7 @@ impl Proxy<'_> {
     /// server would then drop the result that the retry needs.
     pub(super) fn forward_stops(&mut self, reason: Option<&str>) {
         for (id, send) in self.sends.iter_mut().filter(|(_, send)| !send.is_cancelled) {
-            if self.coordinator.is_stopped(&mut self.journal, send.ticket.call, now()) {
+            if self.coordinator.is_stopped(&mut self.journal, send.send_id.call, now()) {
                 send.is_cancelled = true;
                 let params = json!({ "requestId": id, "reason": reason.unwrap_or("stopped by the user") });
                 let notification = json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": params });

@@ -52,7 +52,7 @@ impl Proxy<'_> {
                 if is_tool_known {
                     return Some(call);
                 }
-                let session = Box::new(Session::like(&call));
+                let session = Box::new(Session::with_meta_of(&call));
                 self.request_list(&session, None);
                 self.discovery =
                     Discovery::Listing { started: Instant::now(), session, held: vec![(call, arrived_at)] };

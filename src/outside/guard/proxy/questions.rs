@@ -14,7 +14,7 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 
 use super::{OPEN_CALLS_MAX, Proxy, warn};
-use crate::guard::coordinator::{Answer, Obstacle, Receipt, SubjectStatus, Ticket};
+use crate::guard::coordinator::{Answer, Obstacle, QuestionStatus, Receipt, SendId};
 use crate::guard::record::{Resolution, Timestamp, now};
 use crate::guard::reply::wording;
 use crate::guard::request::ToolRequest;
@@ -36,7 +36,7 @@ pub(super) struct Questions {
 #[derive(Debug)]
 struct Question {
     /// The unknown call that the question is about.
-    subject: Ticket,
+    subject: SendId,
     asked_at: Timestamp,
     calls: Vec<HeldCall>,
 }
@@ -64,7 +64,7 @@ impl Questions {
         dropped > 0
     }
 
-    fn open_question_id(&self, subject: Ticket) -> Option<Value> {
+    fn open_question_id(&self, subject: SendId) -> Option<Value> {
         self.open.iter().find(|(_, question)| question.subject == subject).map(|(id, _)| id.clone())
     }
 
@@ -80,8 +80,8 @@ impl Proxy<'_> {
         if request.was_question_left_open || !self.is_client_open {
             return self.reply(&request, answer, receipt);
         }
-        let Some(obstacle) = answer.open_question() else { return self.reply(&request, answer, receipt) };
-        let subject = Ticket { call: obstacle.earlier.record.id, send: obstacle.earlier.record.send };
+        let Some(obstacle) = answer.call_to_ask_about() else { return self.reply(&request, answer, receipt) };
+        let subject = SendId { call: obstacle.earlier.record.id, send: obstacle.earlier.record.latest_send };
         let params = form_params(obstacle);
 
         let capabilities = &request.message.meta()[META_CAPABILITIES];
@@ -106,7 +106,7 @@ impl Proxy<'_> {
 
     /// Parallel calls share a question. Any later retry asks again, because the client may have dropped the question
     /// without telling the guard.
-    fn hold_for_question(&mut self, subject: Ticket, params: &Value, call: HeldCall) {
+    fn hold_for_question(&mut self, subject: SendId, params: &Value, call: HeldCall) {
         let open_id = self.questions.open_question_id(subject);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
             let is_recent = now() < question.asked_at + self.settings.wait_max();
@@ -136,12 +136,12 @@ impl Proxy<'_> {
     pub(super) fn close_settled_questions(&mut self) {
         let open: Vec<_> = self.questions.open.iter().map(|(id, question)| (id.clone(), question.subject)).collect();
         for (id, subject) in open {
-            let status = self.coordinator.check_subject(&mut self.journal, subject, now());
-            if status == SubjectStatus::Open || !self.is_client_open || !self.is_server_open {
+            let status = self.coordinator.question_status(&mut self.journal, subject, now());
+            if status == QuestionStatus::Open || !self.is_client_open || !self.is_server_open {
                 continue;
             }
             for HeldCall { request, receipt, .. } in self.withdraw_question(&id) {
-                if status == SubjectStatus::Expired {
+                if status == QuestionStatus::Expired {
                     self.reply(&request, Answer::Expired, receipt);
                 } else {
                     self.submit(request);
@@ -193,7 +193,7 @@ impl Proxy<'_> {
     }
 
     /// Fails if the journal is broken or no longer has the subject. The error is the reply for the waiting calls.
-    fn record_choice(&mut self, subject: Ticket, choice: Resolution) -> Result<(), Answer> {
+    fn record_choice(&mut self, subject: SendId, choice: Resolution) -> Result<(), Answer> {
         self.coordinator.resolve(&mut self.journal, subject, choice, now())
     }
 }
@@ -235,7 +235,7 @@ fn read_choice(result: &Value) -> Option<Resolution> {
 }
 
 /// Reads a `requestState` such as `retryscope-guard 7 1`. `None` if the guard did not write it.
-fn parse_subject(request_state: &str) -> Option<Ticket> {
+fn parse_subject(request_state: &str) -> Option<SendId> {
     let (call, send) = request_state.strip_prefix(QUESTION_NAME)?.trim_start().split_once(' ')?;
-    Some(Ticket { call: call.parse().ok()?, send: send.parse().ok()? })
+    Some(SendId { call: call.parse().ok()?, send: send.parse().ok()? })
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::{OpenSend, Proxy, Relayed, warn};
 use crate::evidence::reader::Call;
-use crate::guard::outcome::{check_output, classify};
+use crate::guard::outcome::{classify, revise_if_sdk_may_throw};
 use crate::guard::record::{Outcome, now};
 use crate::mcp::message::Message;
 
@@ -31,7 +31,7 @@ impl Proxy<'_> {
         if let Some(Relayed::Write { sent_at }) = self.relayed.remove(response.id())
             && classify(&response, Call::default(), is_strict) == Outcome::Success
         {
-            self.coordinator.note_success(&mut self.journal, sent_at);
+            self.coordinator.note_unguarded_success(&mut self.journal, sent_at);
         }
 
         if let Some(send) = self.sends.remove(response.id()) {
@@ -74,7 +74,7 @@ impl Proxy<'_> {
         }
 
         let text = response.map(|response| response.text.as_str());
-        let actions = self.coordinator.finish(&mut self.journal, send.ticket, outcome, text, now());
+        let actions = self.coordinator.finish_send(&mut self.journal, send.send_id, outcome, text, now());
         self.perform(actions);
     }
 
@@ -90,7 +90,7 @@ impl Proxy<'_> {
             Outcome::Success if lacks_result_type => Outcome::DisputedSuccess,
             outcome => outcome,
         };
-        check_output(outcome, response, request.tool.output_schema.as_deref())
+        revise_if_sdk_may_throw(outcome, response, request.tool.output_schema.as_deref())
     }
 
     /// Ends every send, because the server has gone.
@@ -119,7 +119,7 @@ impl Proxy<'_> {
             return;
         };
 
-        let waiting_tokens = self.coordinator.waiting_for(send.ticket.call).map(|request| request.progress_token());
+        let waiting_tokens = self.coordinator.waiting_for(send.send_id.call).map(|request| request.progress_token());
         let lines: Vec<String> = waiting_tokens
             .filter(|token| !token.is_null())
             .map(|token| with_progress_token(&progress, token))

@@ -16,7 +16,7 @@ use serde_json::Value;
 use super::{OPEN_CALLS_MAX, Proxy};
 use crate::evidence::reader::{Call, INVALID_PARAMS};
 use crate::guard::coordinator::TaskEnd;
-use crate::guard::outcome::{check_output, classify, is_unknown_task, task_lifetime};
+use crate::guard::outcome::{classify, is_unknown_task, revise_if_sdk_may_throw, task_lifetime};
 use crate::guard::output_schema::OutputSchema;
 use crate::guard::record::{Outcome, Timestamp, now};
 use crate::guard::reply::Reply;
@@ -166,7 +166,7 @@ impl Proxy<'_> {
         let outcome = if may_be_about_poll {
             Outcome::Unknown
         } else {
-            check_output(outcome, response, self.task_schemas.get(task))
+            revise_if_sdk_may_throw(outcome, response, self.task_schemas.get(task))
         };
         TaskEnd { outcome, response: response.text.clone() }
     }

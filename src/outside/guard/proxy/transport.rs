@@ -110,7 +110,7 @@ impl Transport {
     }
 
     pub(super) fn has_server_exited(&mut self) -> bool {
-        self.process.ended().is_some()
+        self.process.exit_status().is_some()
     }
 
     /// Returns the exit status if the server exits within `grace`. Otherwise kills the server, and returns `None`.
@@ -121,12 +121,12 @@ impl Transport {
             thread::sleep(Duration::from_millis(5));
         }
 
-        // Dropping the process kills it and its descendants, unless it is released.
-        let status = self.process.ended();
+        // Dropping the process kills it and its descendants, unless `leave_running` is called.
+        let status = self.process.exit_status();
         if jobs == BackgroundJobs::KeepIfServerExits && status.is_some() {
-            self.process.release();
+            self.process.leave_running();
         } else {
-            self.process.wait_within(grace.saturating_sub(started.elapsed()), &AtomicBool::new(false));
+            self.process.wait_for_exit(grace.saturating_sub(started.elapsed()), &AtomicBool::new(false));
         }
         // A signal, or a Windows status beyond one byte, is a plain failure.
         status.map(|status| status.code().and_then(|code| code.try_into().ok()).unwrap_or(1))

@@ -27,7 +27,7 @@ impl Proxy<'_> {
             if call["params"]["name"].as_str().is_some_and(|name| self.catalog.only_reads(name, self.options)) {
                 continue;
             }
-            self.coordinator.note_other_write(&mut self.journal);
+            self.coordinator.note_unguarded_write(&mut self.journal);
             let ids = &mut self.unguarded_writes.ids;
             if ids.len() == OPEN_WRITES_MAX {
                 ids.pop_front();
@@ -41,7 +41,7 @@ impl Proxy<'_> {
         let ids = &mut self.unguarded_writes.ids;
         if let Some(index) = ids.iter().rposition(|open| open == id) {
             ids.remove(index);
-            self.coordinator.note_other_write(&mut self.journal);
+            self.coordinator.note_unguarded_write(&mut self.journal);
         }
     }
 }

@@ -23,7 +23,7 @@ pub(in crate::guard) enum Outcome {
     /// A success on whose result the client's SDK may throw.
     DisputedSuccess,
     /// The work is still going on.
-    Accepted,
+    StillWorking,
     /// Refused before any effect.
     Rejected,
     NeedsInput,
@@ -48,7 +48,7 @@ impl Outcome {
         match self {
             Self::Success => State::Succeeded,
             Self::DisputedSuccess => State::Disputed,
-            Self::Accepted => State::Accepted,
+            Self::StillWorking => State::StillWorking,
             Self::Rejected => State::Rejected,
             Self::NeedsInput => State::NeedsInput,
             Self::Task { .. } => State::Task,
@@ -109,7 +109,7 @@ impl Record {
             Change::PassDeadline => self.was_abandoned = true,
             Change::GiveUp { attempt, overdue_at } => {
                 if self.is_latest_attempt(attempt) {
-                    self.deadline = NO_OPEN_REQUEST;
+                    self.request_deadline = NO_OPEN_REQUEST;
                     self.seen_at = None;
                     self.held_until = None;
                 }
@@ -130,9 +130,9 @@ impl Record {
 
     fn accepts(&self, change: &Change) -> bool {
         match *change {
-            Change::Finish { send, ref outcome } => self.accepts_outcome(send.unwrap_or(self.send), outcome),
+            Change::Finish { send, ref outcome } => self.accepts_outcome(send.unwrap_or(self.latest_send), outcome),
             Change::PollTask { .. } | Change::StopTask | Change::LoseTask => self.state == State::Task,
-            Change::Stop { process, send } => send == self.send && self.can_stop(process),
+            Change::Stop { process, send } => send == self.latest_send && self.can_stop(process),
             // A client that has only received a task handle goes on waiting.
             Change::Deliver { attempt, .. } => self.is_latest_attempt(attempt) && self.state != State::Task,
             Change::LaterWrite { directory, sent_at } => self.is_hold_ended_by_write(directory, sent_at),
@@ -141,7 +141,7 @@ impl Record {
     }
 
     fn is_latest_attempt(&self, attempt: Option<u32>) -> bool {
-        attempt.is_none_or(|attempt| attempt == self.attempt)
+        attempt.is_none_or(|attempt| attempt == self.latest_attempt)
     }
 
     fn accepts_outcome(&self, send: u32, outcome: &Outcome) -> bool {
@@ -150,7 +150,7 @@ impl Record {
             // A success is a fact, even if it is late or a person has decided otherwise.
             (_, Outcome::Success | Outcome::DisputedSuccess) => true,
             // `Failed` can become `Unknown`, because a task's status may say only "failed", and its result "timed out".
-            (State::Running | State::Task, _) | (State::Failed, Outcome::Unknown) => send == self.send,
+            (State::Running | State::Task, _) | (State::Failed, Outcome::Unknown) => send == self.latest_send,
             // The call has ended already. After a Stop, for example, an error only describes the cancellation.
             _ => false,
         }
@@ -160,24 +160,26 @@ impl Record {
     /// process that sent the call, or the one with the latest request (`waiter`).
     fn can_stop(&self, process: ProcessId) -> bool {
         let sender_waits_elsewhere = self.sender != process && !self.was_abandoned;
-        let latest_request_waits_elsewhere = self.waiter != process && self.deadline != NO_OPEN_REQUEST;
+        let latest_request_waits_elsewhere = self.waiter != process && self.request_deadline != NO_OPEN_REQUEST;
         self.state == State::Running && !sender_waits_elsewhere && !latest_request_waits_elsewhere
     }
 
     /// Whether a successful write, sent after the client saw this call's result, ends the hold. For example, "write
     /// file" fails and "create folder" succeeds, so repeating the first call needs no warning.
     ///
-    /// That does not apply if the work is still going on (`Accepted`), or if the model may have seen an error for a
+    /// That does not apply if the work is still going on (`StillWorking`), or if the model may have seen an error for a
     /// call that took effect (`Disputed`).
     fn is_hold_ended_by_write(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
-        !matches!(self.state, State::Accepted | State::Disputed)
-            && directory.is_none_or(|directory| self.is_from(directory))
+        !matches!(self.state, State::StillWorking | State::Disputed)
+            && directory.is_none_or(|directory| self.is_from_directory(directory))
             && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
     }
 
     fn finish(&mut self, outcome: &Outcome) {
         self.state = match outcome {
-            Outcome::Success | Outcome::DisputedSuccess | Outcome::Accepted | Outcome::Task { .. } => outcome.state(),
+            Outcome::Success | Outcome::DisputedSuccess | Outcome::StillWorking | Outcome::Task { .. } => {
+                outcome.state()
+            }
             // An error from a resend says nothing about the first send, which may have taken effect.
             _ if self.is_resent => State::Unknown,
             Outcome::Failed | Outcome::GuessedTimeout | Outcome::HiddenCause if self.treats_failure_as_unknown() => {
@@ -186,12 +188,12 @@ impl Record {
             _ => outcome.state(),
         };
         if let Outcome::Task { id, lifetime } = outcome {
-            self.task = Some(id.clone());
+            self.task_id = Some(id.clone());
             self.set_task_lifetime(*lifetime);
         }
 
         // While the work is still going on, the warnings stay, so that a model that polls is warned only once.
-        if self.state != State::Accepted {
+        if self.state != State::StillWorking {
             self.forget_repeat_warnings();
         }
         self.seen_at = None;
@@ -213,13 +215,13 @@ impl Record {
     /// Ends a task that will have no result.
     fn end_task(&mut self, state: State) {
         self.state = state;
-        self.deadline = NO_OPEN_REQUEST;
+        self.request_deadline = NO_OPEN_REQUEST;
         self.was_abandoned = true;
         self.forget_repeat_warnings();
     }
 
     fn deliver(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
-        self.deadline = NO_OPEN_REQUEST;
+        self.request_deadline = NO_OPEN_REQUEST;
 
         // A person may have resolved the call as applied while its success was on the way to the client.
         let is_confirmed_success = delivered_state.is_success() && self.state == State::Applied;
@@ -230,9 +232,9 @@ impl Record {
 
         if self.state.has_result() {
             self.seen_at = Some(at);
-            let leaves_doubt = is_late || matches!(self.state, State::Failed | State::Disputed | State::Accepted);
+            let leaves_doubt = is_late || matches!(self.state, State::Failed | State::Disputed | State::StillWorking);
             self.held_until = if leaves_doubt { Some(at + HOLD_PERIOD) } else { None };
-        } else if self.state.is_suspect() {
+        } else if self.state.may_hide_timeout() {
             // The response may hide a timeout, so it does not count as a result that the client has seen.
             self.held_until = Some(at + HOLD_PERIOD);
         }
@@ -258,7 +260,7 @@ impl Record {
         if !confirms_known_effect {
             self.seen_at = None;
         }
-        self.deadline = NO_OPEN_REQUEST;
+        self.request_deadline = NO_OPEN_REQUEST;
         self.held_until = None;
         self.state = match resolution {
             Resolution::Applied => State::Applied,

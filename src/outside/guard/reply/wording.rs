@@ -1,9 +1,9 @@
 //! The guard's sentences for the model, the person and the log. Each says whether the call was sent, why, and what to
 //! do.
 //!
-//! An `Obstacle` is an earlier call that keeps the new one from being sent, and its `Release` is the event that lifts
-//! the block. A *foreign* call was made with other environment variables. A new call is *refused* if it repeats one
-//! whose outcome is unknown, and *withheld* for any other obstacle. For example:
+//! An `Obstacle` is an earlier call that keeps the new one from being sent, and its `WithheldUntil` is the event that
+//! lifts the block. A *foreign* call was made with other environment variables. A new call is *refused* if it repeats
+//! one whose outcome is unknown, and *withheld* for any other obstacle. For example:
 //!
 //! ```text
 //! This call was not sent, because it is the same as an earlier one.
@@ -19,9 +19,9 @@ use chrono::{DateTime, SecondsFormat};
 use serde_json::Value;
 
 use crate::guard::coordinator::{Answer, Citation, Obstacle};
-use crate::guard::decision::{Relation, Release};
-use crate::guard::error::shown;
-use crate::guard::outcome::summary;
+use crate::guard::decision::{Relation, WithheldUntil};
+use crate::guard::error::printable_path;
+use crate::guard::outcome::response_text;
 use crate::guard::record::{CallId, SECOND, State, now};
 use crate::mcp::message::Message;
 use crate::mcp::rpc::excerpt;
@@ -71,7 +71,7 @@ fn escalation(call: CallId, journal: &Path) -> String {
 }
 
 pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
-    let is_repeat = obstacles.iter().any(|obstacle| obstacle.doubt.relation != Relation::SameTool);
+    let is_repeat = obstacles.iter().any(|obstacle| obstacle.doubt.relation != Relation::OtherArguments);
     let cause = if is_repeat { "it is the same as an earlier one" } else { "of an earlier call to this tool" };
     let mut text = format!("This call was not sent, because {cause}.\n");
     for obstacle in obstacles.iter().take(LISTED_CALLS_MAX) {
@@ -85,24 +85,24 @@ pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
 
 /// Tells the model what to do. The obstacle that is hardest to lift decides.
 fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String {
-    if call_blocking_until(obstacles, Release::Never).is_some() {
+    if call_blocking_until(obstacles, WithheldUntil::Forever).is_some() {
         return "Do not send it again, because it may run only once. Tell the user that it is done.".to_owned();
     }
-    if let Some(call) = call_blocking_until(obstacles, Release::Resolution) {
+    if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Resolved) {
         return format!(
             "Do not send it again. Ask the user to check each earlier call, and then to run: {}. Do not run that command \
             yourself.",
             resolve_command(call, journal)
         );
     }
-    if call_blocking_until(obstacles, Release::End).is_some() {
+    if call_blocking_until(obstacles, WithheldUntil::CallEnds).is_some() {
         return "It is not sent while the earlier call is running. Wait for that call to end, or tell the user."
             .to_owned();
     }
 
     let risk =
         if is_repeat { "doing this twice would do harm" } else { "this call would do the same thing a second time" };
-    let how_to_send = if call_blocking_until(obstacles, Release::NextWarning).is_some() {
+    let how_to_send = if call_blocking_until(obstacles, WithheldUntil::WarnedAgain).is_some() {
         "call the tool again. This warning comes after a long wait, so you will get it once more before the call is sent"
     } else {
         "call the tool again, and it will be sent"
@@ -110,9 +110,13 @@ fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String 
     format!("If {risk}, tell the user instead. Otherwise {how_to_send}.")
 }
 
-/// The latest call that blocks the new one until `release`. The obstacles are ordered from the latest.
-fn call_blocking_until(obstacles: &[Obstacle], release: Release) -> Option<CallId> {
-    obstacles.iter().map(|obstacle| obstacle.doubt).find(|doubt| doubt.release == release).map(|doubt| doubt.call)
+/// The latest call that blocks the new one until the given event. The obstacles are ordered from the latest.
+fn call_blocking_until(obstacles: &[Obstacle], withheld_until: WithheldUntil) -> Option<CallId> {
+    obstacles
+        .iter()
+        .map(|obstacle| obstacle.doubt)
+        .find(|doubt| doubt.withheld_until == withheld_until)
+        .map(|doubt| doubt.call)
 }
 
 /// Says what became of an earlier call, and quotes its arguments and its response if they help.
@@ -124,7 +128,7 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
 
     let is_seen = record.seen_at.is_some();
     let is_unseen_repeat = doubt.relation == Relation::SameOperation && !is_seen && earlier.state.has_result();
-    if *is_foreign && doubt.relation != Relation::OtherDirectory {
+    if *is_foreign && doubt.relation != Relation::SameOperationElsewhere {
         text.push(' ');
         text.push_str(FOREIGN_NOTE);
     } else if is_unseen_repeat && record.is_superseded() {
@@ -132,7 +136,7 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
     }
 
     // With `--identity`, the same operation may have other arguments.
-    let arguments_may_differ = doubt.relation == Relation::SameTool || record.identity.is_some();
+    let arguments_may_differ = doubt.relation == Relation::OtherArguments || record.identity.is_some();
     if arguments_may_differ && !payload.arguments.is_empty() {
         _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
     }
@@ -147,7 +151,7 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
 
 /// Completes the sentence "Call 7 ...".
 fn outcome_phrase(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> &'static str {
-    if doubt.relation == Relation::OtherDirectory {
+    if doubt.relation == Relation::SameOperationElsewhere {
         return "came from another directory, and may have taken effect.";
     }
 
@@ -163,7 +167,7 @@ fn outcome_phrase(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -
              or the protocol."
         }
         State::Applied => "took effect, as a person confirmed.",
-        State::Accepted => "had not finished when the tool answered, and may take effect.",
+        State::StillWorking => "had not finished when the tool answered, and may take effect.",
         State::Running => "is still running, and may take effect.",
         State::Task if record.has_dead_task(now()) => "started a task that has expired, and may have taken effect.",
         State::Task => "is still running as a task.",
@@ -216,24 +220,24 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
         Answer::NoResponse(citation) => needs_person("no response from", citation.call),
         Answer::Refused(obstacle) => needs_person("refused", obstacle.doubt.call),
         Answer::Withheld(obstacles) => {
-            if let Some(call) = call_blocking_until(obstacles, Release::Never) {
+            if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Forever) {
                 format!("withheld {tool}: call {call} took effect, as a person confirmed")
-            } else if let Some(call) = call_blocking_until(obstacles, Release::Resolution) {
+            } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Resolved) {
                 needs_person("withheld", call)
-            } else if let Some(call) = call_blocking_until(obstacles, Release::End) {
+            } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::CallEnds) {
                 format!("withheld {tool}: call {call} is still running")
             } else {
                 format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.doubt.call)
             }
         }
         Answer::Expired => format!("refused {tool}: the same call has ended in another session"),
-        Answer::Unavailable(reason) => format!("refused {tool}: {}: {reason}", shown(journal)),
+        Answer::Unavailable(reason) => format!("refused {tool}: {}: {reason}", printable_path(journal)),
     })
 }
 
 /// Names the journal, because a client may give the guard another environment than the user's shell has.
 fn resolve_command(call: CallId, journal: &Path) -> String {
-    let path = shown(journal);
+    let path = printable_path(journal);
     let is_shell_safe = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
     let path = if is_shell_safe { path.to_string() } else { retryscope_platform::process::quoted(&path) };
     format!("retryscope guard resolve {call} --journal {path} --applied (or --not-applied)")
@@ -245,7 +249,7 @@ pub(super) fn quote_result(text: &str) -> String {
 
 /// Quotes the text that a model would read in a JSON-RPC response.
 fn quote_response(response: &str, columns: usize) -> String {
-    quote(&summary(&Message::parse(response.to_owned())), columns)
+    quote(&response_text(&Message::parse(response.to_owned())), columns)
 }
 
 /// A JSON string on one line, so that a tool's output cannot pose as the guard's own words.

@@ -34,10 +34,10 @@ pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Cove
     // First, go through the deliveries that already have an effect.
     let mut known_effects = KnownEffects::default();
     for call in &mut task.calls {
-        for delivery in call.deliveries.iter_mut().filter(|delivery| !delivery.effects.is_empty()) {
+        for delivery in call.deliveries.iter_mut().filter(|delivery| !delivery.effect_times.is_empty()) {
             // A second effect under one key needs better evidence than a status code.
             if delivery.source == Some(Source::Inferred) && known_effects.has_key(&call.key) {
-                delivery.effects.clear();
+                delivery.effect_times.clear();
                 delivery.uncertain_effects += 1;
             }
             known_effects.add(&call.key);
@@ -66,7 +66,7 @@ pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Cove
                 Judgement::NoEffect => {}
                 Judgement::Effect => {
                     let effect_at = delivery.responded_at.unwrap_or(delivery.arrived_at);
-                    delivery.effects.push(effect_at);
+                    delivery.effect_times.push(effect_at);
                     known_effects.add(&call.key);
                 }
                 Judgement::Uncertain => delivery.uncertain_effects = 1,

@@ -10,7 +10,7 @@ use retryscope_core::model::Text;
 use super::types::{Call, Effects, End, Form, Look, Served, Task};
 use crate::evidence::arguments::Arguments;
 use crate::import::format::Format;
-use crate::import::task::{self, Delivery, Evidence, Key, Lookup, Outcome, TimedReport};
+use crate::import::task::{self, Delivery, EffectVisibility, Key, Lookup, Outcome, TimedReport};
 
 impl From<Format> for Form {
     fn from(format: Format) -> Self {
@@ -34,10 +34,10 @@ impl From<&task::Task> for Task {
             report: task.report.map(|report| (report.at, report.status)),
             reads: task.lookups.iter().map(look).collect(),
             effects: match task.evidence {
-                Evidence::Observed => Effects::Seen,
-                Evidence::Inferred => Effects::FromAnswers,
-                Evidence::Partial => Effects::SomeSeen,
-                Evidence::Unobserved => Effects::NotSeen,
+                EffectVisibility::Observed => Effects::Seen,
+                EffectVisibility::Inferred => Effects::FromAnswers,
+                EffectVisibility::Partial => Effects::SomeSeen,
+                EffectVisibility::Unobserved => Effects::NotSeen,
             },
             notes: task.notes.iter().map(|note| Text::new(note).to_string()).collect(),
         }
@@ -59,10 +59,10 @@ impl From<&Task> for task::Task {
             lookups: task.reads.iter().map(lookup).collect(),
             report: task.report.map(|(at, status)| TimedReport { at, status }),
             evidence: match task.effects {
-                Effects::Seen => Evidence::Observed,
-                Effects::FromAnswers => Evidence::Inferred,
-                Effects::SomeSeen => Evidence::Partial,
-                Effects::NotSeen => Evidence::Unobserved,
+                Effects::Seen => EffectVisibility::Observed,
+                Effects::FromAnswers => EffectVisibility::Inferred,
+                Effects::SomeSeen => EffectVisibility::Partial,
+                Effects::NotSeen => EffectVisibility::Unobserved,
             },
             notes: task.notes.clone(),
             ..Self::new(format, task.what.as_str().into(), task.calls.iter().map(task::Call::from).collect())
@@ -81,13 +81,13 @@ impl From<&task::Call> for Call {
         };
         Self {
             sent: call.sent_at,
-            by_client: call.has_client,
+            by_client: call.is_logged_by_client,
             end: call.end.map(|task::End { at, outcome }| (at, end(outcome))),
             late: call.late_response.and_then(|late| Some((late.at, late.outcome.status()?))),
             key: call.key.text().map(str::to_owned),
             hides_key: call.key == Key::Unknown,
             args: call.argument_map(),
-            resent: call.is_resend,
+            resent: call.is_transport_retry,
             served: call.deliveries.iter().map(Served::from).collect(),
         }
     }
@@ -102,7 +102,7 @@ impl From<&Call> for task::Call {
         };
         Self {
             sent_at: call.sent,
-            has_client: call.by_client,
+            is_logged_by_client: call.by_client,
             end: call.end.map(|(at, end)| task::End { at, outcome: outcome(end) }),
             late_response: call.late.map(|(at, status)| task::End { at, outcome: Outcome::Status(status) }),
             key: match &call.key {
@@ -111,7 +111,7 @@ impl From<&Call> for task::Call {
                 None => Key::Absent,
             },
             arguments: Some(Arc::new(Arguments::from_payload(call.args.clone()))),
-            is_resend: call.resent,
+            is_transport_retry: call.resent,
             deliveries: call.served.iter().map(Delivery::from).collect(),
             ..Self::default()
         }
@@ -124,8 +124,8 @@ impl From<&Delivery> for Served {
             from: delivery.arrived_at,
             to: delivery.responded_at,
             status: delivery.status,
-            effects: delivery.effects.clone(),
-            writes: delivery.writes,
+            effects: delivery.effect_times.clone(),
+            writes: delivery.write_count,
             open: delivery.uncertain_effects,
             replayed: delivery.is_replay,
             lost: delivery.is_response_lost,
@@ -140,8 +140,8 @@ impl From<&Served> for Delivery {
             arrived_at: served.from,
             responded_at: served.to,
             status: served.status,
-            effects: served.effects.clone(),
-            writes: served.writes,
+            effect_times: served.effects.clone(),
+            write_count: served.writes,
             uncertain_effects: served.open,
             is_replay: served.replayed,
             is_response_lost: served.lost,

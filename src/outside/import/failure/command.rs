@@ -12,7 +12,7 @@
 //! curl: (28) Operation timed out     the printed text
 //! ```
 //!
-//! [`Step::outcome`] is the entry point.
+//! [`PlaceInCommand::outcome`] is the entry point.
 
 use super::{read_error, read_result, to_outcome};
 use crate::evidence::reader::{Kind, Rule};
@@ -40,9 +40,9 @@ const LINES_AT_EACH_END: usize = 12;
 /// How many lines at the end of a result are searched for the report of a signal.
 const SIGNAL_LINES: usize = 4;
 
-/// A write within a command line.
+/// The place of a write within a command line.
 #[derive(Clone, Debug)]
-pub(in crate::import) struct Step {
+pub(in crate::import) struct PlaceInCommand {
     /// What must happen in the line before the write can run, such as `cd app` in `cd app && curl ...`.
     pub preconditions: Preconditions,
     pub kind: ProgramKind,
@@ -64,7 +64,7 @@ pub(in crate::import) struct Output<'a> {
     pub is_whole: bool,
 }
 
-impl Step {
+impl PlaceInCommand {
     /// The only command of its line.
     pub(in crate::import) fn new(kind: ProgramKind) -> Self {
         Self {
@@ -227,7 +227,7 @@ impl<'a> Output<'a> {
         let last_line = self.printed().trim_end().lines().next_back()?;
         let (label, code) = last_line.rsplit_once(['=', ':', ' '])?;
         let label = label.to_lowercase().replace([' ', '_', ':', '='], "");
-        if words::lists("exit exitcode exitstatus rc", &label) { code.parse().ok() } else { None }
+        if words::list_contains("exit exitcode exitstatus rc", &label) { code.parse().ok() } else { None }
     }
 
     /// Whether the harness or `timeout(1)` stopped the line.

@@ -5,7 +5,7 @@ use std::io::{self, BufReader, Cursor, ErrorKind, Read};
 use flate2::read::MultiGzDecoder;
 use retryscope_platform::encoding::{InvalidUtf16, is_utf16, to_utf8};
 
-use super::unsupported::{self, Unsupported};
+use super::unsupported::{self, UnsupportedFormat};
 use crate::http::zstd;
 use crate::import::ImportError;
 
@@ -20,7 +20,7 @@ type Reader<'a> = Box<dyn Read + 'a>;
 
 pub(in crate::import) enum DecodeError {
     Io(io::Error),
-    Unsupported(Unsupported),
+    Unsupported(UnsupportedFormat),
 }
 
 impl From<io::Error> for DecodeError {
@@ -62,7 +62,7 @@ pub(in crate::import) fn open_text<'a>(reader: impl Read + 'a) -> Result<Reader<
             return require_json(without_bom.to_vec(), reader);
         }
     }
-    Err(DecodeError::Unsupported(Unsupported::COMPRESSED_REPEATEDLY))
+    Err(DecodeError::Unsupported(UnsupportedFormat::COMPRESSED_REPEATEDLY))
 }
 
 /// Puts the bytes that were inspected back in front of the rest of the file.
@@ -82,7 +82,7 @@ fn require_json(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, D
         }
         let has_json_line = head.windows(2).any(|pair| matches!(pair, [b'\n' | b'\r', b'{' | b'[']));
         if !has_json_line {
-            return Err(DecodeError::Unsupported(Unsupported::UNREAD_CALLS));
+            return Err(DecodeError::Unsupported(UnsupportedFormat::UNREAD_CALLS));
         }
     }
     Ok(Box::new(rejoin(head, rest)))

@@ -45,8 +45,8 @@ impl Expected {
         match key {
             "spans" => Some(Self::Records(RecordKind::Span)),
             "entries" => Some(Self::Records(RecordKind::HarEntry)),
-            key if words::lists(GROUP_KEYS, key) => Some(Self::SpanGroups),
-            key if words::lists(CONTAINER_KEYS, key) => Some(Self::Anything),
+            key if words::list_contains(GROUP_KEYS, key) => Some(Self::SpanGroups),
+            key if words::list_contains(CONTAINER_KEYS, key) => Some(Self::Anything),
             _ => None,
         }
     }
@@ -96,6 +96,6 @@ pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordK
         || has_call_keys(keys.iter())
         || (has("name") && has("arguments"))
         || (has("message") && has_any(&["uuid", "sessionId"]))
-        || words::lists_any(CALL_KEYS, keys);
+        || words::list_contains_any(CALL_KEYS, keys);
     resembles_message.then_some(RecordKind::Message)
 }

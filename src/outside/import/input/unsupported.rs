@@ -18,7 +18,7 @@ pub(in crate::import) const SEARCHED_BYTES: u64 = 1 << 20;
 
 /// A format that is not read. It becomes an [`ImportError::Unsupported`], which omits the category.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::import) struct Unsupported {
+pub(in crate::import) struct UnsupportedFormat {
     category: Category,
     found: &'static str,
     advice: &'static str,
@@ -38,7 +38,7 @@ enum Category {
     NoLog,
 }
 
-impl Unsupported {
+impl UnsupportedFormat {
     /// A text that [mentions calls](mentions_calls), but has no record.
     pub(in crate::import) const UNREAD_CALLS: Self = Self {
         category: Category::UnreadCalls,
@@ -70,8 +70,8 @@ impl Unsupported {
     }
 }
 
-impl From<Unsupported> for ImportError {
-    fn from(Unsupported { found, advice, .. }: Unsupported) -> Self {
+impl From<UnsupportedFormat> for ImportError {
+    fn from(UnsupportedFormat { found, advice, .. }: UnsupportedFormat) -> Self {
         Self::Unsupported { found, advice }
     }
 }
@@ -89,7 +89,7 @@ pub(in crate::import) fn mentions_calls(text: &[u8]) -> bool {
 }
 
 /// The format of a file that cannot be JSON, judged by its first bytes.
-pub(super) fn by_first_bytes(head: &[u8]) -> Option<Unsupported> {
+pub(super) fn by_first_bytes(head: &[u8]) -> Option<UnsupportedFormat> {
     let text = head.trim_ascii_start();
     let is_binary = head.iter().copied().any(is_binary_byte);
     let starts_like_json = matches!(text.first().copied(), None | Some(b'{' | b'[' | RECORD_SEPARATOR));
@@ -114,11 +114,11 @@ pub(super) fn by_first_bytes(head: &[u8]) -> Option<Unsupported> {
     } else {
         (Category::Unidentified, "plain text, not JSON", TO_EVENTS)
     };
-    Some(Unsupported { category, found, advice })
+    Some(UnsupportedFormat { category, found, advice })
 }
 
 /// Recognises a binary format by its magic number.
-fn by_signature(head: &[u8]) -> Option<Unsupported> {
+fn by_signature(head: &[u8]) -> Option<UnsupportedFormat> {
     let (category, found, advice) = if head.starts_with(b"PK\x03\x04") {
         (Category::Packed, "a zip archive", EXTRACT)
     } else if head.get(257..262) == Some(b"ustar") {
@@ -136,7 +136,7 @@ fn by_signature(head: &[u8]) -> Option<Unsupported> {
     } else {
         return None;
     };
-    Some(Unsupported { category, found, advice })
+    Some(UnsupportedFormat { category, found, advice })
 }
 
 /// Whether a byte is a control character that a log in text form does not have.
@@ -145,7 +145,7 @@ const fn is_binary_byte(byte: u8) -> bool {
 }
 
 /// The known format of a JSON object that is not read, judged by its keys.
-pub(super) fn by_keys(keys: &[String]) -> Option<Unsupported> {
+pub(super) fn by_keys(keys: &[String]) -> Option<UnsupportedFormat> {
     let has_all = |wanted: &[&str]| wanted.iter().all(|wanted| keys.iter().any(|key| key == wanted));
     let (found, advice) = if has_all(&["traceEvents"]) || has_all(&["ph", "pid", "ts"]) {
         ("a Chrome or Perfetto trace", "save the requests as HAR from the browser's Network panel")
@@ -163,7 +163,7 @@ pub(super) fn by_keys(keys: &[String]) -> Option<Unsupported> {
         ("a ChatGPT data export", "convert it to an array of OpenAI chat messages")
     } else if has_all(&["strategy"]) && has_all(&["fault"]) {
         let found = "a scenario or the result of a run";
-        return Some(Unsupported {
+        return Some(UnsupportedFormat {
             category: Category::NoLog,
             found,
             advice: "a scenario opens with `retryscope FILE`",
@@ -171,5 +171,5 @@ pub(super) fn by_keys(keys: &[String]) -> Option<Unsupported> {
     } else {
         return None;
     };
-    Some(Unsupported { category: Category::OtherFormat, found, advice })
+    Some(UnsupportedFormat { category: Category::OtherFormat, found, advice })
 }

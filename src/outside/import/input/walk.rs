@@ -22,7 +22,7 @@ use serde_json::{Map, Value};
 
 use super::kind::{Expected, RecordKind, record_kind};
 use super::stream::{JsonStream, Position, StreamError, error_at};
-use super::unsupported::{self, Unsupported};
+use super::unsupported::{self, UnsupportedFormat};
 use crate::import::ImportError;
 use crate::import::transcript::unread;
 
@@ -67,15 +67,15 @@ pub(in crate::import) trait Sink {
 
 /// What a walk found besides records.
 #[derive(Debug, Default)]
-pub(in crate::import) struct Leftovers {
+pub(in crate::import) struct FormatProblems {
     /// The error for the first top-level object that holds no record.
     pub unrecognised: Option<ImportError>,
     /// An unsupported format that some object resembled. It is reported if the file has no records.
-    pub hint: Option<Unsupported>,
+    pub unsupported_format: Option<UnsupportedFormat>,
 }
 
 /// Reads a file of one or more JSON values and passes its records to `sink`.
-pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl Sink) -> Result<Leftovers, ImportError> {
+pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl Sink) -> Result<FormatProblems, ImportError> {
     let mut walker = Walker {
         stream: JsonStream::new(reader),
         sink,
@@ -84,10 +84,10 @@ pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl Sink) -> Result
         container: Container::default(),
         container_count: 0,
         record_count: 0,
-        leftovers: Leftovers::default(),
+        format_problems: FormatProblems::default(),
     };
     match walker.read_documents() {
-        Ok(()) => Ok(walker.leftovers),
+        Ok(()) => Ok(walker.format_problems),
         Err(StreamError::Other(error)) => Err(error),
         Err(error) => Err(walker.with_location(error)),
     }
@@ -122,7 +122,7 @@ struct Walker<'a, R, S> {
     container: Container,
     container_count: usize,
     record_count: usize,
-    leftovers: Leftovers,
+    format_problems: FormatProblems,
 }
 
 impl<R: Read, S: Sink> Walker<'_, R, S> {
@@ -183,8 +183,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         let position = self.stream.position();
         let records_before = self.record_count;
         self.read_container(expected, slot)?;
-        if self.leftovers.hint.is_none() {
-            self.leftovers.hint = unsupported::by_keys(&keys);
+        if self.format_problems.unsupported_format.is_none() {
+            self.format_problems.unsupported_format = unsupported::by_keys(&keys);
         }
         if self.record_count == records_before {
             self.note_unrecognised(&keys, position, expected);
@@ -195,20 +195,20 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     /// Notes an object in which no record was found, for a later error message.
     fn note_unrecognised(&mut self, keys: &[String], position: Position, expected: Expected) {
         if keys.iter().any(|key| OTLP_NON_SPAN_KEYS.contains(&key.as_str())) {
-            self.leftovers.hint.get_or_insert(Unsupported::OTLP_WITHOUT_SPANS);
+            self.format_problems.unsupported_format.get_or_insert(UnsupportedFormat::OTLP_WITHOUT_SPANS);
             return;
         }
 
         // `{"messages": []}` and `{"spans": [], "total": 0}` have no records, but their formats are known.
         let is_empty_container = keys.iter().all(|key| Expected::under(key).is_some())
             || keys.iter().any(|key| matches!(Expected::under(key), Some(Expected::SpanGroups | Expected::Records(_))));
-        if expected == Expected::Document && !is_empty_container && self.leftovers.unrecognised.is_none() {
+        if expected == Expected::Document && !is_empty_container && self.format_problems.unrecognised.is_none() {
             let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
             let message = format!(
                 "found an object in no known format, with the keys {keys}; allowed: an agent transcript, OTLP, Jaeger \
                  or Zipkin spans, HAR, or an event log (see retryscope import --help)"
             );
-            self.leftovers.unrecognised = Some(self.with_location(error_at(position, message)));
+            self.format_problems.unrecognised = Some(self.with_location(error_at(position, message)));
         }
     }
 

@@ -40,7 +40,7 @@ impl Proposal {
         // Faults only add time, so the shortest time from arrival to effect is the normal processing time.
         let durations = task
             .deliveries()
-            .filter_map(|delivery| Some(delivery.effects.first()?.saturating_sub(delivery.arrived_at)));
+            .filter_map(|delivery| Some(delivery.effect_times.first()?.saturating_sub(delivery.arrived_at)));
         let processing = durations.min().map_or(SimDuration::ZERO, rounded);
         self.scenario.contract.processing = processing;
 
@@ -160,7 +160,7 @@ fn deliveries_by_key(task: &Task) -> Vec<Vec<Delivery>> {
             // been in progress since it was sent.
             let lacks_arrival = task.format == Format::EventLog
                 && call.deliveries.len() == 1
-                && delivery.effects.contains(&delivery.arrived_at);
+                && delivery.effect_times.contains(&delivery.arrived_at);
             let arrived_at = if lacks_arrival { call.sent_at } else { delivery.arrived_at };
             by_key.entry(key).or_default().push(Delivery { arrived_at, ..delivery.clone() });
         }
@@ -173,7 +173,7 @@ fn deliveries_by_key(task: &Task) -> Vec<Vec<Delivery>> {
 
 /// The deliveries of one key that got HTTP 409 after that key had taken effect.
 fn conflicts(deliveries: &[Delivery]) -> impl Iterator<Item = &Delivery> {
-    let first_effect = deliveries.iter().flat_map(|delivery| &delivery.effects).min().copied();
+    let first_effect = deliveries.iter().flat_map(|delivery| &delivery.effect_times).min().copied();
     deliveries.iter().filter(move |delivery| {
         delivery.status == Some(409) && first_effect.is_some_and(|at| at <= delivery.arrived_at)
     })
@@ -181,9 +181,9 @@ fn conflicts(deliveries: &[Delivery]) -> impl Iterator<Item = &Delivery> {
 
 impl KeyReuse {
     fn find(deliveries: &[Delivery]) -> Option<Self> {
-        let mut effective = deliveries.iter().filter(|delivery| !delivery.effects.is_empty());
+        let mut effective = deliveries.iter().filter(|delivery| !delivery.effect_times.is_empty());
         let first = effective.next()?;
-        let first_effect_at = first.effects[0];
+        let first_effect_at = first.effect_times[0];
         // A request that came after the first effect says more than one that raced with it.
         let second =
             effective.clone().find(|delivery| delivery.arrived_at > first_effect_at).or_else(|| effective.next())?;

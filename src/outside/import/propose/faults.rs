@@ -18,7 +18,7 @@ use super::rounded;
 use crate::import::finding::FindingKind;
 use crate::import::input::time::{MILLISECOND_NS, SECOND_NS};
 use crate::import::run::received_response;
-use crate::import::task::{Call, Delivery, Evidence, Found, Outcome, Task, is_success};
+use crate::import::task::{Call, Delivery, EffectVisibility, Found, Outcome, Task, is_success};
 
 /// Real latencies vary. A difference within this is no fault.
 const JITTER: SimDuration = SimDuration::ms(50);
@@ -33,8 +33,8 @@ pub(super) fn call_faults(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
             task,
             call,
             next_sent_at: task.calls.get(index + 1).map(|next| next.sent_at),
-            first_delivery: call.deliveries.first().filter(|first| !first.is_from_response),
-            effect_at: call.deliveries.iter().find_map(|delivery| delivery.effects.first()).copied(),
+            first_delivery: call.deliveries.first().filter(|first| !first.is_inferred_from_response),
+            effect_at: call.deliveries.iter().find_map(|delivery| delivery.effect_times.first()).copied(),
             may_be_duplicate,
             baseline,
         };
@@ -51,7 +51,7 @@ pub(super) fn call_faults(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
 
 /// The faults of those lookups that failed, were lost or were stale.
 pub(super) fn lookup_faults(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
-    let first_effect = task.deliveries().flat_map(|delivery| &delivery.effects).min();
+    let first_effect = task.deliveries().flat_map(|delivery| &delivery.effect_times).min();
     let latency_ns = baseline.network.latency.as_ms() * MILLISECOND_NS;
     let gave_up = task.reported().is_some_and(|status| status != Report::Completed);
 
@@ -66,7 +66,7 @@ pub(super) fn lookup_faults(task: &Task, baseline: &Scenario) -> Vec<LookupFault
             Found::Unknown | Found::Nothing => {
                 // A lookup is assumed to be stale if it came after the effect, and the client still retried or gave up.
                 let retried = task.calls.last().is_some_and(|call| call.sent_at >= lookup.at);
-                let is_stale = task.is_timed
+                let is_stale = task.has_timestamps
                     && (retried || gave_up)
                     && first_effect.is_some_and(|at| *at <= lookup.at + latency_ns);
                 if !is_stale {
@@ -138,11 +138,12 @@ struct CallEvidence<'a> {
 
 impl CallEvidence<'_> {
     fn is_known_to_have_no_effect(&self) -> bool {
-        self.task.evidence == Evidence::Observed && self.effect_at.is_none()
+        self.task.evidence == EffectVisibility::Observed && self.effect_at.is_none()
     }
 
     fn is_service_unobserved(&self) -> bool {
-        self.task.evidence == Evidence::Unobserved || self.task.deliveries().any(|delivery| delivery.is_from_response)
+        self.task.evidence == EffectVisibility::Unobserved
+            || self.task.deliveries().any(|delivery| delivery.is_inferred_from_response)
     }
 
     /// Whether to assume an effect that the log cannot show, so that the simulation reproduces the suspected duplicate.

@@ -24,7 +24,7 @@ impl Proposal {
     pub(super) fn infer_strategy(&mut self, task: &Task) {
         let attempts = task.attempts();
         self.infer_max_attempts(task, &attempts);
-        if task.is_timed {
+        if task.has_timestamps {
             self.infer_timeout(&attempts);
             self.infer_backoff(task, &attempts);
         } else {
@@ -225,7 +225,7 @@ fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
 
 /// The nanoseconds from the start of each attempt to the `end` of its last call, if the log has both.
 fn attempt_durations(attempts: &[&[Call]], end: fn(&Call) -> Option<u64>) -> Vec<u64> {
-    let timed = attempts.iter().filter(|attempt| attempt[0].has_client);
+    let timed = attempts.iter().filter(|attempt| attempt[0].is_logged_by_client);
     timed.filter_map(|attempt| Some(end(attempt.last()?)?.saturating_sub(attempt[0].sent_at))).collect()
 }
 

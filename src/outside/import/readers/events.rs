@@ -116,7 +116,7 @@ impl Event {
         // An event names no tool. Its `key` member takes precedence over a key among its arguments.
         let mut payload = Payload::new("", arguments(&mut item)?, options);
         let mut key = Key::new(&item.text("key")?);
-        key.merge(&payload.key);
+        key.fill_from(&payload.key);
         payload.key = key;
         let task = spelling::unified(&item.text("task")?).into_owned();
         Ok(Self { kind, at, logged_at, line, call, task, payload, status, is_replay, report })
@@ -158,14 +158,14 @@ impl EventLog {
         }
         let event = Event::parse(Item(members), line, options)?;
         let names = [&event.call, &event.task, event.payload.key.text().unwrap_or_default()];
-        let bytes = memory::name_bytes(names)
+        let bytes = memory::excess_name_bytes(names)
             + event.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         self.events.push(event);
         Ok(bytes)
     }
 
     /// The line numbers of results whose call is missing from the log, such as a `timed-out` without a `sent`.
-    pub(in crate::import) fn results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
+    pub(in crate::import) fn lines_of_results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
         // Such a call belongs to no task that `--trace` could name.
         if options.given.selection.trace.is_some() {
             return Vec::new();
@@ -296,7 +296,7 @@ fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
         .iter()
         .map(|NamedCall { call, task_field }| history::LoggedCall {
             name: if name == UNNAMED { *task_field } else { Some(name_fingerprint) },
-            ..call.logged(name_fingerprint)
+            ..call.grouping_facts(name_fingerprint)
         })
         .collect();
     let memberships = history::group(&logged);
@@ -307,20 +307,20 @@ fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
         let operation: Arc<str> = if name == UNNAMED { "calls" } else { name }.into();
         let mut task =
             Task::new(Format::EventLog, Arc::clone(&operation), group.into_iter().map(|named| named.call).collect());
-        task.trace = if name == UNNAMED { None } else { Some(operation) };
+        task.trace_id = if name == UNNAMED { None } else { Some(operation) };
         // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
             task.note("No event names a task. Equal calls are treated as one task, even after a success.");
         }
-        count::count_effects(&mut task, Coverage::default());
+        count::count_effects_unless_read(&mut task, Coverage::default());
         emit(task);
     }
 }
 
 fn apply_to_call(event: &Event, call: &mut Call) {
     let at = event.at;
-    call.key.merge(&event.payload.key);
+    call.key.fill_from(&event.payload.key);
     if call.arguments.is_none() {
         call.arguments.clone_from(&event.payload.arguments);
     }
@@ -333,12 +333,12 @@ fn apply_to_call(event: &Event, call: &mut Call) {
         (EventKind::Sent, _) => {
             call.sent_at = at;
             call.line = event.line;
-            call.has_client = true;
+            call.is_logged_by_client = true;
         }
         (EventKind::Effect, Some(delivery)) => {
-            delivery.effects.push(at);
+            delivery.effect_times.push(at);
             delivery.source = Some(Source::Observed);
-            delivery.has_own_effects = true;
+            delivery.has_user_named_effects = true;
         }
         (EventKind::Replied, Some(delivery)) => {
             delivery.responded_at = Some(at);

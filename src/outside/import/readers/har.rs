@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 use crate::evidence::{self, payload};
 use crate::import::input::item::{Attributes, Item, invalid, missing};
 use crate::import::input::time::{self, TIMESTAMP_EXAMPLE};
-use crate::import::spans::record::{Kind, SpanId, SpanRecord};
+use crate::import::spans::record::{SpanId, SpanKind, SpanRecord};
 use crate::import::spans::request::{payload_from_form, payload_from_pairs};
 
 /// Converts one entry. `number` becomes the span's id, so it must be unique in the file and not 0.
@@ -50,7 +50,7 @@ pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Re
         id: SpanId { trace: String::new(), span: number.to_string() },
         service: "browser".to_owned(),
         name: method,
-        kind: Kind::Client,
+        kind: SpanKind::Client,
         start,
         end: if lacks_end { None } else { end },
         attributes,

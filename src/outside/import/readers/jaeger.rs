@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 
 use super::otlp::{copy_event_attributes, hex_id};
 use crate::import::input::item::{Item, missing};
-use crate::import::spans::record::{Kind, SpanId, SpanRecord, text_of};
+use crate::import::spans::record::{SpanId, SpanKind, SpanRecord, text_of};
 
 /// The log fields in which `OpenTracing` libraries describe an error.
 const ERROR_FIELDS: [&str; 5] = ["event", "message", "error", "error.kind", "error.object"];
@@ -28,9 +28,9 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         ..SpanRecord::default()
     };
 
-    let tag = |name: &str| record.text(&[name]).unwrap_or_default().into_owned();
+    let tag = |name: &str| record.attribute_as_text(&[name]).unwrap_or_default().into_owned();
     // An invalid `span.kind` counts as absent.
-    let stated_kind = Kind::parse(&tag("span.kind")).ok().flatten();
+    let stated_kind = SpanKind::parse(&tag("span.kind")).ok().flatten();
     let kind = stated_kind.unwrap_or_else(|| record.implied_kind());
     let has_failed = tag("error") == "true" || tag("otel.status_code") == "ERROR";
     record.message = tag("otel.status_description");
@@ -42,7 +42,7 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
     // The parent is the first `CHILD_OF` reference. `FOLLOWS_FROM` normally points to a span that is merely related.
     // But if a server or a message consumer has just one reference, it points to the sender, whatever its type.
     let references = span.objects("references")?;
-    let refers_to_sender = references.len() == 1 && record.kind.receives();
+    let refers_to_sender = references.len() == 1 && record.kind.is_server_or_consumer();
     for mut reference in references {
         if reference.text("refType")? != "FOLLOWS_FROM" || refers_to_sender {
             record.parent =

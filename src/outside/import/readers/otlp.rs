@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use crate::import::input::item::{Attributes, Item, invalid, missing};
 use crate::import::spans::genai::ARGUMENTS_EVENT;
-use crate::import::spans::record::{Kind, SpanId, SpanRecord};
+use crate::import::spans::record::{SpanId, SpanKind, SpanRecord};
 
 pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
     let mut span = Item::with_camel_case(members);
@@ -41,11 +41,11 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         message: status.text("message")?,
         ..SpanRecord::default()
     };
-    record.kind = Kind::parse(&span.text("kind")?)?.unwrap_or_else(|| record.implied_kind());
+    record.kind = SpanKind::parse(&span.text("kind")?)?.unwrap_or_else(|| record.implied_kind());
 
     // A server or consumer that starts its own trace may name the sender in a link.
     if let [link] = span.objects("links")?.as_mut_slice()
-        && record.kind.receives()
+        && record.kind.is_server_or_consumer()
         && record.parent.span.is_empty()
     {
         let mut link = Item::with_camel_case(std::mem::take(&mut link.0));

@@ -19,7 +19,7 @@ use crate::import::format::Format;
 use crate::import::input::time::MILLISECOND_NS;
 use crate::import::options::TrackedOptions;
 use crate::import::task::{
-    Call, Delivery, End, Evidence, Found, Key, Lookup, Outcome, Task, TimedReport, split_into_tasks,
+    Call, Delivery, EffectVisibility, End, Found, Key, Lookup, Outcome, Task, TimedReport, split_into_tasks,
 };
 
 /// The tasks of the agents that `--trace` allows.
@@ -38,7 +38,7 @@ pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<T
 
     for task in &mut tasks {
         if trace.knows_ledger() {
-            task.evidence = Evidence::Observed;
+            task.evidence = EffectVisibility::Observed;
             task.effect_source = Some(Source::Observed);
         } else {
             let responses: Vec<evidence::Response> = task.calls.iter().map(Call::client_view).collect();
@@ -74,7 +74,7 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
     let logged = calls.iter().map(|call| LoggedCall {
         // The contract is known if the client called the lab's own service. There, each customer is one task.
         name: trace.knows_contract().then(|| Fingerprint::of(payee(&call.argument_map()))),
-        ..call.logged(route)
+        ..call.grouping_facts(route)
     });
     let memberships = history::group(&logged.collect::<Vec<_>>());
 
@@ -101,7 +101,7 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
 fn read_agent(trace: &Trace, agent: AgentId) -> Option<Task> {
     let (tool, _) = trace.tool_call_of(agent);
     let mut task = Task::new(Format::Record, tool.into(), Vec::new());
-    task.trace = (trace.agents().len() > 1).then(|| agent_number(agent).into());
+    task.trace_id = (trace.agents().len() > 1).then(|| agent_number(agent).into());
     let mut reader = Reader {
         trace,
         task,
@@ -147,7 +147,7 @@ impl Reader<'_> {
             EventKind::Arrived(id) => self.read_arrived(at, id),
             EventKind::Committed { request, .. } => {
                 if let Some(delivery) = self.delivery(request) {
-                    delivery.effects.push(at);
+                    delivery.effect_times.push(at);
                 }
             }
             EventKind::TimedOut { attempt } | EventKind::Resending { attempt, .. } => {
@@ -210,11 +210,11 @@ impl Reader<'_> {
                 self.call_by_number.insert(call, index);
                 self.task.calls.push(Call {
                     sent_at: at,
-                    has_client: true,
+                    is_logged_by_client: true,
                     key: key.map_or(Key::Absent, |key| Key::Known(self.trace.key_text(key).into())),
                     arguments: (!arguments.is_empty()).then(|| Arc::new(Arguments::from_payload(arguments.clone()))),
                     // Two calls in a row within one attempt mean that the HTTP library sent the request again.
-                    is_resend: previous.is_some_and(|previous| previous + 1 == index),
+                    is_transport_retry: previous.is_some_and(|previous| previous + 1 == index),
                     // Each later call certainly belongs with the first, as if the log had named their task.
                     link: (index > 0).then_some(Link::Name),
                     ..Call::default()

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use super::jaeger::microseconds;
 use super::otlp::hex_id;
 use crate::import::input::item::Item;
-use crate::import::spans::record::{Kind, SpanId, SpanRecord};
+use crate::import::spans::record::{SpanId, SpanKind, SpanRecord};
 
 pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
     let mut span = Item(members);
@@ -23,11 +23,11 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         attributes: span.attributes("tags")?,
         ..SpanRecord::default()
     };
-    record.kind = Kind::parse(&span.text("kind")?)?.unwrap_or_else(|| record.implied_kind());
+    record.kind = SpanKind::parse(&span.text("kind")?)?.unwrap_or_else(|| record.implied_kind());
 
     // An `error` tag marks a failure, unless it is "false". Any value but "true" is also the message, even if empty.
-    let error = record.text(&["error"]).filter(|error| error != "false").map(String::from);
-    record.has_failed = error.is_some() || record.string(&["otel.status_code"]) == Some("ERROR");
+    let error = record.attribute_as_text(&["error"]).filter(|error| error != "false").map(String::from);
+    record.has_failed = error.is_some() || record.string_attribute(&["otel.status_code"]) == Some("ERROR");
     record.message = error.filter(|error| error != "true").unwrap_or_default();
     Ok(record)
 }

@@ -118,7 +118,7 @@ impl<'a> TraceBuilder<'a> {
         let mut attempt = 0;
         for call in &task.calls {
             // A resend by the HTTP library belongs to the attempt before it.
-            if attempt == 0 || !call.is_resend {
+            if attempt == 0 || !call.is_transport_retry {
                 attempt += 1;
             }
             let mut learn = |key: &str| Key::Given(trace.learn_key(Text::new(key)));
@@ -152,7 +152,11 @@ impl<'a> TraceBuilder<'a> {
     }
 
     fn trace_time(&self, at: u64) -> Time {
-        if self.task.is_timed { Time::from_ms(at.saturating_sub(self.start) / MILLISECOND_NS) } else { Time::ZERO }
+        if self.task.has_timestamps {
+            Time::from_ms(at.saturating_sub(self.start) / MILLISECOND_NS)
+        } else {
+            Time::ZERO
+        }
     }
 
     fn add_event(&mut self, at: u64, phase: Phase, kind: EventKind) {
@@ -191,7 +195,7 @@ impl<'a> TraceBuilder<'a> {
                 });
             }
 
-            for &effect_at in &delivery.effects {
+            for &effect_at in &delivery.effect_times {
                 // A service may respond first and act later. Any other effect must stay before the response.
                 let is_deferred = delivery.responded_at.is_some_and(|at| effect_at > at);
                 let at = if is_deferred { effect_at } else { no_later_than(during_call(effect_at), responded_at) };
@@ -313,7 +317,7 @@ impl<'a> TraceBuilder<'a> {
         let task = self.task;
         for (index, call) in task.calls.iter().enumerate() {
             let CallContent { attempt, key, .. } = self.call_contents[index];
-            if index == 0 || !call.is_resend {
+            if index == 0 || !call.is_transport_retry {
                 self.add_event(
                     call.sent_at,
                     Phase::AttemptStarts,
@@ -324,7 +328,7 @@ impl<'a> TraceBuilder<'a> {
             let Some(end) = call.end else { continue };
             let at = end.at.max(call.sent_at + ROUND_TRIP_MIN_NS);
             let next = task.calls.get(index + 1);
-            if let Some(resend) = next.filter(|next| next.is_resend) {
+            if let Some(resend) = next.filter(|next| next.is_transport_retry) {
                 // Some libraries send again before the first request has ended.
                 if at <= resend.sent_at {
                     self.add_event(
@@ -338,8 +342,8 @@ impl<'a> TraceBuilder<'a> {
             if end.outcome == Outcome::TimedOut {
                 self.add_event(at, Phase::Timeout, EventKind::TimedOut { attempt });
             }
-            if task.is_timed
-                && let Some(next) = next.filter(|next| at < next.sent_at && next.has_client)
+            if task.has_timestamps
+                && let Some(next) = next.filter(|next| at < next.sent_at && next.is_logged_by_client)
             {
                 self.add_event(at, Phase::Backoff, EventKind::Paused { until: self.trace_time(next.sent_at) });
             }

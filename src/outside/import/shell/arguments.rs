@@ -39,7 +39,7 @@ impl Identity {
                 Some((name, value)) => (name, value),
                 None => (word.as_str(), arguments.next_if(|next| !is_option(next)).map_or("", String::as_str)),
             };
-            if !words::lists(ATTEMPT_OPTIONS, name) {
+            if !words::list_contains(ATTEMPT_OPTIONS, name) {
                 identity.add_argument(name.trim_start_matches('-'), value);
             }
         }
@@ -80,7 +80,7 @@ fn is_option(word: &str) -> bool {
 }
 
 pub(super) fn is_verbosity_option(word: &str) -> bool {
-    words::lists(VERBOSITY_OPTIONS, word)
+    words::list_contains(VERBOSITY_OPTIONS, word)
 }
 
 /// JSON objects and arrays are parsed, so that their spacing and order do not matter.

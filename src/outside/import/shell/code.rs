@@ -25,7 +25,7 @@ const COMPUTED_KEY: &str = "$unknown";
 
 /// The write that the code makes without starting another program. `literals` are its [`string_literals`].
 pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -> Option<ProgramWrite> {
-    let calls: Vec<&str> = called_names(code).filter(|name| !words::lists(HARMLESS_CALLS, name)).collect();
+    let calls: Vec<&str> = called_names(code).filter(|name| !words::list_contains(HARMLESS_CALLS, name)).collect();
     let is_write = (sends_post(code, &calls, literals) && !posts_only_read(literals))
         || calls_method(&calls, CREATING_METHODS)
         || writes_rows(code, &calls, literals)
@@ -106,7 +106,7 @@ pub(super) fn shell_lines(code: &str, literals: &[String]) -> Vec<String> {
 
 /// Whether one of the space-separated `methods` is called on any object.
 fn calls_method(calls: &[&str], methods: &str) -> bool {
-    calls.iter().any(|call| call.rsplit_once('.').is_some_and(|(_, method)| words::lists(methods, method)))
+    calls.iter().any(|call| call.rsplit_once('.').is_some_and(|(_, method)| words::list_contains(methods, method)))
 }
 
 fn sends_post(code: &str, calls: &[&str], literals: &[String]) -> bool {
@@ -115,7 +115,7 @@ fn sends_post(code: &str, calls: &[&str], literals: &[String]) -> bool {
         return true;
     }
     // `fetch(url, {method: "POST"})` or `session.request("POST", url)`.
-    let names_post = words::lists_any("POST PATCH post patch", literals);
+    let names_post = words::list_contains_any("POST PATCH post patch", literals);
     if names_post && (code.contains("method") || calls_method(calls, "request")) {
         return true;
     }
@@ -139,7 +139,7 @@ fn calls_writing_tool(calls: &[&str]) -> bool {
 /// Whether the first function that is named like `create_issue` comes from a library.
 fn calls_library_creator(code: &str, calls: &[&str]) -> bool {
     let mut functions = calls.iter().filter_map(|call| call.rsplit('.').next());
-    let Some(name) = functions.find(|function| access::creates_record(function)) else { return false };
+    let Some(name) = functions.find(|function| access::creates_remote_object(function)) else { return false };
     let is_defined_here = code.contains(&format!("def {name}(")) || code.contains(&format!("function {name}("));
     !is_defined_here
 }
@@ -176,9 +176,9 @@ fn posts_only_read(literals: &[String]) -> bool {
     }
 
     let documents: Vec<&str> = literals.iter().map(String::as_str).filter(|text| is_graphql(text)).collect();
-    match query::of_body(&json!({ "query": documents.join("\n") })) {
+    match query::body_access(&json!({ "query": documents.join("\n") })) {
         Some(access) => access == Access::Read,
-        None => urls.all(|url| query::of_request("POST", url, &Value::Null) == Access::Read),
+        None => urls.all(|url| query::request_access("POST", url, &Value::Null) == Access::Read),
     }
 }
 

@@ -16,7 +16,7 @@ use super::syntax::{Command, Input, Parser};
 use super::wrappers::{self, Inner, Wrapped};
 use super::{Source, Write, Writes, code};
 use crate::evidence::words;
-use crate::import::failure::command::Step;
+use crate::import::failure::command::PlaceInCommand;
 use crate::import::limit::{Limit, SHELL_DEPTH_MAX, WRITES_MAX};
 
 /// Commands that do not fail, so that an error after them is still that of the command before.
@@ -96,7 +96,7 @@ impl Finder {
         if let Some((file, contents)) = command.written_file() {
             self.written_files.insert(programs::base_name(file).to_owned(), contents);
         }
-        if words::lists(INFALLIBLE, program) {
+        if words::list_contains(INFALLIBLE, program) {
             return;
         }
 
@@ -113,7 +113,7 @@ impl Finder {
         if programs::base_name(program) == "curl" {
             // A curl error in the output may now belong to this request, and not to an earlier write.
             for write in &mut self.writes {
-                write.step.is_followed_by_request = true;
+                write.place_in_command.is_followed_by_request = true;
             }
         }
 
@@ -181,7 +181,7 @@ impl Finder {
     /// Notes that something that can fail runs after the writes so far. The line's error may then not be theirs.
     fn note_fallible_step(&mut self) {
         for write in &mut self.writes {
-            write.step.is_last = false;
+            write.place_in_command.is_last = false;
         }
     }
 
@@ -198,11 +198,14 @@ impl Finder {
         let same_write = self.writes.iter_mut().find(|write| write.program == program && write.identity == identity);
         if let Some(write) = same_write {
             // The line has the same write twice. If the first did not run, the second still may have.
-            write.step.preconditions = Preconditions::default();
+            write.place_in_command.preconditions = Preconditions::default();
         } else if self.writes.len() < WRITES_MAX {
-            let step =
-                Step { is_detached: scope.is_detached, preconditions: scope.preconditions.clone(), ..Step::new(kind) };
-            self.writes.push(Write { program, operation, tool_kind, access, identity, key, step });
+            let place_in_command = PlaceInCommand {
+                is_detached: scope.is_detached,
+                preconditions: scope.preconditions.clone(),
+                ..PlaceInCommand::new(kind)
+            };
+            self.writes.push(Write { program, operation, tool_kind, access, identity, key, place_in_command });
         } else {
             self.limits.insert(Limit::Writes);
         }

@@ -36,7 +36,7 @@ impl Client {
             "curl" => Some(Self::Curl),
             "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GitApi),
             "http" | "https" | "xh" => Some(Self::Httpie),
-            _ if words::lists(CLIENTS_IN_ANY_CASE, &program.to_lowercase()) => Some(Self::Other),
+            _ if words::list_contains(CLIENTS_IN_ANY_CASE, &program.to_lowercase()) => Some(Self::Other),
             _ => None,
         }
     }
@@ -139,7 +139,7 @@ impl Request {
     fn add_httpie_item(&mut self, word: &str) {
         let from_separator = word.find([':', '=']).map(|at| &word[at..]).unwrap_or_default();
         if self.url_candidates.is_empty() {
-            self.set(if words::lists(METHODS, &word.to_uppercase()) { Part::Method } else { Part::Url }, word);
+            self.set(if words::list_contains(METHODS, &word.to_uppercase()) { Part::Method } else { Part::Url }, word);
         } else if from_separator.starts_with(":=") {
             self.set(Part::Field, &word.replacen(":=", "=", 1));
         } else if from_separator.starts_with(':') {
@@ -184,14 +184,14 @@ impl Request {
         let method = self.method.as_deref().unwrap_or(if self.has_body { "POST" } else { "GET" });
         let url = self.url().to_owned();
         let body = Value::Object(self.body);
-        if query::of_request(method, &url, &body) < Access::MayWrite {
+        if query::request_access(method, &url, &body) < Access::MayWrite {
             return None;
         }
 
         let mut identity = Identity { key: payload::find_key(&body), ..Identity::default() };
         for (name, value) in self.headers.iter().filter_map(|header| header.split_once(':')) {
             let name = name.to_lowercase();
-            if !fields::is_credential(&name) && !words::lists("content-type accept user-agent", &name) {
+            if !fields::is_credential(&name) && !words::list_contains("content-type accept user-agent", &name) {
                 identity.add(&name, value.trim().into());
             }
         }

@@ -87,13 +87,14 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
     if let Some(request) = http::Request::parse(program, arguments, input) {
         return request.into_write(program);
     }
-    if words::lists(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
+    if words::list_contains(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
         return database_write(program, arguments, input.and_then(Input::text));
     }
 
-    let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::lists(clients, program));
+    let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::list_contains(clients, program));
     // `kcat -P` produces messages. The same program can also consume them.
-    let is_sender = words::lists(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P"));
+    let is_sender =
+        words::list_contains(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P"));
     let is_path_without_extension = path.contains('/') && !program.contains('.');
     let mut write = if is_sender {
         ProgramWrite::new(program, Access::Create, Identity::of_arguments(arguments))
@@ -132,7 +133,7 @@ fn is_dry_run_option(word: &str) -> bool {
 /// A script writes if its name says so, as `send_mail.py` does, or if its first argument does, as in `cli.py send`.
 fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
     let has_outward_verb =
-        arguments.first().is_some_and(|word| words::lists(OUTWARD_VERBS, word.trim_start_matches("--")));
+        arguments.first().is_some_and(|word| words::list_contains(OUTWARD_VERBS, word.trim_start_matches("--")));
     let access = match access::of_script(base_name(path)) {
         Some(access) => access,
         None if path.contains('.') && has_outward_verb => Access::MayWrite,
@@ -147,7 +148,7 @@ fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
 /// An unknown program writes if it is called like a service's client: `chat send --to ann`,
 /// `tracker issue create --title a`.
 fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramWrite> {
-    if words::lists(TEXT_TOOLS, program) {
+    if words::list_contains(TEXT_TOOLS, program) {
         return None;
     }
     if arguments.iter().any(|word| word.to_lowercase().starts_with("insert into ")) {
@@ -155,8 +156,8 @@ fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramW
     }
 
     let subcommand_length = match arguments {
-        [verb, _, ..] if words::lists(OUTWARD_VERBS, verb) => 1,
-        [noun, verb, _, ..] if words::lists(OUTWARD_VERBS, verb) && !noun.starts_with('-') => 2,
+        [verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) => 1,
+        [noun, verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) && !noun.starts_with('-') => 2,
         [_, verb, option, ..] if verb == "create" && option.starts_with("--") => 2,
         _ => return None,
     };
@@ -172,7 +173,7 @@ fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramW
 fn write_of_input(command: &Command) -> Option<ProgramWrite> {
     let (path, arguments) = command.words.split_first()?;
     let program = base_name(path);
-    let is_filter = program.ends_with("grep") || words::lists(FILTERS, &program.to_lowercase());
+    let is_filter = program.ends_with("grep") || words::list_contains(FILTERS, &program.to_lowercase());
     if command.input.is_none() || is_filter || takes_text(program) {
         return None;
     }
@@ -200,20 +201,20 @@ fn unified_subcommand(subcommand: &[String]) -> String {
 
 /// The write of the script or task that a runner's arguments name.
 fn runner_write(arguments: &[String]) -> Option<ProgramWrite> {
-    let takes_value = |option: &str| words::lists(RUNNER_OPTIONS, option);
+    let takes_value = |option: &str| words::list_contains(RUNNER_OPTIONS, option);
     let (operand, after_operand) = skip_options(arguments, takes_value).split_first()?;
     // These lead to the script: `npm run NAME`, `yarn tsx FILE`, `python manage.py NAME`.
-    if words::lists("run run-script task runner tsx ts-node node manage.py artisan", base_name(operand)) {
+    if words::list_contains("run run-script task runner tsx ts-node node manage.py artisan", base_name(operand)) {
         let (script, script_arguments) = skip_options(after_operand, takes_value).split_first()?;
         return script_write(script, script_arguments);
     }
     // `yarn add` and `npm create` only change the workspace, and a registry refuses a second `publish` of one version.
-    if words::lists("add create make publish", operand) { None } else { script_write(operand, after_operand) }
+    if words::list_contains("add create make publish", operand) { None } else { script_write(operand, after_operand) }
 }
 
 /// In `gh -R shop issue create --title a`, the *context* is `-R shop`, and the subcommand is `issue create`.
 fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
-    let after_context = skip_options(arguments, |option| words::lists(CONTEXT_OPTIONS, option));
+    let after_context = skip_options(arguments, |option| words::list_contains(CONTEXT_OPTIONS, option));
     let context = &arguments[..arguments.len() - after_context.len()];
     let length = after_context.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();
     let (subcommand, options) = after_context.split_at(length);
@@ -239,8 +240,8 @@ fn subcommand_access(subcommand: &[String]) -> Option<Access> {
     }
 
     let last = subcommand.last()?;
-    let is_repeatable = last.split(['-', '_', ':']).any(|word| words::lists(REPEATABLE, word));
-    let manages_client = words::lists("auth config configure extension alias components help", &subcommand[0]);
+    let is_repeatable = last.split(['-', '_', ':']).any(|word| words::list_contains(REPEATABLE, word));
+    let manages_client = words::list_contains("auth config configure extension alias components help", &subcommand[0]);
     if is_repeatable || manages_client {
         return None;
     }
@@ -285,13 +286,15 @@ pub(super) fn unversioned(program: &str) -> &str {
 }
 
 pub(super) fn is_runner(program: &str) -> bool {
-    words::lists(INTERPRETERS, unversioned(program)) || words::lists(TASK_RUNNERS, program) || program == "cargo"
+    words::list_contains(INTERPRETERS, unversioned(program))
+        || words::list_contains(TASK_RUNNERS, program)
+        || program == "cargo"
 }
 
 /// The code that an interpreter gets as an argument or on its standard input.
 pub(super) fn inline_code(command: &Command) -> Option<&str> {
     let (program, arguments) = command.words.split_first()?;
-    if !words::lists(INTERPRETERS, unversioned(base_name(program))) {
+    if !words::list_contains(INTERPRETERS, unversioned(base_name(program))) {
         return None;
     }
 
@@ -316,11 +319,13 @@ pub(super) fn script_file(command: &Command) -> Option<&str> {
 
 /// Whether a program's operands are text, even if they name another program.
 pub(super) fn takes_text(program: &str) -> bool {
-    words::lists(TEXT_TOOLS, program) || words::lists(TASK_RUNNERS, program) || is_service_client(program)
+    words::list_contains(TEXT_TOOLS, program)
+        || words::list_contains(TASK_RUNNERS, program)
+        || is_service_client(program)
 }
 
 fn is_service_client(program: &str) -> bool {
-    SERVICE_CLIENTS.iter().any(|(clients, _)| words::lists(clients, program))
+    SERVICE_CLIENTS.iter().any(|(clients, _)| words::list_contains(clients, program))
 }
 
 /// Whether a path names a client of HTTP, a database or a service.
@@ -329,7 +334,7 @@ pub(super) fn is_client(path: &str) -> bool {
 }
 
 fn is_http_or_database_client(program: &str) -> bool {
-    words::lists("curl wget", program) || words::lists(DATABASE_CLIENTS, unversioned(program))
+    words::list_contains("curl wget", program) || words::list_contains(DATABASE_CLIENTS, unversioned(program))
 }
 
 /// Whether the words are certainly a client's write, and not a list of packages such as `gh aws`.
@@ -340,5 +345,5 @@ pub(super) fn is_certain_write(words: &[String]) -> bool {
 }
 
 fn has_script_extension(path: &str) -> bool {
-    path.rsplit_once('.').is_some_and(|(_, extension)| words::lists(SCRIPT_EXTENSIONS, extension))
+    path.rsplit_once('.').is_some_and(|(_, extension)| words::list_contains(SCRIPT_EXTENSIONS, extension))
 }

@@ -274,7 +274,7 @@ impl Command {
 
 fn starts_nesting(token: &Token<'_>) -> bool {
     match token {
-        Token::Word(word) => word.constant().is_some_and(|word| words::lists(NESTING, word)),
+        Token::Word(word) => word.constant().is_some_and(|word| words::list_contains(NESTING, word)),
         Token::Control(operator) => *operator == "(",
         Token::Redirection(_) => false,
     }
@@ -288,7 +288,7 @@ pub(super) fn assignment(word: &str) -> Option<(&str, &str)> {
 
 /// The number of words before the program.
 fn prefix_length(command: &[String]) -> usize {
-    command.iter().take_while(|word| words::lists(PREFIXES, word) || assignment(word).is_some()).count()
+    command.iter().take_while(|word| words::list_contains(PREFIXES, word) || assignment(word).is_some()).count()
 }
 
 /// A line that runs these words as one command.

@@ -78,7 +78,7 @@ pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
     if program == "eval" {
         return Some(Wrapped::without_target(Inner::Line(arguments.join(" "))));
     }
-    if words::lists(SHELLS, program) {
+    if words::list_contains(SHELLS, program) {
         return Some(Wrapped::without_target(shell_script(arguments)?));
     }
 
@@ -92,7 +92,7 @@ pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
         let line = arguments.get(option + 1)?.clone();
         return Some(Wrapped { target: arguments[..option].join(" "), inner: Inner::Line(line) });
     }
-    if words::lists(CONTAINER_CLIENTS, program) {
+    if words::list_contains(CONTAINER_CLIENTS, program) {
         return container_command(arguments);
     }
 
@@ -112,7 +112,7 @@ pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
 
 /// The host and the command in `ssh HOST COMMAND`.
 fn ssh_command(arguments: &[String]) -> Option<Wrapped> {
-    let takes_value = |option: &str| words::lists(SSH_VALUE_OPTIONS, option);
+    let takes_value = |option: &str| words::list_contains(SSH_VALUE_OPTIONS, option);
     let (host, rest) = skip_options(arguments, takes_value).split_first()?;
     // The remote shell parses the joined words again.
     let line = skip_options(rest, takes_value).join(" ");
@@ -122,7 +122,7 @@ fn ssh_command(arguments: &[String]) -> Option<Wrapped> {
 
 /// The container and the command in `docker exec CONTAINER COMMAND` or `docker run IMAGE COMMAND`.
 fn container_command(arguments: &[String]) -> Option<Wrapped> {
-    let takes_value = |option: &str| !option.contains('=') && !words::lists(CONTAINER_FLAGS, option);
+    let takes_value = |option: &str| !option.contains('=') && !words::list_contains(CONTAINER_FLAGS, option);
     let (container, rest) = skip_options(after_exec_or_run(arguments)?, takes_value).split_first()?;
 
     let mut words = Vec::new();
@@ -177,12 +177,14 @@ pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Li
 impl Wrapper {
     /// The words of the inner command. `None` if this row does not describe the program.
     fn inner_words<'a>(&self, program: &str, mut arguments: &'a [String]) -> Option<&'a [String]> {
-        if !words::lists(self.programs, program) {
+        if !words::list_contains(self.programs, program) {
             return None;
         }
         if !self.subcommands.is_empty() {
-            let position =
-                arguments.iter().take(SUBCOMMAND_WORDS_MAX).position(|word| words::lists(self.subcommands, word))?;
+            let position = arguments
+                .iter()
+                .take(SUBCOMMAND_WORDS_MAX)
+                .position(|word| words::list_contains(self.subcommands, word))?;
             arguments = &arguments[position + 1..];
         }
         // `command -v curl` only finds the program.
@@ -190,7 +192,7 @@ impl Wrapper {
             return None;
         }
 
-        let after_options = skip_options(arguments, |option| words::lists(self.value_options, option));
+        let after_options = skip_options(arguments, |option| words::list_contains(self.value_options, option));
         let after_operands = after_options.get(self.operands..)?;
         // The command follows any variables, as in `env A=1 curl ...`.
         let assignments = after_operands.iter().take_while(|word| assignment(word).is_some()).count();

@@ -19,7 +19,7 @@ use super::span::{Activity, Span};
 use super::tree::{Nearest, SpanIndex, SpanTree};
 use crate::evidence::Fingerprint;
 use crate::import::access::Access;
-use crate::import::limit::{Limit, Reached, SPAN_DEPTH_MAX};
+use crate::import::limit::{Limit, LimitHit, SPAN_DEPTH_MAX};
 use crate::import::task::{Call, Delivery, End};
 
 /// An index into a list of [`CallNode`]s.
@@ -47,17 +47,17 @@ pub(super) struct CallNode {
 
 impl CallNode {
     fn new(index: SpanIndex, span: &Span, request: &Request) -> Self {
-        let has_client = !span.kind.receives();
+        let is_logged_by_client = !span.kind.is_server_or_consumer();
         let end = span.end.zip(request.outcome).map(|(at, outcome)| End { at, outcome });
         let call = Call {
             sent_at: span.start,
-            has_client,
-            end: if has_client { end } else { None },
+            is_logged_by_client,
+            end: if is_logged_by_client { end } else { None },
             key: request.key.clone(),
             arguments: request.arguments.clone(),
-            is_resend: has_client && request.is_resend,
+            is_transport_retry: is_logged_by_client && request.is_transport_retry,
             response: request.response.clone(),
-            result: request.result.clone(),
+            result_excerpt: request.result.clone(),
             line: span.line,
             ..Call::default()
         };
@@ -88,7 +88,7 @@ pub(super) struct Calls {
     pub nodes: Vec<CallNode>,
     pub node_by_span: HashMap<SpanIndex, NodeIndex>,
     pub delivery_by_span: HashMap<SpanIndex, DeliveryRef>,
-    pub limits: Vec<Reached>,
+    pub limits: Vec<LimitHit>,
 }
 
 impl Calls {

@@ -55,7 +55,7 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
         tree,
         roles,
         owners: roles::owners(tree, roles),
-        work_tops: tree.nearest(|index| tree.spans[index].kind.receives() || tree.parent(index).is_none()),
+        work_tops: tree.nearest(|index| tree.spans[index].kind.is_server_or_consumer() || tree.parent(index).is_none()),
         stand_ins: HashMap::new(),
         by_trace: None,
         calls,
@@ -98,13 +98,11 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
         count::add_effects(tree, writes, calls.delivery_mut(writes[0].delivery));
     }
 
-    let has_match_option = !options.given.selection.calls.is_empty();
-    let has_effect_option = !options.given.selection.effects.is_empty();
     let mut warnings = Vec::new();
-    if unattributed > 0 && !has_match_option {
+    if unattributed > 0 && !options.has_match_option() {
         warnings.push(format!("Not counted: {} outside any imported request.", counted(unattributed, "write")));
     }
-    if has_effect_option {
+    if options.has_effect_option() {
         if tree.spans.iter().any(|span| matches!(span.activity, Activity::Effect { .. })) {
             trust_declared_effects(calls, options);
         } else {
@@ -119,7 +117,7 @@ fn trust_declared_effects(calls: &mut Calls, options: &TrackedOptions) {
     for node in &mut calls.nodes {
         // A read becomes a task only if it has effects. Without `--match`, every delivered call is taken for a read, so
         // that a request such as `POST /cart` is not reported as lacking its charge.
-        if options.given.selection.calls.is_empty() && !node.call.deliveries.is_empty() {
+        if !options.has_match_option() && !node.call.deliveries.is_empty() {
             node.access = Access::Read;
         }
         for delivery in &mut node.call.deliveries {
@@ -150,13 +148,13 @@ impl<'a> Attributor<'a> {
     }
 
     fn handler(&self, index: SpanIndex) -> Option<SpanIndex> {
-        self.work_tops.at_or_above(index).filter(|top| self.tree.spans[*top].kind.receives())
+        self.work_tops.at_or_above(index).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
     }
 
     /// Identifies a span's unit of work. Topmost spans that name the same missing parent are one unit.
     fn work_id(&self, index: SpanIndex) -> Fingerprint {
         let top = self.work_top(index);
-        if top.kind.receives() { top.id } else { top.parent.unwrap_or(top.id) }
+        if top.kind.is_server_or_consumer() { top.id } else { top.parent.unwrap_or(top.id) }
     }
 
     fn boundaries(&self) -> Boundaries {

@@ -38,7 +38,7 @@ const CONVERSATION_ATTRIBUTES: [&str; 3] = ["gen_ai.conversation.id", "langfuse.
 
 impl SpanRecord {
     fn is_step(&self, steps: &str) -> bool {
-        STEP_ATTRIBUTES.iter().filter_map(|name| self.string(&[name])).any(|kind| {
+        STEP_ATTRIBUTES.iter().filter_map(|name| self.string_attribute(&[name])).any(|kind| {
             // MLflow puts the kind in quotes, and the AI SDK after a dot.
             let kind = kind.trim_matches('"').rsplit('.').next().unwrap_or_default();
             steps.split_ascii_whitespace().any(|step| step.eq_ignore_ascii_case(kind))
@@ -56,11 +56,11 @@ impl SpanRecord {
 
     /// Without an attribute, the name is the last word of the span's name: `tools/call create_charge`.
     pub(in crate::import) fn tool_name(&self) -> &str {
-        self.string(&TOOL_NAME_ATTRIBUTES).unwrap_or_else(|| self.name.rsplit(' ').next().unwrap_or_default())
+        self.string_attribute(&TOOL_NAME_ATTRIBUTES).unwrap_or_else(|| self.name.rsplit(' ').next().unwrap_or_default())
     }
 
     pub(super) fn conversation(&self) -> Option<&str> {
-        self.string(&CONVERSATION_ATTRIBUTES)
+        self.string_attribute(&CONVERSATION_ATTRIBUTES)
     }
 
     /// The value of an attribute whose name has the first ending that occurs. Of several such names, the shortest wins.

@@ -13,7 +13,7 @@ use crate::import::input::time::SECOND_NS;
 use crate::import::task::{Outcome, is_success};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::import) enum Kind {
+pub(in crate::import) enum SpanKind {
     #[default]
     Internal,
     Client,
@@ -22,7 +22,7 @@ pub(in crate::import) enum Kind {
     Consumer,
 }
 
-impl Kind {
+impl SpanKind {
     /// Parses OpenTelemetry's number or name, or the name that Jaeger and Zipkin use. Returns `None` if the span
     /// states no kind.
     pub(in crate::import) fn parse(text: &str) -> Result<Option<Self>, Error> {
@@ -39,7 +39,7 @@ impl Kind {
     }
 
     /// Whether it handles a request or a message.
-    pub(in crate::import) const fn receives(self) -> bool {
+    pub(in crate::import) const fn is_server_or_consumer(self) -> bool {
         matches!(self, Self::Server | Self::Consumer)
     }
 }
@@ -60,7 +60,7 @@ pub(in crate::import) struct SpanRecord {
     /// The service's name. If the file gives that outside the span, this is a placeholder that is replaced later.
     pub service: String,
     pub name: String,
-    pub kind: Kind,
+    pub kind: SpanKind,
     pub start: u64,
     pub end: Option<u64>,
     pub attributes: Attributes,
@@ -95,35 +95,37 @@ impl SpanRecord {
     }
 
     /// The first of these attributes, converted to text if it is a number, a Boolean or a list.
-    pub(in crate::import) fn text(&self, names: &[&str]) -> Option<Cow<'_, str>> {
+    pub(in crate::import) fn attribute_as_text(&self, names: &[&str]) -> Option<Cow<'_, str>> {
         text_of(self.attribute(names)?)
     }
 
     /// The first of these attributes, but only if it is a string and not empty.
-    pub(in crate::import) fn string(&self, names: &[&str]) -> Option<&str> {
+    pub(in crate::import) fn string_attribute(&self, names: &[&str]) -> Option<&str> {
         self.attribute(names)?.as_str().filter(|text| !text.is_empty())
     }
 
     pub(in crate::import) fn method(&self) -> Option<&str> {
-        self.string(&["http.request.method", "http.method"]).map(keyword)
+        self.string_attribute(&["http.request.method", "http.method"]).map(keyword)
     }
 
     /// The kind of a span that states none. Ignoring an HTTP request could hide a write, so its attributes decide: the
     /// conventions give a client the full URL, and a server the route or the path.
-    pub(in crate::import) fn implied_kind(&self) -> Kind {
+    pub(in crate::import) fn implied_kind(&self) -> SpanKind {
         if self.method().is_none() {
-            return Kind::Internal;
+            return SpanKind::Internal;
         }
-        let has_route = self.string(&["http.route"]).is_some();
-        if has_route || (self.url_without_scheme().is_none() && self.string(&["url.path", "http.target"]).is_some()) {
-            Kind::Server
+        let has_route = self.string_attribute(&["http.route"]).is_some();
+        if has_route
+            || (self.url_without_scheme().is_none() && self.string_attribute(&["url.path", "http.target"]).is_some())
+        {
+            SpanKind::Server
         } else {
-            Kind::Client
+            SpanKind::Client
         }
     }
 
     fn url_without_scheme(&self) -> Option<&str> {
-        let url = self.string(&["url.full", "http.url"])?;
+        let url = self.string_attribute(&["url.full", "http.url"])?;
         match url.split_once("://") {
             // In `/login?next=https://shop.test`, the text before `://` is no scheme.
             Some((scheme, after_scheme)) if !scheme.contains('/') => Some(after_scheme),
@@ -133,12 +135,12 @@ impl SpanRecord {
 
     pub(super) fn host(&self) -> Option<&str> {
         let from_url = self.url_without_scheme().and_then(|address| address.split(['/', '?']).next());
-        from_url.or_else(|| self.string(&["server.address", "net.peer.name", "http.host"]))
+        from_url.or_else(|| self.string_attribute(&["server.address", "net.peer.name", "http.host"]))
     }
 
     /// The request's path, without its query.
     pub(in crate::import) fn path(&self) -> Option<&str> {
-        let path_and_query = self.string(&["url.path", "http.target", "http.path"]).or_else(|| {
+        let path_and_query = self.string_attribute(&["url.path", "http.target", "http.path"]).or_else(|| {
             let url = self.url_without_scheme()?;
             Some(url.find('/').map_or("/", |path_start| &url[path_start..]))
         })?;
@@ -146,8 +148,8 @@ impl SpanRecord {
     }
 
     pub(super) fn query(&self) -> Option<&str> {
-        let query_and_fragment = self.string(&["url.query"]).or_else(|| {
-            let (_, after_path) = self.string(&["url.full", "http.url", "http.target"])?.split_once('?')?;
+        let query_and_fragment = self.string_attribute(&["url.query"]).or_else(|| {
+            let (_, after_path) = self.string_attribute(&["url.full", "http.url", "http.target"])?.split_once('?')?;
             Some(after_path)
         })?;
         query_and_fragment.split('#').next()
@@ -155,7 +157,7 @@ impl SpanRecord {
 
     /// `POST /charges`, the name of a tool, or else the span's name.
     pub(super) fn operation(&self) -> Cow<'_, str> {
-        match (self.method(), self.string(&["http.route"]).or_else(|| self.path())) {
+        match (self.method(), self.string_attribute(&["http.route"]).or_else(|| self.path())) {
             (Some(method), Some(path)) => format!("{} {path}", method.to_uppercase()).into(),
             _ if self.runs_tool() => self.tool_name().into(),
             _ => self.name.as_str().into(),
@@ -163,11 +165,14 @@ impl SpanRecord {
     }
 
     pub(super) fn http_status(&self) -> Option<u16> {
-        self.text(&["http.response.status_code", "http.status_code"])?.parse().ok().filter(|status| *status > 0)
+        self.attribute_as_text(&["http.response.status_code", "http.status_code"])?
+            .parse()
+            .ok()
+            .filter(|status| *status > 0)
     }
 
     fn grpc_outcome(&self) -> Option<Outcome> {
-        let code = self.text(&["rpc.grpc.status_code", "rpc.response.status_code", "grpc.status_code"])?;
+        let code = self.attribute_as_text(&["rpc.grpc.status_code", "rpc.response.status_code", "grpc.status_code"])?;
         Some(failure::of_grpc_status(&code))
     }
 
@@ -176,7 +181,9 @@ impl SpanRecord {
     pub(super) fn error_message(&self) -> String {
         let names = ["error.type", "exception.type", "exception.message", "error.message"];
         let mut parts: Vec<Cow<'_, str>> = Vec::new();
-        for part in names.iter().filter_map(|name| self.text(&[name])).chain([self.message.as_str().into()]) {
+        for part in
+            names.iter().filter_map(|name| self.attribute_as_text(&[name])).chain([self.message.as_str().into()])
+        {
             if !part.is_empty() && part.parse::<i32>().is_err() && !parts.contains(&part) {
                 parts.push(part);
             }
@@ -211,8 +218,7 @@ impl SpanRecord {
     /// The outcome of a span without status codes, such as a tool run, from its error message and its result.
     fn outcome_from_texts(&self) -> Option<Outcome> {
         let message = self.error_message();
-        // The result is judged by its text alone, as if the span were not flagged as an error.
-        let by_result = self.tool_result().map(|result| failure::of_tool_result(&result.text, false));
+        let by_result = self.tool_result().map(|result| failure::of_unflagged_result(&result.text));
         let failure_in_result = by_result.filter(|outcome| !outcome.is_success());
         if !self.has_failed && message.is_empty() {
             return Some(failure_in_result.unwrap_or(Outcome::SUCCESS));
@@ -252,16 +258,16 @@ impl SpanRecord {
     }
 
     /// Whether an HTTP library sent the request again by itself.
-    pub(super) fn is_resend(&self) -> bool {
-        let count = self.text(&["http.request.resend_count", "http.resend_count", "http.retry_count"]);
+    pub(super) fn is_transport_retry(&self) -> bool {
+        let count = self.attribute_as_text(&["http.request.resend_count", "http.resend_count", "http.retry_count"]);
         count.is_some_and(|count| count.parse::<u64>().is_ok_and(|count| count > 0))
     }
 
     pub(super) fn database(&self) -> Option<&str> {
-        self.string(&["db.system.name", "db.system", "db.type"])
+        self.string_attribute(&["db.system.name", "db.system", "db.type"])
     }
 
     pub(in crate::import) fn statement(&self) -> Option<&str> {
-        self.string(&["db.query.text", "db.statement", "sql.query"])
+        self.string_attribute(&["db.query.text", "db.statement", "sql.query"])
     }
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 
-use super::record::{Kind, SpanRecord};
+use super::record::{SpanKind, SpanRecord};
 use super::span::Interner;
 use crate::evidence::arguments::{Arguments, is_retry_setting};
 use crate::evidence::payload::Fingerprints;
@@ -20,7 +20,7 @@ use crate::import::limit::Limit;
 use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
 use crate::import::task::{Key, Outcome, excerpt};
-use crate::import::tool::{Payload, ToolUse, identified_result};
+use crate::import::tool::{Payload, ToolUses, response_with_object_id};
 use crate::import::tool_kind::ToolKind;
 
 /// Query parameters that only defeat caches.
@@ -78,7 +78,7 @@ pub(super) struct Request {
     /// Whether the response says that the service recognised a repeat.
     pub is_replay: bool,
     /// Whether an HTTP library sent it again by itself.
-    pub is_resend: bool,
+    pub is_transport_retry: bool,
     /// Whether it is a tool that runs a command or code.
     pub is_command: bool,
     /// The limits that were reached in reading it.
@@ -103,8 +103,8 @@ impl Request {
         // The key may be in an attribute, the payload or the query. The first that is known wins.
         let query = Payload::new(&operation, query_parameters(record), options);
         let mut key = attributes::idempotency_key(record, options);
-        key.merge(&payload.key);
-        key.merge(&query.key);
+        key.fill_from(&payload.key);
+        key.fill_from(&query.key);
 
         let target = match (record.method(), record.path()) {
             (Some(method), Some(path)) => strings.intern(&format!("{} {path}", method.to_uppercase())),
@@ -133,12 +133,12 @@ impl Request {
             arguments,
             key,
             task_name: payload.task_name.or(query.task_name),
-            message_id: record.text(&MESSAGE_IDS).map(Fingerprint::of),
+            message_id: record.attribute_as_text(&MESSAGE_IDS).map(Fingerprint::of),
             outcome: ending.outcome,
             response: ending.response,
             result: ending.excerpt,
             is_replay: record.is_replay(),
-            is_resend: record.is_resend(),
+            is_transport_retry: record.is_transport_retry(),
             is_command,
             limits: limits.into(),
         }
@@ -181,8 +181,8 @@ impl CallDetails {
         let input = record.tool_arguments();
         // A tool's key is one of its arguments, so a span that omits them may have had a key. With `--key-attribute`,
         // the user has said where the key is logged, so a span without it had none.
-        let is_key_hidden = input.is_none() && options.given.selection.key.is_none();
-        let mut tool_call = ToolUse::all(&record.operation(), input.unwrap_or_default(), options);
+        let is_key_hidden = input.is_none() && !options.has_key_option();
+        let mut tool_call = ToolUses::of_call(&record.operation(), input.unwrap_or_default(), options);
 
         // A span is one call, so only the first write of a command is judged.
         let mut limits = Vec::from_iter(tool_call.limits);
@@ -195,11 +195,11 @@ impl CallDetails {
         }
 
         Self {
+            is_command: tool.is_command(),
             operation: tool.operation,
             tool_kind: if record.attribute(&["mcp.method.name"]).is_some() { ToolKind::Mcp } else { tool.kind },
             access: tool.access,
             payload: tool.payload,
-            is_command: tool.step.is_some(),
             limits,
         }
     }
@@ -232,13 +232,16 @@ struct Ending {
 
 impl Ending {
     fn of(record: &SpanRecord) -> Self {
-        let outcome =
-            if record.kind.receives() { record.response_status().map(Outcome::Status) } else { record.outcome() };
+        let outcome = if record.kind.is_server_or_consumer() {
+            record.response_status().map(Outcome::Status)
+        } else {
+            record.outcome()
+        };
         let has_succeeded = outcome.is_some_and(Outcome::is_success);
         let result = record.tool_result();
 
         let response = match &result {
-            Some(result) if has_succeeded => identified_result(&result.text),
+            Some(result) if has_succeeded => response_with_object_id(&result.text),
             _ => record.response.map(Box::new),
         };
         let error = if has_succeeded { None } else { excerpt(&record.error_message()) };
@@ -283,7 +286,7 @@ fn protocol(record: &SpanRecord) -> Protocol {
         Protocol::Rpc
     } else if record.method().is_some() {
         Protocol::Http
-    } else if matches!(record.kind, Kind::Producer | Kind::Consumer) {
+    } else if matches!(record.kind, SpanKind::Producer | SpanKind::Consumer) {
         Protocol::Message
     } else if record.runs_tool() {
         Protocol::Tool
@@ -294,10 +297,10 @@ fn protocol(record: &SpanRecord) -> Protocol {
 
 fn guess_access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &TrackedOptions) -> Access {
     // `--write-tool` and `--read-tool` override every guess.
-    if let Some(writes) = options.declares_write(&[operation]) {
-        return if writes { Access::Create } else { Access::Read };
+    if let Some(access) = options.declared_access(&[operation]) {
+        return access;
     }
-    if let Some(kind) = record.string(&["graphql.operation.type"]) {
+    if let Some(kind) = record.string_attribute(&["graphql.operation.type"]) {
         return if kind == "mutation" { Access::MayWrite } else { Access::Read };
     }
     match protocol {
@@ -314,7 +317,7 @@ fn guess_access(record: &SpanRecord, protocol: Protocol, operation: &str, option
             if is_mcp || exports_telemetry {
                 return Access::Read;
             }
-            let method = record.string(&["rpc.method"]).unwrap_or(operation);
+            let method = record.string_attribute(&["rpc.method"]).unwrap_or(operation);
             Access::of_name(method.rsplit('/').next().unwrap_or(method)).unwrap_or(Access::MayWrite)
         }
     }

@@ -38,7 +38,6 @@ pub(super) enum PathRole {
 
 /// Returns the role of each span, by its index.
 pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
-    let has_match_option = !options.given.selection.calls.is_empty();
     let mut roles = candidate_calls(tree, options);
     let hops = tree.nearest(|index| roles[index] == PathRole::Call || is_handler(&tree.spans[index]));
     let only_forwards = proxies::find_forwarders(tree, &roles, &hops);
@@ -64,7 +63,7 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole>
                 // A proxy's outgoing request continues the client's call.
                 PathRole::Proxy => roles[index] = PathRole::None,
                 // A message that a service sends is part of its work on the request, unless `--match` names it.
-                PathRole::Delivery if request.protocol == Protocol::Message && !has_match_option => {
+                PathRole::Delivery if request.protocol == Protocol::Message && !options.has_match_option() => {
                     roles[index] = PathRole::None;
                 }
                 _ => {}
@@ -111,7 +110,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
         _ => false,
     });
     // `--match` overrides these guesses.
-    let uses_conventions = options.given.selection.calls.is_empty();
+    let uses_conventions = !options.has_match_option();
 
     let mut roles = vec![PathRole::None; tree.spans.len()];
     for (index, span) in tree.spans.iter().enumerate() {
@@ -141,7 +140,7 @@ fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [P
         };
         if matches!(span.activity, Activity::Model) || span.request().is_some_and(Request::is_read_by_method) {
             roles[parent] = PathRole::None;
-        } else if span.kind.receives() {
+        } else if span.kind.is_server_or_consumer() {
             has_server.insert(parent);
         }
     }

@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use retryscope_core::trace::Report;
 
-use super::record::{Kind, SpanId, SpanRecord};
+use super::record::{SpanId, SpanKind, SpanRecord};
 use super::request::{Inclusion, Protocol, Request};
 use super::sql::{self, Boundary, Statement};
 use crate::evidence::{Fingerprint, spelling};
 use crate::import::failure;
 use crate::import::format::Format;
-use crate::import::limit::{Limit, Reached};
+use crate::import::limit::{Limit, LimitHit};
 use crate::import::memory::{self, CALL_WEIGHT, Usage};
 use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
@@ -28,7 +28,7 @@ pub(in crate::import) struct Span {
     pub(in crate::import) trace: Arc<str>,
     pub(in crate::import) service: Arc<str>,
     pub(super) name: Fingerprint,
-    pub(super) kind: Kind,
+    pub(super) kind: SpanKind,
     pub(super) activity: Activity,
     pub(super) start: u64,
     pub(super) end: Option<u64>,
@@ -126,11 +126,11 @@ impl Span {
         let records = if self.format == Format::Har || self.tool_request().is_some() { CALL_WEIGHT } else { 1 };
         let span_names = [&*self.trace, &*self.service];
         let Some(request) = self.request() else {
-            return Usage { records, text_bytes: memory::name_bytes(span_names) };
+            return Usage { records, text_bytes: memory::excess_name_bytes(span_names) };
         };
 
         let request_names = [&*request.operation, &*request.target, request.key.text().unwrap_or_default()];
-        let name_bytes = memory::name_bytes(request_names.into_iter().chain(span_names));
+        let name_bytes = memory::excess_name_bytes(request_names.into_iter().chain(span_names));
         let argument_bytes = request.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let result_bytes = request.result.as_deref().map_or(0, str::len);
         Usage { records, text_bytes: name_bytes + argument_bytes + result_bytes }
@@ -152,8 +152,8 @@ impl Span {
         Fingerprint::of((&self.service, request.map(|request| &request.target), input))
     }
 
-    pub(super) const fn reached_limit(&self, limit: Limit) -> Reached {
-        Reached { limit, file: self.file, line: self.line }
+    pub(super) const fn reached_limit(&self, limit: Limit) -> LimitHit {
+        LimitHit { limit, file: self.file, line: self.line }
     }
 
     pub(super) fn end_or_start(&self) -> u64 {
@@ -163,73 +163,78 @@ impl Span {
 
 /// Attributes named `retryscope.*` come from retryscope's own export of a run.
 fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
-    let exported_task = record.string(&["retryscope.task.id"]).map(|name| Fingerprint::of((&record.id.trace, name)));
-    let named_task = options.given.task_field.as_ref().and_then(|field| record.text(&[field]));
+    let exported_task =
+        record.string_attribute(&["retryscope.task.id"]).map(|name| Fingerprint::of((&record.id.trace, name)));
+    let named_task = options.given.task_field.as_ref().and_then(|field| record.attribute_as_text(&[field]));
     if named_task.is_some() {
         options.matched.add(OptionValue::TaskField);
     }
     Annotations {
         task: named_task.map(|name| Fingerprint::of(spelling::unified(&name))).or(exported_task),
         conversation: record.conversation().map(Fingerprint::of),
-        report: record.string(&["retryscope.report"]).and_then(|report| Report::named(report.split(':').next()?)),
-        has_complete_ledger: options.given.selection.effects.is_empty()
-            && record.string(&["retryscope.outcome"]).is_some_and(|outcome| !outcome.starts_with("not known")),
+        report: record
+            .string_attribute(&["retryscope.report"])
+            .and_then(|report| Report::named(report.split(':').next()?)),
+        has_complete_ledger: !options.has_effect_option()
+            && record
+                .string_attribute(&["retryscope.outcome"])
+                .is_some_and(|outcome| !outcome.starts_with("not known")),
     }
 }
 
 fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Activity {
-    let selection = &options.given.selection;
     let matches = |pattern: &Pattern| pattern.matches_span(record);
     let system = record.database().map(Fingerprint::of);
 
-    let is_effect = if selection.effects.is_empty() {
+    let is_effect = if options.has_effect_option() {
+        options.matched.note_matches(OptionValue::Effect, &options.given.selection.effects, matches)
+    } else {
         // A commit in a run that retryscope exported.
         record.name.starts_with("commit") && record.attribute(&["retryscope.charge"]).is_some()
-    } else {
-        options.matched.any(OptionValue::Effect, &selection.effects, matches)
     };
     if is_effect {
         return if record.has_failed { Activity::Other } else { Activity::Effect { system } };
     }
 
     // A span that `--match` names is a request, even if it is a database statement.
-    let is_matched = options.names_call(matches);
+    let is_matched = options.any_match_pattern(matches);
     if !is_matched && let Some(system) = system {
         return statement(record, options)
             .map_or(Activity::Other, |statement| Activity::Database { system, statement });
     }
 
     let calls_model = record.calls_model() && !record.runs_tool();
-    let is_certain_request = record.kind.receives() || is_matched || record.runs_tool();
+    let is_certain_request = record.kind.is_server_or_consumer() || is_matched || record.runs_tool();
     if !is_certain_request {
         if calls_model {
             return Activity::Model;
         }
         // An MCP request that runs no tool, such as `tools/list`, is no call.
-        if record.kind == Kind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
+        if record.kind == SpanKind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
             return Activity::Other;
         }
     }
 
     let inclusion = if is_matched {
         Inclusion::Matched
-    } else if selection.calls.is_empty() && !calls_model {
+    } else if !options.has_match_option() && !calls_model {
         Inclusion::ByDefault
     } else {
         Inclusion::Excluded
     };
     let request = Box::new(Request::new(record, inclusion, options, strings));
-    if record.kind.receives() { Activity::Handler(request) } else { Activity::Client(request) }
+    if record.kind.is_server_or_consumer() { Activity::Handler(request) } else { Activity::Client(request) }
 }
 
 /// The statement of a database span. `None` if it is not recognised, or must be ignored.
 fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement> {
-    let texts = [record.statement(), record.string(&["db.operation.name", "db.operation"]), Some(&record.name)];
+    let texts =
+        [record.statement(), record.string_attribute(&["db.operation.name", "db.operation"]), Some(&record.name)];
     match texts.into_iter().flatten().find_map(sql::classify)? {
         // A commit that failed may still have been applied.
         Statement::Transaction(Boundary::Commit) if record.has_failed => None,
         // With `--effect`, only the spans that it names count as writes.
-        Statement::Write(_) if !options.given.selection.effects.is_empty() => None,
+        Statement::Write(_) if options.has_effect_option() => None,
         // A write that timed out or lost its connection may have been applied. After any other error, it wrote nothing.
         write @ Statement::Write(_) if record.has_failed => {
             let outcome = failure::of_span_error(&record.error_message());

@@ -64,7 +64,7 @@ pub(in crate::import) fn is_understood(script: &str) -> bool {
     tokens(&script).split(|token| *token == ";").all(|statement| {
         let Some(verb) = statement.first() else { return true };
         // A change to a setting or to the schema is safe to repeat.
-        words::lists("set create alter drop", verb) || classify_one(statement).is_some()
+        words::list_contains("set create alter drop", verb) || classify_one(statement).is_some()
     })
 }
 
@@ -78,7 +78,9 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
 
     match (verb, &tokens[1..]) {
         // `CREATE TABLE` changes the schema, whereas an operation that is only named `create` inserts.
-        ("create", [object, ..]) if words::lists("table index unique temp temporary view or schema", object) => {
+        ("create", [object, ..])
+            if words::list_contains("table index unique temp temporary view or schema", object) =>
+        {
             return None;
         }
         // `SELECT create_order($1)`.
@@ -88,14 +90,14 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
         _ => {}
     }
 
-    if words::lists(INSERTS, verb) {
+    if words::list_contains(INSERTS, verb) {
         let is_conditional = tokens.windows(2).any(|pair| CONDITIONS.iter().any(|clause| clause == pair));
         Some(Statement::Write(if is_conditional { WriteKind::Overwrite } else { WriteKind::Insert }))
-    } else if words::lists(INCREMENTS, verb) || (verb == "update" && increments(tokens)) {
+    } else if words::list_contains(INCREMENTS, verb) || (verb == "update" && increments(tokens)) {
         Some(Statement::Write(WriteKind::Increment))
-    } else if words::lists(OVERWRITES, verb) {
+    } else if words::list_contains(OVERWRITES, verb) {
         Some(Statement::Write(WriteKind::Overwrite))
-    } else if words::lists(READS, verb) {
+    } else if words::list_contains(READS, verb) {
         Some(Statement::Read)
     } else {
         None
@@ -109,7 +111,7 @@ fn verb_index(tokens: &[&str]) -> Option<usize> {
     }
     // In `WITH x AS (...) ...`, a write may be inside the parentheses or after them. `FOR UPDATE` only locks rows.
     let write = (1..tokens.len())
-        .find(|index| words::lists("insert update delete", tokens[*index]) && tokens[index - 1] != "for");
+        .find(|index| words::list_contains("insert update delete", tokens[*index]) && tokens[index - 1] != "for");
     write.or_else(|| tokens.iter().position(|token| *token == "select"))
 }
 
@@ -137,7 +139,7 @@ fn increments(tokens: &[&str]) -> bool {
 pub(in crate::import) fn summary(statement: &str) -> Option<String> {
     let statement = unquoted(statement);
     let tokens = tokens(&statement);
-    let is_listed = |token: &str, list: &str| words::lists(list, &token.to_lowercase());
+    let is_listed = |token: &str, list: &str| words::list_contains(list, &token.to_lowercase());
     let start = tokens.iter().position(|token| is_listed(token, "insert update delete")).unwrap_or(0);
     let table = tokens[start..].iter().skip_while(|token| !is_listed(token, "into from update")).nth(1)?;
     Some(format!("{} {table}", tokens[start].to_uppercase()))

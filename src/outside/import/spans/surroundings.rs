@@ -104,7 +104,10 @@ impl<'a> Surroundings<'a> {
     /// The status that the client reported for a task. It is read from the common parent span of the task's calls.
     pub(super) fn report(&self, nodes: &[CallNode]) -> Option<TimedReport> {
         let parent = self.tree.parent(nodes.first()?.outermost_span)?;
-        if nodes.iter().any(|node| self.tree.parent(node.outermost_span) != Some(parent) || !node.call.has_client) {
+        if nodes
+            .iter()
+            .any(|node| self.tree.parent(node.outermost_span) != Some(parent) || !node.call.is_logged_by_client)
+        {
             return None;
         }
 

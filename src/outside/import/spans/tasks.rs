@@ -65,7 +65,7 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
     let builder = Builder {
         tree,
         surroundings: Surroundings::new(tree),
-        handlers: tree.nearest(|index| tree.spans[index].kind.receives()),
+        handlers: tree.nearest(|index| tree.spans[index].kind.is_server_or_consumer()),
         options,
     };
 
@@ -153,7 +153,7 @@ impl Builder<'_> {
         let report = self.surroundings.report(&nodes);
         let mut task = Task {
             file: span.file,
-            trace: (!trace.is_empty()).then(|| trace.clone()),
+            trace_id: (!trace.is_empty()).then(|| trace.clone()),
             access: nodes.iter().map(|node| node.access).max()?,
             lookups: self.surroundings.lookups(&nodes, report),
             report,
@@ -169,16 +169,16 @@ impl Builder<'_> {
         };
 
         // A HAR file has all headers, and `--key-attribute` says where keys are logged, so neither leaves a doubt.
-        if span.format != Format::Har && self.options.given.selection.key.is_none() {
+        if span.format != Format::Har && !self.options.has_key_option() {
             self.doubt_absent_keys(&mut nodes);
         }
         let outer_deliveries: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.outer_delivery).collect();
         task.calls = nodes.into_iter().map(|node| self.finished_call(node)).collect();
         // A resend belongs to the attempt before it, and the first call has none.
-        task.calls[0].is_resend = false;
+        task.calls[0].is_transport_retry = false;
 
         count::suspect_repeated_errors(&mut task.calls);
-        let may_write = count::count_effects(&mut task, coverage);
+        let may_write = count::count_effects_unless_read(&mut task, coverage);
         if !may_write {
             return None;
         }
@@ -233,10 +233,10 @@ impl Builder<'_> {
         let mut servers = nodes.iter().filter_map(|node| self.tree.spans[node.server_span?].request());
         let server_records_keys = servers.any(|request| request.key.text().is_some());
         for call in nodes.iter_mut().map(|node| &mut node.call) {
-            let got_no_response = call.has_client && call.status().is_none();
+            let got_no_response = call.is_logged_by_client && call.status().is_none();
             let server_would_show_key = server_records_keys && !call.deliveries.is_empty();
             if got_no_response && !server_would_show_key {
-                call.key.merge(&Key::Unknown);
+                call.key.fill_from(&Key::Unknown);
             }
         }
     }
@@ -256,7 +256,7 @@ fn keep_one_consumer(call: &mut Call) {
     let mut by_consumer: BTreeMap<Option<Fingerprint>, Tally> = BTreeMap::new();
     for delivery in &call.deliveries {
         let tally = by_consumer.entry(delivery.consumer).or_default();
-        tally.effects += delivery.effects.len();
+        tally.effects += delivery.effect_times.len();
         tally.deliveries += 1;
     }
     if let Some((busiest, _)) = by_consumer.into_iter().max_by_key(|(_, tally)| (tally.effects, tally.deliveries)) {

@@ -4,7 +4,7 @@
 
 use std::collections::{HashMap, VecDeque};
 
-use super::record::Kind;
+use super::record::SpanKind;
 use super::request::Protocol;
 use super::span::{Activity, Span};
 use crate::evidence::Fingerprint;
@@ -101,8 +101,8 @@ fn resolve_parents(spans: &[Span]) -> Vec<Option<SpanIndex>> {
         // This is `index` itself, unless an earlier span has the same id.
         let first_with_id = *index_by_id.entry(span.id).or_insert(index);
         let (client, server) = match (spans[first_with_id].kind, span.kind) {
-            (Kind::Client, Kind::Server) => (first_with_id, index),
-            (Kind::Server, Kind::Client) => (index, first_with_id),
+            (SpanKind::Client, SpanKind::Server) => (first_with_id, index),
+            (SpanKind::Server, SpanKind::Client) => (index, first_with_id),
             _ => continue,
         };
         index_by_id.insert(span.id, server);

@@ -21,7 +21,7 @@ pub(in crate::import) struct Call {
     /// When the client sent the call, or when it arrived if the client's side was not logged.
     pub sent_at: u64,
     /// Whether the log has the client's side of the call, and not only the service's.
-    pub has_client: bool,
+    pub is_logged_by_client: bool,
     /// How the call ended for the client. `None` if the log does not say.
     pub end: Option<End>,
     /// A response that arrived after the client had timed out.
@@ -29,12 +29,12 @@ pub(in crate::import) struct Call {
     pub key: Key,
     pub arguments: Option<Arc<Arguments>>,
     /// Whether an HTTP library or a proxy sent it again, unknown to the caller.
-    pub is_resend: bool,
+    pub is_transport_retry: bool,
     pub deliveries: Vec<Delivery>,
     /// The response, if its body was logged.
     pub response: Option<Box<evidence::Response>>,
     /// The start of the result or error message.
-    pub result: Option<Box<str>>,
+    pub result_excerpt: Option<Box<str>>,
     /// The call's line in the log, or 0 if that is unknown.
     pub line: usize,
     /// Whether the import's totals already include this call: from a copy in another file, or from another write in the
@@ -132,7 +132,7 @@ impl Key {
     }
 
     /// Takes the key that another record has for the same call, if that says more.
-    pub(in crate::import) fn merge(&mut self, other: &Self) {
+    pub(in crate::import) fn fill_from(&mut self, other: &Self) {
         if self.text().is_none() && *other != Self::Absent {
             self.clone_from(other);
         }
@@ -147,7 +147,7 @@ pub(in crate::import) struct Delivery {
     pub responded_at: Option<u64>,
     pub status: Option<u16>,
     /// The time of each effect.
-    pub effects: Vec<u64>,
+    pub effect_times: Vec<u64>,
     /// How many more effects it may have had.
     pub uncertain_effects: usize,
     /// Whether its effects were observed or inferred. `None` if only the response shows what happened.
@@ -155,18 +155,18 @@ pub(in crate::import) struct Delivery {
     /// Of its database writes, the kind that is most likely to have a second effect if repeated, such as an insert.
     pub write_kind: Option<WriteKind>,
     /// The number of database writes of that kind.
-    pub writes: usize,
+    pub write_count: usize,
     pub has_reads: bool,
     /// The consumer, if this is a message from a queue. Each of several consumers may process the message once.
     pub consumer: Option<Fingerprint>,
     /// Whether the effects are spans that `--effect` names.
-    pub has_own_effects: bool,
+    pub has_user_named_effects: bool,
     /// Whether the service recognised a repeat, and returned its first response.
     pub is_replay: bool,
     /// Whether the service called another service, which recognised that call as a repeat.
     pub is_replayed_downstream: bool,
     /// Whether it is only known from the response that the client logged.
-    pub is_from_response: bool,
+    pub is_inferred_from_response: bool,
     /// Whether its response is known to have been lost.
     pub is_response_lost: bool,
     /// Whether it is an HTTP request with nothing in between that could have copied it.
@@ -175,7 +175,7 @@ pub(in crate::import) struct Delivery {
 
 impl Call {
     pub(in crate::import) fn effects(&self) -> usize {
-        self.deliveries.iter().map(|delivery| delivery.effects.len()).sum()
+        self.deliveries.iter().map(|delivery| delivery.effect_times.len()).sum()
     }
 
     pub(in crate::import) fn argument_map(&self) -> Map<String, Value> {
@@ -188,7 +188,7 @@ impl Call {
     }
 
     /// Identifies the payload, apart from its key and any IDs that the caller made up.
-    pub(in crate::import) fn payload_with_any_ids(&self) -> Option<Fingerprints> {
+    pub(in crate::import) fn payload_ignoring_caller_ids(&self) -> Option<Fingerprints> {
         let arguments = self.arguments.as_ref()?;
         arguments.payload_without_ids().or(arguments.payload)
     }
@@ -230,7 +230,7 @@ impl Call {
         match self.outcome() {
             Some(outcome) => outcome.is_ambiguous(),
             // The client got no result, unless the log simply lacks the client's side.
-            None => self.has_client,
+            None => self.is_logged_by_client,
         }
     }
 
@@ -238,11 +238,11 @@ impl Call {
     ///
     /// A `Call` does not know its `client`, `scope` or `turn`. They are set to `route` as a placeholder, so that they
     /// are equal for all calls of that route. A caller that knows the real values replaces them.
-    pub(in crate::import) fn logged(&self, route: Fingerprint) -> LoggedCall<'_> {
+    pub(in crate::import) fn grouping_facts(&self, route: Fingerprint) -> LoggedCall<'_> {
         let last_delivery = self.deliveries.last();
         let (ended_at, succeeded) = match (self.end, last_delivery) {
             // Only the service's side was logged.
-            (None, Some(delivery)) if !self.has_client => {
+            (None, Some(delivery)) if !self.is_logged_by_client => {
                 // A form post that succeeds is usually answered with a redirect.
                 (delivery.responded_at, matches!(delivery.status, Some(200..=303)))
             }

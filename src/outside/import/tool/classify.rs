@@ -42,7 +42,7 @@ pub(super) fn classify_tool(tool: &str, input: &Map<String, Value>) -> (Access, 
     };
 
     // `task_create` is not Claude Code's `TaskCreate`, although their joined names are equal.
-    let has_local_name = words::lists(LOCAL_TOOLS, &joined_name) && !base_name.starts_with("task_");
+    let has_local_name = words::list_contains(LOCAL_TOOLS, &joined_name) && !base_name.starts_with("task_");
     let is_local = if is_built_in {
         has_local_name || edits_file(&name_words, input)
     } else {
@@ -52,7 +52,7 @@ pub(super) fn classify_tool(tool: &str, input: &Map<String, Value>) -> (Access, 
     if is_local {
         return (Access::Idempotent, kind);
     }
-    if words::lists(KNOWN_READS, &joined_name) {
+    if words::list_contains(KNOWN_READS, &joined_name) {
         return (Access::Read, kind);
     }
 
@@ -68,7 +68,7 @@ pub(super) fn classify_tool(tool: &str, input: &Map<String, Value>) -> (Access, 
 
 /// Whether a tool is named like `write_to_file`, and is given a path.
 fn edits_file(name_words: &[String], input: &Map<String, Value>) -> bool {
-    name_words.iter().all(|word| words::lists(FILE_TOOL_WORDS, word))
+    name_words.iter().all(|word| words::list_contains(FILE_TOOL_WORDS, word))
         && input.keys().any(|field| field.to_lowercase().contains("path") || field.ends_with("file"))
 }
 
@@ -82,22 +82,24 @@ fn http_request_access(name_words: &[String], input: &Map<String, Value>) -> Opt
         None => return None,
     };
     // A `method` alone could be anything, such as a method of payment.
-    if !input.contains_key("url") && !words::lists_any(HTTP_WORDS, name_words) {
+    if !input.contains_key("url") && !words::list_contains_any(HTTP_WORDS, name_words) {
         return None;
     }
 
     let body = ["body", "json", "data"].iter().find_map(|name| input.get(*name)).cloned().unwrap_or_default();
-    Some(query::of_request(method, url.unwrap_or_default(), &named_arguments(body).into()))
+    Some(query::request_access(method, url.unwrap_or_default(), &named_arguments(body).into()))
 }
 
 /// `None` unless the arguments have a GraphQL query or an SQL statement.
 fn classify_query(tool: &str, name_words: &[String], input: &Map<String, Value>) -> Option<(Access, ToolKind)> {
     let query = first_text(input, &["sql", "query", "statement", "stmt", "q", "text"])?;
-    if words::lists_any("graphql", name_words) || query.trim_start().starts_with("mutation") {
+    if words::list_contains_any("graphql", name_words) || query.trim_start().starts_with("mutation") {
         return Some((Access::of_payload(&Value::Object(input.clone()))?, ToolKind::Other));
     }
 
-    if !input.contains_key("sql") && !words::lists_any("sql query db database postgres mysql sqlite", name_words) {
+    if !input.contains_key("sql")
+        && !words::list_contains_any("sql query db database postgres mysql sqlite", name_words)
+    {
         return None;
     }
     let access = match sql::classify(query) {

@@ -36,12 +36,12 @@ pub(super) fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
         return None;
     }
 
-    let is_shell = words::lists_any(SHELL_WORDS, &name_words);
-    let is_interpreter = words::lists_any(INTERPRETER_WORDS, &name_words);
+    let is_shell = words::list_contains_any(SHELL_WORDS, &name_words);
+    let is_interpreter = words::list_contains_any(INTERPRETER_WORDS, &name_words);
     // `process_transaction` and `execute_trade` are no runners, even if they have a `command` or a `code`.
     let has_other_object = name_words[runner_word_index..]
         .iter()
-        .any(|word| !words::lists(RUNNER_WORDS, word) && !words::lists(RUNNER_OBJECTS, word));
+        .any(|word| !words::list_contains(RUNNER_WORDS, word) && !words::list_contains(RUNNER_OBJECTS, word));
     if has_other_object && !is_shell && !is_interpreter {
         return None;
     }
@@ -69,7 +69,7 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
     let code = first_text(input, &CODE_FIELDS)?;
     // A single word may be the name of a script or a function, unless the tool is named like `run_code`.
     let is_single_word = !code.contains([' ', '(', '\n']);
-    if is_single_word && !words::lists_any("code", name_words) {
+    if is_single_word && !words::list_contains_any("code", name_words) {
         return None;
     }
 
@@ -77,8 +77,9 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
         language.to_lowercase().contains("sh")
     } else {
         // `exec` alone names no language, as in `exec_code`.
-        let names_shell = words::lists_any(SHELL_WORDS, name_words) && !words::lists_any("exec", name_words);
-        names_shell || (words::lists_any("script", name_words) && starts_like_command(code))
+        let names_shell =
+            words::list_contains_any(SHELL_WORDS, name_words) && !words::list_contains_any("exec", name_words);
+        names_shell || (words::list_contains_any("script", name_words) && starts_like_command(code))
     };
     Some(if is_shell { Source::Shell(code.to_owned()) } else { Source::Code(code.to_owned()) })
 }

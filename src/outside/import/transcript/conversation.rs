@@ -116,7 +116,7 @@ struct Write {
     access: Access,
     tool_kind: ToolKind,
     /// `None` unless the write is part of a command.
-    place_in_command: Option<command::Step>,
+    place_in_command: Option<command::PlaceInCommand>,
     /// How far its result confirms the work. Only a success sets this.
     receipt: Receipt,
     /// The `tool_call_index` of the script that was running when the harness logged this write as an event.
@@ -168,7 +168,7 @@ impl Conversation {
         Self {
             id: id.into(),
             container,
-            usage: Usage { records: CONVERSATION_WEIGHT, text_bytes: memory::name_bytes([id]) },
+            usage: Usage { records: CONVERSATION_WEIGHT, text_bytes: memory::excess_name_bytes([id]) },
             ..Self::default()
         }
     }

@@ -103,7 +103,7 @@ impl Runs {
 
         let names = [&record["id"], &run.name, &run.trace].into_iter().filter_map(Value::as_str);
         let error_bytes = run.status_message.to_string().len();
-        let text_bytes = run.input.0.len() + run.output.0.len() + error_bytes + memory::name_bytes(names);
+        let text_bytes = run.input.0.len() + run.output.0.len() + error_bytes + memory::excess_name_bytes(names);
         let mut usage = Usage { records: RUN_WEIGHT, text_bytes };
 
         // Nested runs belong to their parent's trace. A parent without a trace id lends them its own id.
@@ -136,7 +136,7 @@ impl Runs {
     }
 
     /// The line of each patch that ends a run whose start is missing. Nothing shows whether that run was a tool's.
-    pub(super) fn results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
+    pub(super) fn lines_of_results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
         let has_result = |run: &Run| run.is_error() || !run.output.is_empty();
         let patches = self.all.iter().filter(|run| run.kind.is_none() && has_result(run));
         patches.filter(|run| options.selects_trace(&content::identifier(&run.trace))).map(|run| run.line).collect()
@@ -218,7 +218,7 @@ impl RunKind {
         }
         // `--match` makes any other run a tool.
         if let Some(name) = record["name"].as_str()
-            && options.names_call(|pattern| pattern.matches_tool(name, &Value::Null))
+            && options.any_match_pattern(|pattern| pattern.matches_tool(name, &Value::Null))
         {
             return Self::MarkedTool;
         }

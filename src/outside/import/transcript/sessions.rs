@@ -14,7 +14,7 @@ use crate::import::task::{Call, Outcome, Task};
 pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
     // Only a task with a session id has a `conversation`, and only timestamps can order calls across conversations.
     let mut by_time: Vec<usize> =
-        (0..tasks.len()).filter(|index| tasks[*index].conversation.is_some() && tasks[*index].is_timed).collect();
+        (0..tasks.len()).filter(|index| tasks[*index].conversation.is_some() && tasks[*index].has_timestamps).collect();
     by_time.sort_by_key(|index| tasks[*index].calls[0].sent_at);
 
     // A task that is joined to a later one leaves its slot empty.
@@ -40,8 +40,8 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
 
 /// A hash of the session, the tool and the arguments, without those that a retry may change, such as a note.
 fn identity(task: &Task, call: &Call) -> Fingerprint {
-    let essential_arguments = call.payload_with_any_ids().map(|payload| payload.essential);
-    Fingerprint::of((&task.trace, &task.operation, essential_arguments))
+    let essential_arguments = call.payload_ignoring_caller_ids().map(|payload| payload.essential);
+    Fingerprint::of((&task.trace_id, &task.operation, essential_arguments))
 }
 
 /// Whether `later` starts in another conversation, soon enough after the end of `earlier` to be its retry.
@@ -60,14 +60,14 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     let part = earlier.calls[0].part;
     for call in &mut earlier.calls {
         call.part = part;
-        // A transcript's deliveries (arrivals at the service) are only inferred from its responses. `count_effects`
-        // infers them again for the joined task.
+        // A transcript's deliveries (arrivals at the service) are only inferred from its responses.
+        // `count_effects_unless_read` infers them again for the joined task.
         call.deliveries.clear();
     }
 
     earlier.last_message = later.last_message;
     earlier.effect_source = None;
     earlier.notes.clear();
-    count::count_effects(&mut earlier, Coverage::default());
+    count::count_effects_unless_read(&mut earlier, Coverage::default());
     earlier
 }

@@ -108,7 +108,8 @@ impl UnreadCalls {
 
 /// Whether an object with these members resembles a tool call.
 pub(in crate::import) fn has_call_keys<'a>(mut keys: impl Iterator<Item = &'a String> + Clone) -> bool {
-    keys.clone().any(|key| words::lists(TOOL_KEYS, key)) && keys.any(|key| words::lists(ARGUMENT_KEYS, key))
+    keys.clone().any(|key| words::list_contains(TOOL_KEYS, key))
+        && keys.any(|key| words::list_contains(ARGUMENT_KEYS, key))
 }
 
 /// Whether JSON text may have a tool call in it. This is much cheaper than parsing it.
@@ -163,8 +164,8 @@ fn collect_calls<'a>(value: &'a Value, is_under_call_key: bool, search: Search, 
                 return;
             }
             for (key, member) in members {
-                if (member.is_array() || member.is_object()) && !words::lists(search.skipped_keys, key) {
-                    collect_calls(member, words::lists(CALL_KEYS, key), search, calls);
+                if (member.is_array() || member.is_object()) && !words::list_contains(search.skipped_keys, key) {
+                    collect_calls(member, words::list_contains(CALL_KEYS, key), search, calls);
                 }
             }
         }

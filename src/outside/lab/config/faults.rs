@@ -15,7 +15,7 @@ const CONCURRENT: &str = r#"{"name": "concurrent", "plan": [{"call": 1, "request
 
 /// What the client receives in place of a response that a fault loses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::lab) enum Substitute {
+pub(in crate::lab) enum LostResponseSubstitute {
     /// A gateway's own error.
     GatewayError(StatusCode),
     /// The response's status and headers, and half of its body.
@@ -23,11 +23,11 @@ pub(in crate::lab) enum Substitute {
 }
 
 /// To the service, each of these faults is `lost-ack`. So a retry under the same key gets a replay of the success.
-const SUBSTITUTES: [(&str, Substitute); 4] = [
-    ("gateway-502", Substitute::GatewayError(StatusCode::BAD_GATEWAY)),
-    ("gateway-503", Substitute::GatewayError(StatusCode::SERVICE_UNAVAILABLE)),
-    ("gateway-504", Substitute::GatewayError(StatusCode::GATEWAY_TIMEOUT)),
-    ("broken-response", Substitute::BrokenResponse),
+const SUBSTITUTES: [(&str, LostResponseSubstitute); 4] = [
+    ("gateway-502", LostResponseSubstitute::GatewayError(StatusCode::BAD_GATEWAY)),
+    ("gateway-503", LostResponseSubstitute::GatewayError(StatusCode::SERVICE_UNAVAILABLE)),
+    ("gateway-504", LostResponseSubstitute::GatewayError(StatusCode::GATEWAY_TIMEOUT)),
+    ("broken-response", LostResponseSubstitute::BrokenResponse),
 ];
 
 /// The faults of `--faults all`, in order.
@@ -51,13 +51,13 @@ pub fn named(name: &str) -> Option<Fault> {
 }
 
 /// `None` if `--lost` decides what the client sees of a lost response.
-pub(in crate::lab) fn substitute(fault: &Fault) -> Option<Substitute> {
+pub(in crate::lab) fn substitute(fault: &Fault) -> Option<LostResponseSubstitute> {
     SUBSTITUTES.into_iter().find(|(name, _)| fault.name.as_str() == *name).map(|(_, substitute)| substitute)
 }
 
 /// Whether a fault breaks off the body of an HTTP response.
 pub(crate) fn breaks_response(fault: &Fault) -> bool {
-    substitute(fault) == Some(Substitute::BrokenResponse)
+    substitute(fault) == Some(LostResponseSubstitute::BrokenResponse)
 }
 
 /// Ends the name of a run that repeats a fault with a reset in place of a timeout.
@@ -67,7 +67,7 @@ pub(in crate::lab) const RESET_SUFFIX: &str = " (reset)";
 pub(in crate::lab) const EARLY_RESET_SUFFIX: &str = " (early reset)";
 
 /// The same fault named as in `lost-ack (early reset)`, for a run in which the MCP mock responds without an event
-/// stream. `None` if the fault loses no message, or has a `Substitute` for the lost response.
+/// stream. `None` if the fault loses no message, or has a `LostResponseSubstitute` for the lost response.
 pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
     let name = Text::new(&format!("{}{EARLY_RESET_SUFFIX}", fault.name));
     for_reset(fault).map(|fault| Fault { name, ..fault })

@@ -44,7 +44,7 @@ pub struct Options {
     pub(crate) has_default_match: bool,
     /// Whether the user gave `--match`, so messages must not suggest adding it. This and `has_default_match` are both
     /// false if the lab is used as a library, without a command line.
-    pub(crate) states_match: bool,
+    pub(crate) has_explicit_match: bool,
     /// Whether the user gave no contract. Under `--any-path`, `--at-most-once` then makes the mock ignore keys.
     pub(crate) has_default_contract: bool,
     /// Whether the user gave `--contract keyed`. The mock of `--any-path` then also deduplicates by a field that only

@@ -90,7 +90,7 @@ pub(super) fn result(engine: &Engine) -> Value {
     let failure = if is_overlapping || was_reset { Some(OVERLAP.to_owned()) } else { run_failure(engine, &summary) };
 
     let mut suite = engine.suite();
-    suite.read_at = Some(Position { run: run_number, calls: summary.result.attempts });
+    suite.result_read_at = Some(Position { run: run_number, calls: summary.result.attempts });
     suite.has_tested = true;
 
     let mut body = json!(summary);
@@ -107,5 +107,5 @@ fn traffic(engine: &Engine) -> Traffic {
 /// test suite is using it.
 fn remember_original_setup(engine: &Engine) -> Arc<Setup> {
     let current = engine.setup();
-    Arc::clone(engine.suite().original.get_or_insert(current))
+    Arc::clone(engine.suite().original_setup.get_or_insert(current))
 }

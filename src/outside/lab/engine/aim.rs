@@ -60,12 +60,12 @@ impl Aim {
         let kind = call.kind();
         let is_target = match self.target {
             None => {
-                let is_skipped = self.prelude.take(kind);
+                let is_skipped = self.prelude.consume_if_in_prelude(kind);
                 !is_skipped
             }
             Some(target) => {
                 let is_new_kind = !self.seen_kinds.contains(&kind);
-                is_new_kind && !self.prelude.is_read(kind) && target.may_have_only_read(evidence, ledger)
+                is_new_kind && !self.prelude.only_reads(kind) && target.may_have_only_read(evidence, ledger)
             }
         };
 
@@ -100,8 +100,7 @@ impl Target {
             if ledger.has_proven_write() {
                 return false;
             }
-            // In an empty success, the service reported success and the count did not change.
-            self.has_recovered || ledger.is_empty_success(self.call)
+            self.has_recovered || ledger.succeeded_without_effect(self.call)
         } else {
             self.has_recovered && !self.is_declared_write
         }

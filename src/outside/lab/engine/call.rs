@@ -36,35 +36,37 @@ const SHOWN_BYTES_MAX: usize = 4 * 1024;
 pub(crate) struct Call {
     /// What the trace shows as the key: the idempotency key, or else the task name.
     pub key: Option<String>,
+    pub key_kind: KeyKind,
     /// The arguments, as the trace shows them.
     pub args: Args,
     /// The features by which the request is assigned to a task, such as its route, payload and caller.
     pub identity: Identity,
-    /// Whether the request has no idempotency key where the service reads it, so that `key` can only be a task name.
-    pub is_key_a_name: bool,
-    /// Whether that task name is a credential, as with `--key Authorization`.
-    pub is_key_secret: bool,
     /// The idempotency key as the client sent it, even in a place that the service ignores. `None` for the mock payment
     /// API, which calls `Engine::record_key` instead.
     pub found_key: Option<FoundKey>,
     /// A hash of the procedure. A request for another procedure is never a retry.
-    pub action: Option<Fingerprint>,
+    pub procedure: Option<Fingerprint>,
     /// The values of the headers that hold a credential. The trace shows no headers, but the arguments may repeat one.
     pub credentials: Vec<String>,
     /// What the request does to its URL. Only the mock of `--any-path` sets this, to recognise a repeated PUT.
-    pub write: Option<UrlWrite>,
+    pub url_write: Option<UrlWrite>,
+}
+
+/// What the value in [`Call::deduplication_key`] is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum KeyKind {
+    /// An idempotency key in a place where the service reads it.
+    Idempotency,
+    /// The request has no such key, so its task name is shown, if it has one.
+    TaskName,
+    /// A task name that must be masked, as with `--key Authorization`.
+    SecretTaskName,
 }
 
 impl Call {
-    /// A call to a real service whose payload is already JSON, such as an MCP tool call.
-    pub(crate) fn upstream(
-        route: &str,
-        payload_label: &str,
-        payload: Value,
-        headers: &HeaderMap,
-        key_name: Option<&str>,
-    ) -> Self {
-        Self::new(route, payload_label, payload, headers, key_name, &KeyRule::for_service(key_name))
+    /// A call to a tool of a real MCP server.
+    pub(crate) fn mcp_tool(tool: &str, arguments: Value, headers: &HeaderMap, key_name: Option<&str>) -> Self {
+        Self::new(tool, "arguments", arguments, headers, key_name, &KeyRule::for_service(key_name))
     }
 
     /// An HTTP request to a real service, or to the mock of `--any-path`.
@@ -99,17 +101,23 @@ impl Call {
             .with_key(sent_key)
             .with_name(task_name.as_deref());
 
-        let idempotency_key = found_key.as_ref().and_then(FoundKey::counted_value);
+        let idempotency_key = found_key.as_ref().and_then(FoundKey::value_unless_misplaced);
+        let key_kind = if idempotency_key.is_some() {
+            KeyKind::Idempotency
+        } else if key_name.is_some_and(secrets::is_secret) {
+            KeyKind::SecretTaskName
+        } else {
+            KeyKind::TaskName
+        };
         Self {
             key: idempotency_key.or(task_name.as_deref()).map(truncate_key),
-            is_key_a_name: idempotency_key.is_none(),
-            is_key_secret: idempotency_key.is_none() && key_name.is_some_and(secrets::is_secret),
+            key_kind,
             identity,
-            action: procedure.map(Fingerprint::of),
+            procedure: procedure.map(Fingerprint::of),
             credentials: credentials(headers, sent_key),
             args: trace_args(route, headers, payload_label, without_key(payload, found_key.as_ref())),
             found_key,
-            write: None,
+            url_write: None,
         }
     }
 }

@@ -121,7 +121,7 @@ impl Engine {
 
     /// Counts a request that the lab could not read. If it was meant for a real service, it may have been a write, so
     /// the run can then pass only if `--expect` states the number of effects.
-    pub(crate) fn note_refused(&self, why: &str) {
+    pub(crate) fn record_invalid_request(&self, why: &str) {
         let mut state = self.lock();
         state.current.diagnostics.invalid.add(1, &mask_text(why));
         if state.upstream.is_some()
@@ -132,7 +132,7 @@ impl Engine {
     }
 
     /// Counts a write that exceeds one of the lab's limits, and tells the ledger that a task may be missing.
-    pub(crate) fn drop_write(&self, why: &str) {
+    pub(crate) fn record_write_over_limit(&self, why: &str) {
         let mut state = self.lock();
         state.current.diagnostics.invalid.add(1, &mask_text(why));
         if let Some(ledger) = state.ledger() {
@@ -141,8 +141,8 @@ impl Engine {
     }
 
     /// Lists a request for a charge that the mock refused. If it was invalid, the next call may be its correction.
-    pub(crate) fn refuse_write(&self, error: &ApiError) {
-        self.note_refused(&error.message);
+    pub(crate) fn record_refused_write(&self, error: &ApiError) {
+        self.record_invalid_request(&error.message);
         let is_over_limit =
             matches!(error.status, StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE);
         match self.lock().ledger() {

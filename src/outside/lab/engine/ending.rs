@@ -13,7 +13,7 @@ use retryscope_core::model::{SimDuration, Time};
 
 use super::Engine;
 use super::state::State;
-use super::upstream::{LAND_TIMEOUT, LONG_QUIET};
+use super::upstream::{IN_FLIGHT_TIMEOUT, LONG_QUIET};
 use crate::count::settle_limit;
 
 /// How long the upstream may take to respond and be counted after the user has asked to exit.
@@ -32,7 +32,7 @@ impl Engine {
     }
 
     /// Waits until everything in flight has landed, without ending the run. Returns the run's time before that.
-    pub(in crate::lab) fn land(&self) -> Duration {
+    pub(in crate::lab) fn wait_for_requests_in_flight(&self) -> Duration {
         let elapsed = Duration::from_millis(self.lock().now().as_ms());
         self.drain(self.run());
         elapsed
@@ -72,7 +72,7 @@ impl Engine {
     fn final_count_timeout(&self) -> Duration {
         let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.lag);
         let quiet_period_max = self.options().settle.unwrap_or(LONG_QUIET).max(lag * 2);
-        settle_limit(quiet_period_max) + LAND_TIMEOUT
+        settle_limit(quiet_period_max) + IN_FLIGHT_TIMEOUT
     }
 
     /// Lands and counts what is in flight. Returns the time up to which remaining events may be fast-forwarded, or

@@ -23,7 +23,7 @@ pub(in crate::lab) use self::warnings::{NEVER_RETRIED, TRY_RESET};
 use self::warnings::{REPEAT_EXPECTED, hidden_duplicate_warning, ledger_warnings, untested_warning};
 use super::at_most_once::Violation;
 use super::attempts::Attempts;
-use super::key::{KeyPlace, KeyPlaces};
+use super::key::{KeyPlace, KeyPlaces, Protocol};
 use super::reach::{Baseline, Shortfall};
 use super::repeats::{RepeatedEffect, Repeats};
 use super::retry::{PathChange, RetryBody};
@@ -60,9 +60,9 @@ pub(crate) struct Judgement {
 
     // What the run has tested.
     /// A description of each task that no fault touched. Empty if no fault was configured.
-    pub untested: Vec<String>,
+    pub untested_tasks: Vec<String>,
     /// A description of each task whose route never changed the count.
-    pub uncounted: Vec<String>,
+    pub uncounted_tasks: Vec<String>,
     /// Why the run tested less than its fault promises, for example because the fault only hit a login.
     pub shortfall: Option<Shortfall>,
     /// If this run had no fault, what it shows about the client, such as which requests write.
@@ -72,15 +72,15 @@ pub(crate) struct Judgement {
     /// Whether any request passed through because it did not match `--match`.
     pub has_unmatched_request: bool,
     /// Whether requests of several kinds, such as `POST /login` and `POST /orders`, were all taken for writes.
-    pub has_several_kinds: bool,
+    pub has_several_request_kinds: bool,
     /// How long the lab's counting held up a request whose client then gave up.
     pub count_delay: Option<Duration>,
     /// The count, if it seems to be stuck at the size of a page, as when `--count` reads a list that shows 100 rows at
     /// most.
-    pub full_page: Option<u64>,
+    pub count_stuck_at_page_size: Option<u64>,
 
     // What the client sent.
-    pub is_mcp: bool,
+    pub protocol: Protocol,
     pub has_resent_task: bool,
     /// Whether any request repeated a task or followed a failure.
     pub may_have_retry: bool,
@@ -156,7 +156,7 @@ impl Judgement {
     }
 
     fn drop_untested_warning(&mut self, setup: &Setup, options: &Options) {
-        let untested = untested_warning(&self.untested, setup, options);
+        let untested = untested_warning(&self.untested_tasks, setup, options);
         self.warnings.retain(|warning| Some(warning) != untested.as_ref());
     }
 }
@@ -224,19 +224,21 @@ impl State {
     /// Adds what the ledger does not know: how the fault and the lab itself behaved.
     fn with_lab_facts(&self, mut judgement: Judgement, options: &Options) -> Judgement {
         // What the client sent.
-        judgement.is_mcp = self.current.has_tool_call;
+        judgement.protocol = if self.current.has_tool_call { Protocol::Mcp } else { Protocol::Http };
         judgement.retry_body = self.current.attempts.retry_body(&judgement, &self.live);
         judgement.has_path_change = self.current.attempts.path_change.is_some();
         judgement.has_skipped_write = self.has_skipped_write();
         judgement.has_unmatched_request = self.has_unmatched_request();
-        judgement.has_several_kinds = !judgement.has_unrecognised_retry() && self.current.undeclared_kinds.len() > 1;
+        judgement.has_several_request_kinds =
+            !judgement.has_unrecognised_retry() && self.current.undeclared_kinds.len() > 1;
 
         // How the client ended.
         let is_last = |call: u32| call as usize == self.live.calls();
         judgement.has_ended_with_error = self.current.last_error_call.is_some_and(is_last);
         judgement.has_ended_within_latency = self.current.abandoned_within_latency.is_some_and(is_last);
-        judgement.has_stopped_at_injected_error =
-            !judgement.is_mcp && !judgement.has_unrecognised_retry() && self.stopped_at_injected_error();
+        judgement.has_stopped_at_injected_error = judgement.protocol == Protocol::Http
+            && !judgement.has_unrecognised_retry()
+            && self.stopped_at_injected_error();
         judgement.count_delay = self.current.diagnostics.count_delay;
 
         // What the run has tested.
@@ -271,11 +273,10 @@ impl State {
         judgement.key_places = self.current.key_places.clone();
         judgement.repeated_ids.clone_from(&self.current.attempts.repeated_ids);
         judgement.key_refusal = self.current.key_refusal;
-        judgement.warnings.extend(judgement.key_places.misplacement(judgement.is_mcp));
+        judgement.warnings.extend(judgement.key_places.misplacement(judgement.protocol));
         judgement.warnings.extend(self.unused_key_option_warning(options));
         if options.any_path.is_some() && self.live.replays() > 0 {
-            let is_mcp = false;
-            let places = judgement.key_places.describe(is_mcp).join(" and ");
+            let places = judgement.key_places.describe(Protocol::Http).join(" and ");
             judgement.warnings.push(format!(
                 "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
             ));
@@ -335,20 +336,20 @@ impl Evidence {
             may_have_retry: self.ledger.may_have_retry(),
             has_abandoned_task: self.ledger.has_abandoned_task(),
             has_stuck_key: self.ledger.has_stuck_key(),
-            full_page: self.ledger.full_page(),
+            count_stuck_at_page_size: self.ledger.count_stuck_at_page_size(),
 
             // These are filled in below.
             warnings: Vec::new(),
-            untested: Vec::new(),
-            uncounted: Vec::new(),
+            untested_tasks: Vec::new(),
+            uncounted_tasks: Vec::new(),
 
             // `State::with_lab_facts` fills in the rest.
-            is_mcp: false,
+            protocol: Protocol::Http,
             shortfall: None,
             violation: None,
             has_unmatched_request: false,
             count_delay: None,
-            has_several_kinds: false,
+            has_several_request_kinds: false,
             has_ended_with_error: false,
             has_ended_within_latency: false,
             repeated_ids: Vec::new(),
@@ -372,8 +373,8 @@ impl Evidence {
         let mut uncounted = judgement.assessment.uncounted.clone();
         uncounted.retain(|call| !listed.contains(call));
 
-        judgement.untested = describe_calls(live, &untested);
-        judgement.uncounted = describe_calls(live, &uncounted);
+        judgement.untested_tasks = describe_calls(live, &untested);
+        judgement.uncounted_tasks = describe_calls(live, &uncounted);
         judgement.warnings = ledger_warnings(&judgement, live, setup, options);
         judgement
     }

@@ -20,7 +20,7 @@ use std::borrow::Cow;
 use retryscope_core::model::Contract;
 
 pub(super) use self::candidates::CandidateIds;
-pub(crate) use self::places::{KeyPlace, KeyPlaces};
+pub(crate) use self::places::{KeyPlace, KeyPlaces, Protocol};
 pub(crate) use self::sources::KeySources;
 pub(crate) use self::vendors::{STANDARD_HEADER, VendorRule};
 use crate::evidence::{fields, words};
@@ -58,8 +58,14 @@ enum Matching {
 pub(crate) struct FoundKey {
     pub value: String,
     pub place: KeyPlace,
-    /// The right place, if the key is misplaced.
-    pub belongs_in: Option<KeyPlace>,
+    placement: Placement,
+}
+
+/// Whether a key is where the service reads it.
+#[derive(Clone, Debug)]
+enum Placement {
+    Counted,
+    Misplaced { belongs_in: KeyPlace },
 }
 
 impl KeyRule {
@@ -113,22 +119,29 @@ impl KeyRule {
         let read_named_places = |matching| self.places.iter().find_map(|place| request.read(place, matching));
         if self.matching == Matching::LastResort {
             let (place, value) = request.read_usual_places().or_else(|| read_named_places(self.matching))?;
-            return Some(FoundKey { value, place, belongs_in: None });
+            return Some(FoundKey { value, place, placement: Placement::Counted });
         }
         if let Some((place, value)) = read_named_places(self.matching) {
-            return Some(FoundKey { value, place, belongs_in: None });
+            return Some(FoundKey { value, place, placement: Placement::Counted });
         }
 
         // A key anywhere else is misplaced, unless the rule names no place.
         let (place, value) = read_named_places(Matching::AnyDepth).or_else(|| request.read_usual_places())?;
-        Some(FoundKey { value, place, belongs_in: self.places.first().cloned() })
+        let placement = match self.places.first() {
+            Some(right_place) => Placement::Misplaced { belongs_in: right_place.clone() },
+            None => Placement::Counted,
+        };
+        Some(FoundKey { value, place, placement })
     }
 }
 
 impl FoundKey {
-    /// Its value, unless it is misplaced.
-    pub(crate) fn counted_value(&self) -> Option<&str> {
-        self.belongs_in.is_none().then_some(&self.value)
+    pub(crate) const fn is_misplaced(&self) -> bool {
+        matches!(self.placement, Placement::Misplaced { .. })
+    }
+
+    pub(crate) fn value_unless_misplaced(&self) -> Option<&str> {
+        if self.is_misplaced() { None } else { Some(&self.value) }
     }
 }
 
@@ -136,6 +149,6 @@ impl FoundKey {
 fn names_only_task(name: &str) -> bool {
     let words = words::split(name);
     // The noun of `customer_order_id` is `order`. In `name` alone, it is `name` itself.
-    let noun = words.iter().rfind(|word| !words::lists(IDENTIFIER_WORDS, word)).or(words.last());
-    fields::identifies_caller(name) || noun.is_some_and(|noun| words::lists(TASK_NOUNS, noun))
+    let noun = words.iter().rfind(|word| !words::list_contains(IDENTIFIER_WORDS, word)).or(words.last());
+    fields::identifies_caller(name) || noun.is_some_and(|noun| words::list_contains(TASK_NOUNS, noun))
 }

@@ -13,7 +13,7 @@ use retryscope_core::model::task::Args;
 use retryscope_core::sim::live::{ARGS_BYTES_MAX, Charge, Full};
 use serde_json::Value;
 
-use super::call::Call;
+use super::call::{Call, KeyKind};
 use crate::evidence::Fingerprint;
 use crate::evidence::secrets::Masker;
 use crate::http::key::truncate_key;
@@ -37,16 +37,16 @@ impl Secrets {
         // Attempts with one key must be masked alike, even if a value becomes known as a secret between two of them.
         // Otherwise the mock would take an identical retry for a changed request.
         let key_fingerprint = call.key.as_ref().map(Fingerprint::of);
-        let has_secret = self.masker.mask_next(key_fingerprint, |visitor| {
+        let has_secret = self.masker.mask_and_remember(key_fingerprint, |visitor| {
             match &mut call.key {
                 // With `--key Authorization`, the whole key is a secret. In any other key, only known secrets are.
-                Some(key) if call.is_key_secret => visitor.secret(key),
-                Some(key) => visitor.key(key),
+                Some(key) if call.key_kind == KeyKind::SecretTaskName => visitor.mask_whole(key),
+                Some(key) => visitor.mask_idempotency_key(key),
                 None => {}
             }
-            visitor.value(&mut args);
+            visitor.mask_json(&mut args);
             // The trace has no headers, but the arguments may repeat a credential from one.
-            call.credentials.iter().for_each(|credential| visitor.hidden_credential(credential));
+            call.credentials.iter().for_each(|credential| visitor.collect_header_credential(credential));
         });
         if has_secret {
             call.key = call.key.as_deref().map(truncate_key);
@@ -60,7 +60,7 @@ impl Secrets {
             return Ok(());
         }
         let mut args = call.args.to_value();
-        let has_secret = self.masker.mask(|visitor| visitor.value(&mut args));
+        let has_secret = self.masker.mask(|visitor| visitor.mask_json(&mut args));
         if !has_secret {
             return Ok(());
         }

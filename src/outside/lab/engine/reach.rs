@@ -142,7 +142,7 @@ impl State {
         };
 
         let ledger = &self.evidence.as_ref()?.ledger;
-        let has_hit_only_reads = live.faulted_calls().all(|call| ledger.is_empty_success(call as usize - 1));
+        let has_hit_only_reads = live.faulted_calls().all(|call| ledger.succeeded_without_effect(call as usize - 1));
         // For example, the fault hit a login, whose retry succeeded, and the client then failed without any effect. Any
         // other failure is the fault's doing, and has a verdict of its own.
         let stopped_before_write = has_hit_only_reads && assessment.effective == 0 && self.has_client_failed();

@@ -13,7 +13,7 @@ use retryscope_core::model::fault::RequestDelivery;
 use retryscope_core::sim::live::{Entry, Live};
 use retryscope_core::trace::Verdict;
 
-use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, Names};
+use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, NameComparison};
 
 /// Two effects of one task that come from separate deliveries.
 #[derive(Clone, Debug)]
@@ -22,7 +22,7 @@ pub(crate) struct RepeatedEffect {
     pub second: Entry,
     /// Whether the two values of the `--key` field are the same. `None` unless both requests have that field, and no
     /// idempotency key.
-    pub names: Option<Names>,
+    pub names: Option<NameComparison>,
     pub has_same_caller: bool,
 }
 

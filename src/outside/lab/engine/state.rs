@@ -29,7 +29,7 @@ use super::upstream::{Forwarded, LONG_QUIET, UpstreamLink};
 use super::{CallError, CallHooks, ChargeResponse, Dispatch, EVENTS_KEPT, LookupResponse, Setup, Ticket};
 use crate::evidence::{Counting, Expectation, Fingerprint, Ledger};
 use crate::http::broken::Breaker;
-use crate::lab::config::faults::{Substitute, substitute, with_overlapping_copies};
+use crate::lab::config::faults::{LostResponseSubstitute, substitute, with_overlapping_copies};
 use crate::lab::config::options::Options;
 
 /// The settings and counters that last from run to run, and the current run in `live`, `evidence` and `current`.
@@ -53,7 +53,7 @@ pub(super) struct State {
     /// Whether the user has asked the program to exit.
     pub is_interrupted: bool,
     /// What replaces a lost response, such as a gateway's 502, in the latest fault that was added while the lab ran.
-    pub armed_substitute: Option<Substitute>,
+    pub armed_substitute: Option<LostResponseSubstitute>,
     /// `--expect`, with which every run starts.
     stated_effects: Option<NonZeroU32>,
     /// Whether the mock takes every path.
@@ -127,7 +127,7 @@ struct Waiter {
     hooks: CallHooks,
     sent_at: Time,
     /// What replaces its response, if that is lost.
-    substitute: Option<Substitute>,
+    substitute: Option<LostResponseSubstitute>,
     /// Cuts the response's body short, for `broken-response`. `None` unless the response is the body of an HTTP
     /// request's own reply.
     breaker: Option<Breaker>,
@@ -207,7 +207,7 @@ impl State {
 
         // With `--expect 2`, suppose that task A's reworded retry took effect, and was shown as a second task. The
         // third effect is then task B's first, and must not be marked as the duplicate.
-        let may_blame_other_task = tasks > 1 && ledger.has_earlier_repeat();
+        let may_blame_other_task = tasks > 1 && ledger.last_changed_retry_duplicated();
         if is_counted && !may_blame_other_task { Some(tasks) } else { None }
     }
 
@@ -243,7 +243,7 @@ impl State {
     }
 
     /// What the next call gets if its response is lost.
-    pub(super) fn next_substitute(&self) -> Option<Substitute> {
+    pub(super) fn next_substitute(&self) -> Option<LostResponseSubstitute> {
         if self.live.is_armed() { self.armed_substitute } else { substitute(&self.setup.scenario.fault) }
     }
 
@@ -290,13 +290,13 @@ impl State {
         }
 
         // Send the call into the simulator.
-        if let Some(UrlWrite::Resource(write)) = call.write {
+        if let Some(UrlWrite::Resource(write)) = call.url_write {
             declare_next_write(&mut self.live, write);
         }
         let wants_progress = waiter.hooks.in_hand.is_some();
         let number = self.live.request(AgentId::default(), key, call.args, wants_progress)?;
         self.current.attempts.assign_call(number as usize - 1);
-        if let Some(UrlWrite::PutWithQuery(request)) = call.write {
+        if let Some(UrlWrite::PutWithQuery(request)) = call.url_write {
             self.current.puts_with_query.insert(number, request);
         }
 

@@ -15,9 +15,9 @@ use super::{Engine, Setup};
 #[derive(Clone, Default)]
 pub(in crate::lab) struct Suite {
     /// The setup from the command line, which a reset restores. `None` until the API is used.
-    pub original: Option<Arc<Setup>>,
+    pub original_setup: Option<Arc<Setup>>,
     /// The state of the run when its result was last read.
-    pub read_at: Option<Position>,
+    pub result_read_at: Option<Position>,
     /// Whether any earlier run had a request or was read.
     pub has_tested: bool,
     /// The first failure among the runs whose result no test has read.
@@ -28,6 +28,13 @@ pub(in crate::lab) struct Suite {
     pub overlap: Overlap,
     /// Whether the test command exited with status 0, once it has exited.
     pub command_succeeded: Option<bool>,
+}
+
+impl Suite {
+    /// Whether the control API has been used.
+    pub(in crate::lab) const fn is_active(&self) -> bool {
+        self.original_setup.is_some()
+    }
 }
 
 /// How far the lab has got: the number of the run, and how many write requests that run has had.

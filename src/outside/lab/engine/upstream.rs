@@ -18,7 +18,7 @@ use super::{Engine, Ticket};
 use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Response};
 
 /// How long an HTTP upstream may take to respond once the run is ending.
-pub(crate) const LAND_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const IN_FLIGHT_TIMEOUT: Duration = Duration::from_secs(30);
 /// Without `--settle`, how long the count must stay unchanged if a request may still take effect.
 const DEFAULT_QUIET: Duration = Duration::from_secs(2);
 /// The same if the service may still be working on a request that timed out or got no response.
@@ -168,7 +168,7 @@ impl State {
         for effect in effects {
             let Dispatch { call, request, .. } = self.current.deliveries[effect.delivery].dispatch;
             // A further item of a bulk request must not be shown as a duplicate.
-            if effect.is_item {
+            if effect.is_bulk_item {
                 self.live.commit_upstream_item(request, call);
             } else {
                 self.live.commit_upstream(request, call, effect.is_earlier);

@@ -9,7 +9,7 @@ use crate::lab::config::mcp::Errors;
 use crate::lab::engine::Engine;
 use crate::mcp::rpc::{self, ErrorCode};
 
-pub(in crate::lab) fn failure(id: &Value, error: &ApiError, style: Errors) -> Value {
+pub(in crate::lab) fn failed_call_response(id: &Value, error: &ApiError, style: Errors) -> Value {
     match style {
         Errors::Result => rpc::tool_error(id, &error.message),
         Errors::Protocol => rpc::error(ErrorCode::Internal, id, &error.message),

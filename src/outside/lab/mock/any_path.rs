@@ -14,9 +14,9 @@ use serde_json::json;
 
 use crate::http::buffer::RequestBuffer;
 use crate::http::{ApiError, BufferedResponse, Reply, closing, encoding, into_reply, reset};
-use crate::lab::engine::call::{Call, validate_key};
+use crate::lab::engine::call::{Call, KeyKind, validate_key};
 use crate::lab::engine::key::{KeyRule, VendorRule};
-use crate::lab::engine::{Attempt, CallHooks, Engine, UrlWrite};
+use crate::lab::engine::{Attempt, CallEnd, CallHooks, Engine, UrlWrite};
 use crate::lab::error_format::{ErrorFormat, mark_replayed, with_guessed_type};
 
 #[derive(Clone, Debug)]
@@ -44,8 +44,8 @@ impl AnyPath {
         let (body, buffer_space) = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok(read) => read,
             Err(error) => {
-                self.engine.drop_write(&error.message);
-                return Ok(into_reply(closing(ErrorFormat::Problem.error(&error))));
+                self.engine.record_write_over_limit(&error.message);
+                return Ok(into_reply(closing(ErrorFormat::Problem.response(&error))));
             }
         };
 
@@ -55,8 +55,8 @@ impl AnyPath {
         if let Some(vendor) = VendorRule::of(&self.engine.setup().scenario.contract)
             && let Err(error) = validate_key(head, &body, vendor)
         {
-            self.engine.refuse_write(&error);
-            return Ok(into_reply(ErrorFormat::Problem.error(&error)));
+            self.engine.record_refused_write(&error);
+            return Ok(into_reply(ErrorFormat::Problem.response(&error)));
         }
         drop((body, buffer_space));
 
@@ -66,15 +66,15 @@ impl AnyPath {
     async fn submit(&self, call: Call) -> io::Result<Reply> {
         let injected = |error: ApiError| ErrorFormat::Problem.injected_error(&error, self.engine.options());
         let response = match self.engine.submit(call, CallHooks::default()).await {
-            Ok(Some((trace::Response::Success { charge, replayed }, _))) => {
+            Ok(CallEnd::Responded { response: trace::Response::Success { charge, replayed }, .. }) => {
                 let mut response = self.success(charge);
                 if replayed {
                     mark_replayed(&mut response);
                 }
                 response
             }
-            Ok(Some((failure, _))) => injected(ApiError::from_service(failure)),
-            Ok(None) => return Err(reset()),
+            Ok(CallEnd::Responded { response: failure, .. }) => injected(ApiError::from_service(failure)),
+            Ok(CallEnd::ResetConnection) => return Err(reset()),
             Err(error) => injected(error.into()),
         };
         Ok(into_reply(response))
@@ -108,10 +108,10 @@ impl AnyPath {
         let rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.key.as_deref(), &rule);
         call.identity = call.identity.with_declared_write(has_match_option);
-        call.write = Some(UrlWrite::of(head, body));
+        call.url_write = Some(UrlWrite::of(head, body));
         // With `--key order_id`, `call.key` may hold an order id instead of an idempotency key. The vendor does not
         // deduplicate by order id, so the mock must not either.
-        if call.is_key_a_name {
+        if call.key_kind != KeyKind::Idempotency {
             call.key = None;
         }
         Some(call)

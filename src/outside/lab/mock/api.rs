@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::identity::{Payer, charge_call};
 use crate::http::ApiError;
-use crate::lab::engine::{CallHooks, Engine, LookupResponse, charge_id};
+use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, charge_id};
 
 /// An operation of the mock API.
 #[derive(Debug)]
@@ -45,11 +45,11 @@ impl ApiRequest {
             Self::Charge { key, args } => {
                 let call = charge_call(engine, headers, &Payer::from_args(&args), key, args);
                 match engine.submit(call, hooks).await {
-                    Ok(Some((Response::Success { replayed, .. }, charge))) => {
+                    Ok(CallEnd::Responded { response: Response::Success { replayed, .. }, charge }) => {
                         Some(Ok(ApiResponse::Made(charge, replayed)))
                     }
-                    Ok(Some((failure, _))) => Some(Err(ApiError::from_service(failure))),
-                    Ok(None) => None,
+                    Ok(CallEnd::Responded { response: failure, .. }) => Some(Err(ApiError::from_service(failure))),
+                    Ok(CallEnd::ResetConnection) => None,
                     Err(error) => Some(Err(error.into())),
                 }
             }
@@ -116,8 +116,8 @@ pub(super) fn record_rejected_post(engine: &Engine, method: &Method, error: &Api
         return;
     }
     match purpose {
-        Purpose::Charge => engine.refuse_write(error),
-        Purpose::Other => engine.note_refused(&error.message),
+        Purpose::Charge => engine.record_refused_write(error),
+        Purpose::Other => engine.record_invalid_request(&error.message),
     }
 }
 

@@ -12,8 +12,8 @@ use retryscope_core::trace::Response;
 use serde_json::Value;
 
 use crate::evidence::{Identity, fields, payload};
-use crate::lab::engine::call::Call;
-use crate::lab::engine::{CallError, CallHooks, CallResult, ChargeResponse, Engine};
+use crate::lab::engine::call::{Call, KeyKind};
+use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeResponse, Engine};
 
 /// Card tokens are single-use, so a retry has a new one and they identify no task.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
@@ -53,12 +53,11 @@ pub(super) fn charge_call(
         key,
         args,
         identity,
-        is_key_a_name: false,
-        is_key_secret: false,
+        key_kind: KeyKind::Idempotency,
         found_key: None,
-        action: None,
+        procedure: None,
         credentials: Vec::new(),
-        write: None,
+        url_write: None,
     }
 }
 
@@ -93,9 +92,11 @@ impl Engine {
     /// Requests a charge and waits for the response. Dropping the future records a client disconnect.
     pub async fn charge(&self, key: Option<&str>, args: Args, hooks: CallHooks) -> CallResult<ChargeResponse> {
         let call = charge_call(self, &HeaderMap::new(), &Payer::from_args(&args), key.map(str::to_owned), args);
-        self.submit(call, hooks).await.or_else(|error| match error {
-            CallError::Full(full) => Err(full),
-            CallError::Gateway(_) => Ok(Some((Response::Error { replayed: false }, None))),
-        })
+        match self.submit(call, hooks).await {
+            Ok(CallEnd::Responded { response, charge }) => Ok(Some((response, charge))),
+            Ok(CallEnd::ResetConnection) => Ok(None),
+            Err(CallError::Full(full)) => Err(full),
+            Err(CallError::Gateway(_)) => Ok(Some((Response::Error { replayed: false }, None))),
+        }
     }
 }

@@ -11,11 +11,11 @@ use crate::lab::engine::key::{FoundKey, KeySources, VendorRule};
 /// Reads the `Idempotency-Key` header, quoted as in the IETF draft or bare as at Stripe.
 pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
     let key = find_valid(VendorRule::standard(), KeySources { headers, payload: &Value::Null, query: &Value::Null })?;
-    Ok(key.as_ref().and_then(FoundKey::counted_value).map(str::to_owned))
+    Ok(key.as_ref().and_then(FoundKey::value_unless_misplaced).map(str::to_owned))
 }
 
 /// Finds the idempotency key by the rules of the contract's vendor, and removes that vendor's key fields from `body`. A
-/// key in a place that the vendor does not read is returned too, but has no [`FoundKey::counted_value`].
+/// key in a place that the vendor does not read is returned too, but has no [`FoundKey::value_unless_misplaced`].
 pub(super) fn take_key(
     contract: &Contract,
     request: &BufferedRequest,

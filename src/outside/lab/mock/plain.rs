@@ -34,7 +34,7 @@ pub(super) async fn handle(engine: &Engine, request: &BufferedRequest) -> Option
             Err(error)
         }
     };
-    Some(result.map_or_else(|error| ErrorFormat::Problem.error(&error), |result| success(&result)))
+    Some(result.map_or_else(|error| ErrorFormat::Problem.response(&error), |result| success(&result)))
 }
 
 fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
@@ -64,13 +64,12 @@ fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest
     let mut fields = parse_arguments(request)?.map().clone();
     let contract = &engine.setup().scenario.contract;
     let found_key = take_key(contract, request, &mut fields)?;
-    let key = found_key.as_ref().and_then(FoundKey::counted_value).map(str::to_owned);
+    let key = found_key.as_ref().and_then(FoundKey::value_unless_misplaced).map(str::to_owned);
 
     if let Some(found_key) = found_key {
         // The report says where a misplaced key belongs, which would be bad advice if the API takes no keys.
-        let is_misplaced = found_key.belongs_in.is_some();
         let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
-        if takes_keys || !is_misplaced {
+        if takes_keys || !found_key.is_misplaced() {
             engine.record_key(found_key);
         }
     }

@@ -101,7 +101,7 @@ impl Stripe {
 
         // Stripe's SDKs send the standard header, so it counts under every contract.
         let found_key = take_key(contract, request, &mut params.fields)?;
-        let contract_key = found_key.and_then(|key| key.counted_value().map(str::to_owned));
+        let contract_key = found_key.and_then(|key| key.value_unless_misplaced().map(str::to_owned));
         let header_key = idempotency_key(headers)?;
         let key = contract_key.or(header_key).map(|key| caller.scoped_key(key));
         caller.add_account_to(&mut params);

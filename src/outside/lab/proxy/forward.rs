@@ -156,5 +156,7 @@ pub(super) fn failure_reply(head: &Parts, error: &ClientError) -> io::Result<Rep
     if *error == ClientError::NoResponse {
         return Err(reset());
     }
-    Ok(into_reply(ErrorFormat::of(head.uri.path()).error(&ApiError::other(StatusCode::BAD_GATEWAY, error.to_string()))))
+    Ok(into_reply(
+        ErrorFormat::for_path(head.uri.path()).response(&ApiError::other(StatusCode::BAD_GATEWAY, error.to_string())),
+    ))
 }

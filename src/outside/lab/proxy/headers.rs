@@ -121,7 +121,7 @@ pub(super) fn for_client<B>(upstream: &Uri, request: &Parts, response: &mut Resp
 fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String> {
     let upstream_scheme = upstream.scheme_str()?;
     let upstream_authority = upstream.authority()?.as_str();
-    let (scheme, authority, target_path) = reference::split(target);
+    let reference::UrlParts { scheme, authority, path_and_query: target_path } = reference::split(target);
 
     let default_port = if upstream_scheme == "https" { ":443" } else { ":80" };
     let is_same_scheme = scheme.is_empty() || scheme.eq_ignore_ascii_case(upstream_scheme);

@@ -20,7 +20,7 @@ use crate::http::client::ClientError;
 use crate::http::{ApiError, Reply, into_reply, reset};
 use crate::lab::engine::call::Call;
 use crate::lab::engine::key::KeyRule;
-use crate::lab::engine::{CallHooks, Dispatch};
+use crate::lab::engine::{CallEnd, CallHooks, Dispatch};
 use crate::lab::error_format::ErrorFormat;
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
@@ -39,7 +39,7 @@ impl HttpProxy {
         request: HeldRequest,
         is_declared_write: bool,
     ) -> io::Result<Reply> {
-        let format = ErrorFormat::of(request.head.uri.path());
+        let format = ErrorFormat::for_path(request.head.uri.path());
         let engine = &self.forwarder.engine;
         let key_name = engine.options().key.as_deref();
         let mut call = Call::http(&request.head, &request.body, key_name, &KeyRule::for_service(key_name));
@@ -53,12 +53,12 @@ impl HttpProxy {
         connection.complete();
 
         let error = match result {
-            Ok(Some((simulated_response, _))) => match upstream_replies.try_recv() {
+            Ok(CallEnd::Responded { response: simulated_response, .. }) => match upstream_replies.try_recv() {
                 Ok(upstream_reply) => return upstream_reply,
                 // A fault has replaced the service's reply with an error.
                 Err(_) => ApiError::from_service(simulated_response),
             },
-            Ok(None) => return Err(reset()),
+            Ok(CallEnd::ResetConnection) => return Err(reset()),
             Err(error) => error.into(),
         };
         Ok(into_reply(format.injected_error(&error, engine.options())))

@@ -34,8 +34,8 @@ use crate::evidence::{self, Fingerprint, Outcome, payload};
 use crate::http::ApiError;
 use crate::http::key::truncate_key;
 use crate::lab::engine::call::Call;
-use crate::lab::engine::{CallHooks, Engine, Ticket};
-use crate::lab::error_format::mcp::failure;
+use crate::lab::engine::{CallEnd, CallHooks, Engine, Ticket};
+use crate::lab::error_format::mcp::failed_call_response;
 use crate::mcp::message::Message;
 use crate::mcp::pending;
 
@@ -126,8 +126,7 @@ impl Interceptor {
         let hooks = self.delivery_hooks(Arc::clone(&tracked), request.id().clone(), send_with_id, responses);
 
         let key_name = self.engine.options().key.as_deref();
-        let mut call =
-            Call::upstream(request.tool().unwrap_or_default(), "arguments", request.arguments(), headers, key_name);
+        let mut call = Call::mcp_tool(request.tool().unwrap_or_default(), request.arguments(), headers, key_name);
         apply_meta_key(request, &mut call, key_name);
 
         let run_at_start = self.engine.run();
@@ -138,15 +137,15 @@ impl Interceptor {
         };
 
         match result {
-            Ok(Some((simulated_response, _))) => match server_responses.try_recv() {
+            Ok(CallEnd::Responded { response: simulated_response, .. }) => match server_responses.try_recv() {
                 Ok(Some(response)) => Interception::Response(response),
                 Ok(None) => Interception::Error(no_response()),
                 // The channel is empty, because a fault has replaced the server's response with an error.
                 Err(_) => Interception::Error(ApiError::from_service(simulated_response)),
             },
             // The engine ended the call without a response, either by a fault or because a new run began.
-            Ok(None) if self.engine.run() == run_at_start => Interception::Lost,
-            Ok(None) => Interception::Abandoned,
+            Ok(CallEnd::ResetConnection) if self.engine.run() == run_at_start => Interception::Lost,
+            Ok(CallEnd::ResetConnection) => Interception::Abandoned,
             Err(error) => Interception::Error(error.into()),
         }
     }
@@ -243,7 +242,7 @@ impl Interceptor {
 
     /// The JSON-RPC response that reports an error in the style of `--errors`.
     fn error_response(&self, request: &Message, error: &ApiError) -> Value {
-        failure(request.id(), error, self.engine.setup().errors)
+        failed_call_response(request.id(), error, self.engine.setup().errors)
     }
 }
 

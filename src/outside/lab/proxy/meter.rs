@@ -14,7 +14,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::count::{CountError, Counter, POLL_INTERVAL, settle_limit};
 use crate::evidence::{Counting, Ledger, Response};
-use crate::lab::engine::{CountRequest, Dispatch, Engine, LAND_TIMEOUT};
+use crate::lab::engine::{CountRequest, Dispatch, Engine, IN_FLIGHT_TIMEOUT};
 
 /// The maximum number of write requests that the upstream handles concurrently.
 const CONCURRENCY_MAX: u32 = 256;
@@ -92,7 +92,7 @@ impl Meter {
     }
 
     /// Waits until the engine asks for a final count, and takes it. Returns false if the engine can never ask again.
-    pub(crate) async fn count_at_end(&self) -> bool {
+    pub(crate) async fn serve_next_count_request(&self) -> bool {
         let Some(done) = self.count_requests.lock().await.recv().await else { return false };
         let run = self.engine.run();
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
@@ -110,7 +110,7 @@ impl Meter {
             return;
         }
         // Every slot is free once the previous run's requests have finished.
-        if timeout(LAND_TIMEOUT, self.delivery_slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
+        if timeout(IN_FLIGHT_TIMEOUT, self.delivery_slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
             self.engine.warn_unknown(PREVIOUS_RUN_BUSY);
         }
         let started = Instant::now();

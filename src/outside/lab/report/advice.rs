@@ -23,6 +23,7 @@ pub(super) use self::context::Context;
 use self::context::Service;
 use super::problem::Problem;
 use crate::evidence::Doubt;
+use crate::lab::engine::key::Protocol;
 use crate::lab::engine::{DefectKind, Shortfall, Violation};
 use crate::report::markdown::cell;
 
@@ -93,7 +94,7 @@ impl Problem {
             Fix::Service(steps) => paragraphs.extend([steps, SEE_SERVICE_EXAMPLE.to_owned()]),
             Fix::Other(steps) => paragraphs.push(steps),
         }
-        if context.is_mcp && self.could_guard_help() {
+        if context.protocol == Protocol::Mcp && self.could_guard_help() {
             paragraphs.push(USE_GUARD.to_owned());
         }
         Advice {

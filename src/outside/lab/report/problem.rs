@@ -25,7 +25,7 @@ use retryscope_core::trace::{OutcomeKind, Refusal, Verdict};
 
 use super::result::{KeyUse, LabResult};
 use super::summary::RunSummary;
-use crate::evidence::{Doubt, Names, Remark};
+use crate::evidence::{Doubt, NameComparison, Remark};
 use crate::lab::config::options::Options;
 use crate::lab::engine::{DefectKind, Judgement, RepeatedEffect, Shortfall, Violation};
 
@@ -185,7 +185,7 @@ impl Problem {
         let doubts_only_count =
             summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
         let may_lack_effect = matches!(result.verdict, None | Some(Verdict::Missing));
-        if judgement.full_page.is_some() && doubts_only_count && may_lack_effect {
+        if judgement.count_stuck_at_page_size.is_some() && doubts_only_count && may_lack_effect {
             return Some(Self::CountStuckAtPageSize);
         }
 
@@ -264,7 +264,7 @@ impl Problem {
     fn of_duplicate(judgement: &Judgement, live: &Live, options: &Options) -> Self {
         // Without a retry or a fault, the extra effect is probably a request such as `POST /login`.
         let has_repeat = judgement.has_resent_task || live.faulted_calls().next().is_some();
-        if judgement.has_several_kinds && !has_repeat {
+        if judgement.has_several_request_kinds && !has_repeat {
             return Self::SeveralRequestKinds;
         }
         if judgement.has_repeated_put_with_query {
@@ -276,7 +276,7 @@ impl Problem {
             None => Self::of_unattributed_duplicate(judgement, live),
         };
         let could_key_help = !matches!(problem, Self::KeylessApi | Self::ExtraEffects);
-        let is_key_misplaced = judgement.key_places.misplacement(judgement.is_mcp).is_some();
+        let is_key_misplaced = judgement.key_places.misplacement(judgement.protocol).is_some();
         if could_key_help && is_key_misplaced { Self::MisplacedKey } else { problem }
     }
 
@@ -296,10 +296,10 @@ impl Problem {
         // Task names are compared only if both requests have one, and no idempotency key.
         if let Some(task_names) = task_names {
             return match task_names {
-                Names::Different if judgement.may_have_retry => Self::NewTaskName,
-                Names::Different => Self::ExtraEffects,
-                Names::Same if were_simultaneous && !is_mock(live) => Self::KeyNotLocked,
-                Names::Same => Self::SameTaskName,
+                NameComparison::Different if judgement.may_have_retry => Self::NewTaskName,
+                NameComparison::Different => Self::ExtraEffects,
+                NameComparison::Same if were_simultaneous && !is_mock(live) => Self::KeyNotLocked,
+                NameComparison::Same => Self::SameTaskName,
             };
         }
 

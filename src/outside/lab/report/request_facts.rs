@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Serialize, Serializer};
 
+use crate::lab::engine::key::Protocol;
 use crate::lab::engine::{Judgement, RetryBody, RetryDefect};
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -20,10 +21,9 @@ pub(super) struct RequestFacts {
 
 impl RequestFacts {
     pub(super) fn of(judgement: &Judgement) -> Self {
-        let is_mcp_argument = false;
         Self {
-            key_places: judgement.key_places.describe(judgement.is_mcp),
-            repeated_ids: judgement.repeated_ids.iter().map(|place| place.describe(is_mcp_argument)).collect(),
+            key_places: judgement.key_places.describe(judgement.protocol),
+            repeated_ids: judgement.repeated_ids.iter().map(|place| place.describe(Protocol::Http)).collect(),
             retry_body: judgement.retry_body.clone(),
         }
     }

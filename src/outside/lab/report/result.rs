@@ -234,8 +234,8 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
         }
     }
 
-    // `SameAs` is the count of a fault-free run that failed, which does not show how many tasks the client has.
-    let is_count_inferred = matches!(judgement.expectation, None | Some(Expectation::SameAs(_)));
+    // `FailedFaultFree` does not show how many tasks the client has.
+    let is_count_inferred = matches!(judgement.expectation, None | Some(Expectation::FailedFaultFree(_)));
     if is_count_inferred && task_count(live, Some(judgement)) > 1 {
         let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
         if is_payment_mock && options.key.is_none() {

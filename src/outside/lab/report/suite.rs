@@ -26,9 +26,7 @@ impl SuiteResult {
     /// `None` unless the control API was used.
     pub(in crate::lab) fn of(engine: &Engine, current: &RunSummary) -> Option<Self> {
         let suite = engine.suite().clone();
-        // The first command of the control API sets `original`.
-        let has_used_control_api = suite.original.is_some();
-        if !has_used_control_api {
+        if !suite.is_active() {
             return None;
         }
 
@@ -58,7 +56,7 @@ impl SuiteResult {
 /// Whether the current run has had a write request since a test last read a result.
 pub(in crate::lab) fn is_unread(engine: &Engine) -> bool {
     let position = Position::of(engine);
-    position.calls > 0 && engine.suite().read_at != Some(position)
+    position.calls > 0 && engine.suite().result_read_at != Some(position)
 }
 
 pub(in crate::lab) fn unread_failure(engine: &Engine, summary: &RunSummary) -> Option<String> {

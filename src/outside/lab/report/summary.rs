@@ -120,7 +120,7 @@ impl ExpectedEffects {
             Expectation::Stated(effects) => Some(Self { effects, source: ExpectationSource::Stated }),
             Expectation::FaultFree(effects) => Some(Self { effects, source: ExpectationSource::FaultFreeRun }),
             // This count comes from a fault-free run that failed, so it does not show what the client intends.
-            Expectation::SameAs(_) => None,
+            Expectation::FailedFaultFree(_) => None,
         }
     }
 }
@@ -169,8 +169,8 @@ impl RunSummary {
         let Judgement { assessment, shortfall, .. } = &judgement;
         self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
         self.doubts = assessment.doubts.iter().copied().collect();
-        self.untested_tasks.clone_from(&judgement.untested);
-        self.uncounted_tasks.clone_from(&judgement.uncounted);
+        self.untested_tasks.clone_from(&judgement.untested_tasks);
+        self.uncounted_tasks.clone_from(&judgement.uncounted_tasks);
         self.expected_effects = judgement.expectation.and_then(ExpectedEffects::of);
         self.has_tested_nothing = shortfall.is_some_and(Shortfall::is_untested);
         self.delay_too_short = matches!(shortfall, Some(Shortfall::DelayOutlasted(_)));
@@ -193,7 +193,7 @@ impl RunSummary {
         // be either, so try both.
         let setup = engine.setup();
         let may_pass = self.failure(None).is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
-        let is_test_suite = engine.suite().original.is_some();
+        let is_test_suite = engine.suite().is_active();
         if judgement.lacks_fault_free_run && !is_test_suite && may_pass {
             self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
             let fallback_advice = Problem::Shortfall(Shortfall::FailsWithoutFault).advice(&context);
@@ -370,12 +370,16 @@ impl Engine {
         let LabResult { charges, verdict, cut_off, .. } = fault_free.result;
         let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.has_tested_nothing;
         // Only the count of a run that passed shows how many effects the client intends.
-        self.expect_by_default(if has_passed { Expectation::FaultFree(charges) } else { Expectation::SameAs(charges) });
+        self.expect_by_default(if has_passed {
+            Expectation::FaultFree(charges)
+        } else {
+            Expectation::FailedFaultFree(charges)
+        });
     }
 
     /// Waits until the service has handled everything in flight, and returns the result so far. The run continues.
     pub fn settle(&self) -> RunSummary {
-        let elapsed = self.land();
+        let elapsed = self.wait_for_requests_in_flight();
         let cut_off = false;
         RunSummary::new(self, LabResult::of(self, elapsed, cut_off))
     }

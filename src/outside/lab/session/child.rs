@@ -88,7 +88,7 @@ impl Child {
     pub(crate) fn end(self, kill_now: &AtomicBool) {
         let Self { mut process, output_ends, .. } = self;
         process.terminate();
-        process.wait_within(GRACE_PERIOD, kill_now);
+        process.wait_for_exit(GRACE_PERIOD, kill_now);
         drop(process);
         _ = output_ends.recv_timeout(OUTPUT_TIMEOUT);
     }

@@ -34,7 +34,7 @@ impl Runner<'_> {
         }
 
         let effects_to_await = 0;
-        self.observations.diagnosis = Some(self.close_trial(effects_to_await).await);
+        self.observations.diagnosis = Some(self.take_settled_trial(effects_to_await).await);
     }
 
     fn has_undiagnosed_duplicate(&self) -> bool {
@@ -74,7 +74,7 @@ impl Runner<'_> {
             self.send_batch(STAGGERED_STARTS.map(schedule).into()).await;
 
             let effects_to_await = 1;
-            let trial = self.close_trial(effects_to_await).await;
+            let trial = self.take_settled_trial(effects_to_await).await;
             self.observations.staggered.push(trial);
         }
     }

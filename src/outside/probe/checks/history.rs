@@ -68,7 +68,7 @@ impl<'a> Runner<'a> {
         for operation in used_operations.iter().map(|index| &operations[*index]) {
             let template = if self.changed_body_claimed_key(operation) { changed } else { original };
             self.retry(&template.request(operation)).await;
-            if !self.observations.is_answered(self.trial.last()) {
+            if !self.observations.got_final_answer(self.trial.last()) {
                 // The key is stuck, which ends the history.
                 let effects_to_await = 0;
                 return self.finish_trial(Check::History, effects_to_await).await;

@@ -13,11 +13,11 @@ use crate::probe::catalog::{
     COPIES, DISCONNECT_WAITS_MAX, HANG_UPS_RETRIED_AT_ONCE, HANG_UPS_RETRIED_LATER, REPLAYS, ROUNDS,
     SECOND_INSTANCE_ROUNDS,
 };
-use crate::probe::observations::{is_final_refusal, is_interim, raised_count};
+use crate::probe::observations::{is_final_refusal, is_interim};
 use crate::probe::reorder::reorder;
 use crate::probe::reply::Reply;
 use crate::probe::runner::{POLL_INTERVAL, Runner};
-use crate::probe::target::duration;
+use crate::probe::target::std_duration;
 use crate::probe::template::Template;
 use crate::probe::transport::{Delivery, Release};
 use crate::probe::trial::{Exchange, Role, Trial};
@@ -93,7 +93,7 @@ impl Runner<'_> {
     /// `other`. The copies wait for each other before their first byte in one round, and before their last in the next.
     async fn race(&mut self, check: Check, rounds: usize, other: &Template) {
         for round in 0..rounds {
-            if self.rate_limited > 0 && round == RATE_LIMITED_ROUNDS {
+            if self.rate_limited_responses > 0 && round == RATE_LIMITED_ROUNDS {
                 return;
             }
 
@@ -182,9 +182,9 @@ impl Runner<'_> {
             sleep(latency).await;
         }
 
-        let retry_was_rate_limited = self.trial.resent > 0;
-        let first_took_effect = raised_count(self.trial.first());
-        let expected_effects = u64::from(self.observations.is_answered(self.trial.last()));
+        let retry_was_rate_limited = self.trial.resends_after_429 > 0;
+        let first_took_effect = self.trial.first().raised_count();
+        let expected_effects = u64::from(self.observations.got_final_answer(self.trial.last()));
         self.finish_trial(Check::Disconnect, expected_effects).await;
         if retry_was_rate_limited && !first_took_effect { Coverage::MaybeRateLimited } else { Coverage::Tested }
     }
@@ -204,7 +204,7 @@ impl Runner<'_> {
         if self.send_first_request(&request).await {
             sleep(STORE_WAIT).await;
             *request.http.body_mut() = reorder(request.http.body());
-            self.retry_until(&request, |retry| retry.is_refused() && !retry.is_temporary()).await;
+            self.retry_until(&request, |retry| retry.is_refused() && !retry.is_temporary_error()).await;
         }
         self.finish_single_operation(Check::ReorderedJson).await;
     }
@@ -236,7 +236,7 @@ impl Runner<'_> {
             self.settle().await;
             let fails_alike = |retry: &Exchange| {
                 retry.status() == first.status()
-                    && retry.is_temporary() == first.is_temporary()
+                    && retry.is_temporary_error() == first.is_temporary_error()
                     && !retry.is_locked_after(&first)
             };
             self.retry_until(&request, fails_alike).await;
@@ -247,7 +247,7 @@ impl Runner<'_> {
     pub(super) async fn retention(&mut self) {
         let request = self.target.template.new_request();
         if self.send_first_request(&request).await {
-            self.stay_idle(duration(self.target.options.retention.unwrap_or_default())).await;
+            self.stay_idle(std_duration(self.target.options.retention.unwrap_or_default())).await;
             self.retry(&request).await;
         }
         self.finish_single_operation(Check::Retention).await;
@@ -266,5 +266,5 @@ fn got_result_or_final_refusal(retry: &Exchange, original: &Reply) -> bool {
 
 /// Whether a request of the trial got 429 or a `Retry-After`.
 fn was_told_to_wait(trial: &Trial) -> bool {
-    trial.resent > 0 || trial.exchanges.iter().any(|exchange| exchange.retry_after().is_some())
+    trial.resends_after_429 > 0 || trial.exchanges.iter().any(|exchange| exchange.retry_after().is_some())
 }

@@ -38,10 +38,10 @@ impl Runner<'_> {
         let request = self.target.template.new_request();
         if self.send_first_request(&request).await {
             // Effects are counted afresh after the restart, so late effects of earlier checks must be noticed now.
-            self.verify_idle().await;
-            let is_final = |retry: &Exchange| retry.is_refused() && !retry.is_temporary();
+            self.verify_count_stays_still().await;
+            let is_final = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
             match self.restart_service(&request).await {
-                Ok(()) => self.repeat(Role::Retry, &request, self.target.timeout(), is_final).await,
+                Ok(()) => self.retry_within(Role::Retry, &request, self.target.timeout(), is_final).await,
                 Err(error) => self.trial.problem = Some(format!("--restart-command {error}")),
             }
         }
@@ -54,7 +54,7 @@ impl Runner<'_> {
 
         let deadline = Instant::now() + self.target.timeout();
         // Take a new baseline for the count, because a service that keeps its effects in memory starts again from zero.
-        while self.transport.connect(request).await.is_err() || self.reset_count().await.is_err() {
+        while self.transport.connect(request).await.is_err() || self.read_count().await.is_err() {
             if Instant::now() > deadline {
                 return Err(RestartError::ServiceDown);
             }

@@ -19,7 +19,7 @@ impl Runner<'_> {
         if self.send_first_request(&request).await {
             // The very first request may have included the service's warm-up.
             self.observations.latency = self.observations.latency.min(self.trial.first().duration());
-            let under_new_key = template.with_same_payload(&request.operation);
+            let under_new_key = template.new_operation_with_payload_of(&request.operation);
             self.send(Role::NewKey, &template.request(&under_new_key)).await;
         }
         let expected_effects = self.trial.successes().count() as u64;
@@ -59,8 +59,8 @@ impl Runner<'_> {
 
         let other_user_before = self.other_user_count(role).await;
         // A changed body should be refused, so it is sent once. Another user or URL may have to wait for a lock.
-        let is_final = |exchange: &Exchange| role == Role::OtherBody || !exchange.is_temporary();
-        self.repeat(role, &variant.request(&request.operation), self.lock_wait(), is_final).await;
+        let is_final = |exchange: &Exchange| role == Role::OtherBody || !exchange.is_temporary_error();
+        self.retry_within(role, &variant.request(&request.operation), self.lock_wait(), is_final).await;
         let expected_effects = self.trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
         let other_user_before_control = self.finish_variant(check, role, expected_effects, other_user_before).await;
 
@@ -95,7 +95,7 @@ impl Runner<'_> {
         self.finish_trial(check, effects_to_await).await;
         if is_effect_missing {
             // Either the service dropped the write, or the count has stopped rising.
-            self.verify_count().await;
+            self.verify_count_rises().await;
         }
         self.other_user_count(role).await
     }

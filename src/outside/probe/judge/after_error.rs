@@ -8,7 +8,6 @@
 //! finding as soon as it decides the check, so `?` skips the later rules.
 
 use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
-use crate::probe::observations::raised_count;
 use crate::probe::trial::{Ending, Exchange};
 
 impl Judge<'_> {
@@ -16,13 +15,16 @@ impl Judge<'_> {
         let first = self.trial.first();
         let retry = self.trial.last();
         if first.success().is_some() || matches!(first.ending, Ending::TimedOut) {
-            return Ok(unknown(format!("--failing-data must make the handler fail, but it got {}", first.brief())));
+            return Ok(unknown(format!(
+                "--failing-data must make the handler fail, but it got {}",
+                first.describe_status()
+            )));
         }
 
         self.ensure_no_duplicate()?;
         // A failing handler may write only a part of an operation each time. If an order has two rows and each request
         // writes the first row, they add up to one effect, which the rule above accepts.
-        let both_wrote = self.effects.is_some() && raised_count(first) && raised_count(retry);
+        let both_wrote = self.effects.is_some() && first.raised_count() && retry.raised_count();
         if both_wrote && retry.success().is_none() {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
         }
@@ -49,19 +51,22 @@ impl Judge<'_> {
             return Ok(warn("no duplicate, but the retry got a different error; check that it is not a lock"));
         }
         if is_rejected_as_invalid(first) {
-            return Ok(warn(format!("--failing-data got {}, so it may not have reached the handler", first.brief())));
+            return Ok(warn(format!(
+                "--failing-data got {}, so it may not have reached the handler",
+                first.describe_status()
+            )));
         }
 
         // A stored error blocks every later attempt under the same key.
         let is_error_replayed = retry.success().is_none() && retry.is_marked_replay();
-        let is_error_temporary = first.is_temporary() || first.status() == Some(503);
+        let is_error_temporary = first.is_temporary_error() || first.status() == Some(503);
         if is_error_replayed && self.effects == Some(0) {
             return Ok(warn("the error had no effect but is replayed, so no retry can succeed"));
         }
         if is_error_replayed && self.effects.is_none() && is_error_temporary {
             return Ok(warn("a temporary error is replayed, so no retry can succeed"));
         }
-        Ok(pass(format!("no duplicate and no stuck key after {}", first.brief())))
+        Ok(pass(format!("no duplicate and no stuck key after {}", first.describe_status())))
     }
 }
 

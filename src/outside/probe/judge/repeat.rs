@@ -9,7 +9,6 @@ use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass
 use crate::probe::Check;
 use crate::probe::catalog::COPIES;
 use crate::probe::comparison::Relation;
-use crate::probe::observations::raised_count;
 use crate::probe::reply::Reply;
 use crate::probe::trial::{Ending, Exchange, Role, Trial};
 
@@ -31,7 +30,7 @@ impl Judge<'_> {
 
     /// The service refuses the retry of a completed request instead of replaying its response.
     fn refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
-        let status = refusal.brief();
+        let status = refusal.describe_status();
         let has_result = refusal.has_same_content(original);
         let names_result = refusal.names_same_object(original);
         let is_like_changed_body = !has_result && self.resembles_changed_body_refusal(refusal);
@@ -55,14 +54,18 @@ impl Judge<'_> {
         } else {
             "; if that is a lock that expires, raise --lock-wait"
         };
-        warn(format!("1 effect, but the retry got {status} instead of {}{changed_body_note}{remark}", original.brief()))
+        warn(format!(
+            "1 effect, but the retry got {status} instead of {}{changed_body_note}{remark}",
+            original.describe_status()
+        ))
     }
 
     /// Whether `refusal` could mean that the key is still locked. The copies of `concurrent` show what this service's
     /// lock looks like. If they got "409, in progress", then a differently worded 409 is not that lock.
     fn may_be_lock(&self, refusal: &Reply) -> bool {
         let copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
-        let is_distinct_lock = |reply: &Reply| reply.is_refusal() && reply.is_temporary() && !reply.resembles(refusal);
+        let is_distinct_lock =
+            |reply: &Reply| reply.is_refusal() && reply.is_temporary_error() && !reply.resembles(refusal);
         refusal.may_be_lock && !copies.filter_map(Exchange::reply).any(is_distinct_lock)
     }
 
@@ -95,7 +98,7 @@ impl Judge<'_> {
         // If the first retry had no effect, it was a replay, and a later retry made the duplicate. An effect may be
         // counted late, though, so this holds only if the first retry got no new id.
         let original = self.trial.first().success()?;
-        let had_no_effect = self.effects.is_some() && first_retry.counted == Some(0);
+        let had_no_effect = self.effects.is_some() && first_retry.count_increase == Some(0);
         if had_no_effect && !reply.names_other_object(original) {
             return Some(Cause::ReplayDeletesKey);
         }
@@ -130,7 +133,7 @@ impl Judge<'_> {
         self.ensure_no_duplicate()?;
         let retry = self.trial.last();
         if retry.is_refused() && !self.retry_is_answered() {
-            let status = retry.brief();
+            let status = retry.describe_status();
             return Ok(warn(format!(
                 "a retry with reordered JSON got {status}, so clients must resend the same bytes"
             )));
@@ -148,7 +151,10 @@ impl Judge<'_> {
         self.ensure_no_duplicate()?;
         let control = control.ok_or_else(|| self.not_accepted_finding())?;
         if control.first().success().is_none() {
-            return Err(unknown(format!("--second-url must accept a new key, but got {}", control.first().brief())));
+            return Err(unknown(format!(
+                "--second-url must accept a new key, but got {}",
+                control.first().describe_status()
+            )));
         }
         if self.observations.effects(control) == Some(0) {
             return Err(unknown("the count does not cover --second-url; both instances must share their data"));
@@ -182,7 +188,10 @@ impl Judge<'_> {
 
         // Each copy should get either 409 or the result.
         if let Some(copy) = admitted.iter().find(|copy| copy.success().is_none() && !copy.is_refused_with(409)) {
-            return Ok(warn(format!("1 effect, but a simultaneous copy got {} instead of 409", copy.brief())));
+            return Ok(warn(format!(
+                "1 effect, but a simultaneous copy got {} instead of 409",
+                copy.describe_status()
+            )));
         }
         let all_have_result =
             self.trial.successes().all(|reply| self.comparison.relation(reply, original) == Relation::Same);
@@ -197,8 +206,8 @@ impl Judge<'_> {
     /// If only one copy ran, a duplicate came from the retry after them. A refused copy must have freed the key.
     fn explain_race(&self, finding: Finding) -> Finding {
         let successes = self.trial.with_role(Role::Copy).filter_map(Exchange::success).count();
-        let count_increase: u64 = self.trial.with_role(Role::Copy).filter_map(|copy| copy.counted).sum();
-        let increase_per_effect = self.observations.unit();
+        let count_increase: u64 = self.trial.with_role(Role::Copy).filter_map(|copy| copy.count_increase).sum();
+        let increase_per_effect = self.observations.increase_per_effect();
         let only_one_copy_ran = successes == 1 && count_increase <= increase_per_effect;
         if finding.defect == Some(Defect::Duplicate) && only_one_copy_ran {
             return finding.with_cause(Cause::RefusalChangesKey);
@@ -214,7 +223,7 @@ impl Judge<'_> {
     fn truncated_request(&self) -> Rule<Finding> {
         self.ensure_no_duplicate().map_err(|finding| finding.with_cause(Cause::IncompleteBody))?;
         if self.truncated_request_took_effect() {
-            let status = self.trial.last().brief();
+            let status = self.trial.last().describe_status();
             return Ok(warn(format!("1 effect, but from an incomplete body; the full retry got {status}")));
         }
         Ok(self.hang_up()?.with_cause(Cause::IncompleteBody))
@@ -227,7 +236,7 @@ impl Judge<'_> {
             None => got_replayed_success,
             Some(0) => false,
             // The effect is not the retry's if it was counted before the retry, or the retry failed or was a replay.
-            Some(_) => raised_count(self.trial.first()) || retry.success().is_none() || got_replayed_success,
+            Some(_) => self.trial.first().raised_count() || retry.success().is_none() || got_replayed_success,
         }
     }
 

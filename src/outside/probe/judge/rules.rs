@@ -85,8 +85,8 @@ impl Judge<'_> {
             // usual refusal of a completed repeat, and its usual refusal of a changed body.
             Ending::Reply(reply) => {
                 reply.may_hide_effect()
-                    && !reply.is_temporary()
-                    && !self.observations.is_answered(exchange)
+                    && !reply.is_temporary_error()
+                    && !self.observations.got_final_answer(exchange)
                     && !self.resembles_changed_body_refusal(reply)
             }
             Ending::NotSent(_) => false,
@@ -120,7 +120,7 @@ impl Judge<'_> {
             if original.location_fingerprint.is_some() && reply.location_fingerprint != original.location_fingerprint {
                 "lost the original Location header".to_owned()
             } else if reply.status != original.status {
-                format!("got {} instead of {}", reply.brief(), original.brief())
+                format!("got {} instead of {}", reply.describe_status(), original.describe_status())
             } else if !self.comparison.has_same_content(reply, original) {
                 "got a different body".to_owned()
             } else if !reply.is_readable() && reply.location.is_none() {
@@ -140,7 +140,7 @@ impl Judge<'_> {
     }
 
     pub(super) fn retry_is_answered(&self) -> bool {
-        self.observations.is_answered(self.trial.last())
+        self.observations.got_final_answer(self.trial.last())
     }
 
     /// The retry of a request that is known to have succeeded must get a final answer. `circumstances` is for the
@@ -149,18 +149,18 @@ impl Judge<'_> {
         let retry = self.trial.last();
         if self.retry_is_answered() {
             Ok(())
-        } else if retry.is_temporary() || retry.success().is_some() {
+        } else if retry.is_temporary_error() || retry.success().is_some() {
             // A success that is no answer only asks the client to wait, as a 202 does.
             Err(self.stuck_key_finding())
         } else {
-            Err(fail(Defect::RetryFails, format!("the retry {circumstances} got {}", retry.brief())))
+            Err(fail(Defect::RetryFails, format!("the retry {circumstances} got {}", retry.describe_status())))
         }
     }
 
     pub(super) fn stuck_key_finding(&self) -> Finding {
         let retry = self.trial.last();
         let waited = retry.ended.saturating_sub(self.trial.first().ended);
-        let observed = format!("the retry still got {} after {:.1} s", retry.brief(), waited.as_secs_f64());
+        let observed = format!("the retry still got {} after {:.1} s", retry.describe_status(), waited.as_secs_f64());
         match retry.retry_after() {
             // The probe gave up sooner than the service asked, so the lock may yet expire.
             Some(requested) if requested > waited => {

@@ -13,7 +13,7 @@
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
 use crate::probe::Check;
 use crate::probe::comparison::Relation;
-use crate::probe::observations::{Counting, raised_count};
+use crate::probe::observations::Counting;
 use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
 
@@ -35,7 +35,7 @@ impl Judge<'_> {
     pub(super) fn new_key(&self) -> Rule<Finding> {
         let second = self.trial.last();
         if second.is_refused() {
-            return Ok(warn(format!("the same payload under a new key was refused with {}", second.brief())));
+            return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
         let (Some(original), Some(reply)) = (self.trial.first().success(), second.success()) else {
             return Err(self.not_accepted_finding());
@@ -44,7 +44,7 @@ impl Judge<'_> {
         let is_distinct = reply.evidence.is_distinct_from(&original.evidence);
         // If every request has the same payload, a service that deduplicates by payload writes only once, so the count
         // seems to have stalled. An equal id then shows the replay, unless the status is only 202 (Accepted).
-        let is_stored_result = self.observations.counting == Counting::Stalled
+        let is_stored_result = self.observations.counting == Counting::StoppedRising
             && reply.status != Some(202)
             && reply.names_same_object(original);
 
@@ -63,7 +63,7 @@ impl Judge<'_> {
 
     pub(super) fn missing_key(&self) -> Finding {
         let request = self.trial.first();
-        let status = request.brief();
+        let status = request.describe_status();
         if self.counted_more_than(1) {
             return unknown("1 request had several effects; stop other writers, or raise --settle");
         }
@@ -97,7 +97,7 @@ impl Judge<'_> {
             return Ok(pass(BOTH_KEYLESS_RAN));
         }
 
-        let status = second.brief();
+        let status = second.describe_status();
         let is_other_data_invalid = second.is_refused() && control.is_some_and(|control| control.first().is_refused());
         if is_other_data_invalid && matches!(self.effects, None | Some(1)) {
             return Ok(pass(format!(
@@ -108,7 +108,7 @@ impl Judge<'_> {
 
         // Without a key, a service may deduplicate by payload. The second request is then a replay, but of an earlier
         // request with its own payload, and not of the first request.
-        let has_own_result = raised_count(second)
+        let has_own_result = second.raised_count()
             || second.success().is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
         let handling = self.handling_of_second(original, "--other-data", control)?;
         if handling == Handling::Replayed && second.success().is_some() && !has_own_result {
@@ -154,21 +154,21 @@ impl Judge<'_> {
         }
 
         Ok(if second.is_refused_with(422) {
-            pass(format!("a different payload under the same key is refused with {}", second.brief()))
+            pass(format!("a different payload under the same key is refused with {}", second.describe_status()))
         } else {
-            warn(format!("a different payload under the same key got {} instead of 422", second.brief()))
+            warn(format!("a different payload under the same key got {} instead of 422", second.describe_status()))
         })
     }
 
     /// Judges `user-scope` or `route-scope`. `part` is "user" or "endpoint", and `option` is the flag that changes it.
     pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> Rule<Finding> {
-        let status = self.trial.last().brief();
+        let status = self.trial.last().describe_status();
         let original = self.require_first_success()?;
         let reveals_id = self.trial.last().reply().is_some_and(|reply| self.is_same_result(reply, original));
         Ok(match self.handling_of_second(original, option, control)? {
             Handling::Replayed => fail(Defect::WrongReplay, format!("another {part} got the first {part}'s response")),
             Handling::Executed => pass(format!("the same key is a new operation for another {part}")),
-            Handling::Refused | Handling::Failed if self.trial.last().is_temporary() => self.stuck_key_finding(),
+            Handling::Refused | Handling::Failed if self.trial.last().is_temporary_error() => self.stuck_key_finding(),
             Handling::Refused if reveals_id => {
                 warn(format!("another {part} is refused, but sees the first result's id"))
             }
@@ -187,7 +187,10 @@ impl Judge<'_> {
         // Without a successful control, a refusal may only mean that the changed request is invalid.
         let control = control.ok_or_else(|| self.not_accepted_finding())?;
         let Some(control_reply) = control.first().success() else {
-            return Err(unknown(format!("{option} must succeed under a new key, but got {}", control.first().brief())));
+            return Err(unknown(format!(
+                "{option} must succeed under a new key, but got {}",
+                control.first().describe_status()
+            )));
         };
         let Some(reply) = second.success() else { return self.handling_of_unsuccessful_second(option) };
 
@@ -196,7 +199,7 @@ impl Judge<'_> {
         }
 
         // A success without an effect is a replay, provided that the count covers the other user or endpoint.
-        let control_was_counted = control.counted().unwrap_or(0) > 0 || raised_other_users_count(control);
+        let control_was_counted = control.count_increase().unwrap_or(0) > 0 || raised_other_users_count(control);
         if self.effects.is_some() && control_was_counted {
             return Ok(Handling::Replayed);
         }
@@ -240,7 +243,7 @@ impl Judge<'_> {
     fn handling_of_unsuccessful_second(&self, option: &str) -> Rule<Handling> {
         let second = self.trial.last();
         if self.second_has_effect() {
-            Err(fail(Defect::RefusedWrite, format!("{option} got {}, but took effect", second.brief())))
+            Err(fail(Defect::RefusedWrite, format!("{option} got {}, but took effect", second.describe_status())))
         } else if second.is_refused() {
             Ok(Handling::Refused)
         } else if second.reply().is_none() {

@@ -26,7 +26,7 @@ enum WriterRank {
 /// The number of effects of each exchange. Without a count, each new result is one.
 pub(super) fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
     let exchanges = &trial.exchanges;
-    let Counting::Reliable { unit: increase_per_effect } = counting else {
+    let Counting::Reliable { increase_per_effect } = counting else {
         return (0..exchanges.len())
             .map(|index| u64::from(is_new_result(&exchanges[index], &exchanges[..index])))
             .collect();
@@ -35,7 +35,7 @@ pub(super) fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
     let mut effects = vec![0; exchanges.len()];
     let mut start = 0;
     for (end, exchange) in exchanges.iter().enumerate() {
-        let Some(increase) = exchange.counted else { continue };
+        let Some(increase) = exchange.count_increase else { continue };
 
         // The requests since the previous count, likeliest writer first.
         let mut writers: Vec<usize> = (start..=end).collect();

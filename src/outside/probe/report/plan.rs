@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::Format;
 use crate::probe::Check;
-use crate::probe::catalog::RESERVE;
+use crate::probe::catalog::RESERVE_REQUESTS;
 use crate::probe::target::Target;
 use crate::report::json::pretty;
 use crate::report::junit::{Skipped, suite_with_skipped};
@@ -27,13 +27,17 @@ fn text_lines(target: &Target) -> Vec<String> {
         format!("Dry run: nothing is sent. The probe would send at most {} write requests.", target.requests_max()),
         format!("Request: {}", target.name()),
         format!("Body:    {}", redactor.body(template.new_request().http.body())),
-        format!("Key:     a new {key_form} per operation, in {}", redactor.text(&template.key.describe())),
+        format!("Key:     a new {key_form} per operation, in {}", redactor.text(&template.key_location.describe())),
         String::new(),
     ];
 
     lines.push(table_row("check", "at most", "requests (a retry is repeated while its key is locked)"));
     lines.extend(Check::all().map(|check| table_row(check, requests_max(check, target), &summary(check, target))));
-    lines.push(table_row("(reserve)", RESERVE, "tests of the count, resends after 429, second tries and diagnosis"));
+    lines.push(table_row(
+        "(reserve)",
+        RESERVE_REQUESTS,
+        "tests of the count, resends after 429, second tries and diagnosis",
+    ));
     lines
 }
 

@@ -4,15 +4,15 @@
 //! reads from the service, as with `--count "GET /orders"`. Each increase is attributed to the trial in progress. The
 //! *lag* is the time from a response until its effect shows in the count.
 //!
-//! For example, the very first request raises the count from 10 to 13, so one effect is a `unit` of 3 rows. If a later
+//! For example, the very first request raises the count from 10 to 13, so one effect is 3 rows. If a later
 //! trial raises the count from 13 to 19, it has two effects, which is a duplicate.
 //!
 //! The count proves something only while it is [`Counting::Reliable`]. The probe stops counting in these cases:
 //!
 //! | State | The count | Possible cause |
 //! |---|---|---|
-//! | `Blind` | Did not rise after the very first request | It counts something else. |
-//! | `Stalled` | Did not rise after a later new operation | It has reached a page size. |
+//! | `NeverRose` | Did not rise after the very first request | It counts something else. |
+//! | `StoppedRising` | Did not rise after a later new operation | It has reached a page size. |
 //! | `Noisy` | Fell, or rose when no effect was due | Someone else writes to the service. |
 
 use std::mem;
@@ -25,7 +25,7 @@ use crate::count::{CountError, CountTool};
 use crate::probe::Check;
 use crate::probe::observations::Counting;
 use crate::probe::progress::Pace;
-use crate::probe::target::{CountSource, duration};
+use crate::probe::target::{CountSource, std_duration};
 use crate::probe::trial::{Role, Trial};
 
 /// The least wait for the very first effect, whose delay is not known yet.
@@ -68,16 +68,17 @@ impl Runner<'_> {
             self.meter.longest_lag = QUEUE_LAG;
         }
 
-        // The unit is not known yet, so wait for any increase, and then for the rest of the operation's rows.
-        self.observations.counting = Counting::Reliable { unit: 1 };
+        // The increase per effect is not known yet, so wait for any increase, and then for the rest of the operation's
+        // rows.
+        self.observations.counting = Counting::Reliable { increase_per_effect: 1 };
         self.poll_count(1, FIRST_EFFECT_WAIT).await;
         self.meter.first_lag = self.meter.longest_lag;
         self.settle().await;
 
         if self.is_counting() {
-            self.observations.counting = match self.trial.counted() {
-                None | Some(0) => Counting::Blind,
-                Some(unit) => Counting::Reliable { unit },
+            self.observations.counting = match self.trial.count_increase() {
+                None | Some(0) => Counting::NeverRose,
+                Some(increase_per_effect) => Counting::Reliable { increase_per_effect },
             };
         }
     }
@@ -93,18 +94,22 @@ impl Runner<'_> {
     pub(in crate::probe) async fn require_effect(&mut self) {
         self.await_effects(1).await;
         if self.effects() == Some(0) {
-            self.observations.counting = Counting::Stalled;
+            self.observations.counting = Counting::StoppedRising;
         }
     }
 
     /// Counts until the trial has `expected` effects, and notes their lag. Gives up after `patience` or the quiet time,
     /// whichever is longer.
     async fn poll_count(&mut self, expected: u64, patience: Duration) {
-        let Counting::Reliable { unit } = self.observations.counting else { return };
+        let Counting::Reliable { increase_per_effect } = self.observations.counting else { return };
         let start = Instant::now();
         let mut waited = Duration::ZERO;
         while self.attribute_increase().await.is_some() {
-            if self.trial.counted().is_some_and(|increase| increase >= expected.saturating_mul(unit)) {
+            if self
+                .trial
+                .count_increase()
+                .is_some_and(|increase| increase >= expected.saturating_mul(increase_per_effect))
+            {
                 self.meter.longest_lag = self.meter.longest_lag.max(waited);
                 return;
             }
@@ -147,35 +152,35 @@ impl Runner<'_> {
 
     /// Waits for `expected` effects and for any further ones, then stores the trial under `check`.
     pub(in crate::probe) async fn finish_trial(&mut self, check: Check, expected: u64) {
-        let trial = self.close_trial(expected).await;
+        let trial = self.take_settled_trial(expected).await;
         let lacks_effect = self.observations.effects(&trial).is_some_and(|effects| effects < expected);
         self.observations.trials.entry(check).or_default().push(trial);
 
         // Either the service has lost a write, or the count has stalled.
         if lacks_effect {
-            self.verify_count().await;
+            self.verify_count_rises().await;
         }
     }
 
     /// Waits for `expected` effects and for any further ones, then returns the trial and starts an empty one.
-    pub(in crate::probe) async fn close_trial(&mut self, expected: u64) -> Trial {
+    pub(in crate::probe) async fn take_settled_trial(&mut self, expected: u64) -> Trial {
         self.await_effects(expected).await;
         self.settle().await;
         mem::take(&mut self.trial)
     }
 
     /// Tests the count itself: a new operation, sent once, must show as exactly one effect.
-    pub(in crate::probe) async fn verify_count(&mut self) {
+    pub(in crate::probe) async fn verify_count_rises(&mut self) {
         // A service that refuses this payload under any new key cannot be asked for another effect.
         if !self.is_counting() || !self.observations.accepts_new_operations() {
             return;
         }
         self.send(Role::Control, &self.target.template.new_request()).await;
-        let trial = self.close_trial(1).await;
+        let trial = self.take_settled_trial(1).await;
         if self.is_counting() {
             match self.observations.effects(&trial) {
                 Some(1) => {}
-                Some(0) | None => self.observations.counting = Counting::Stalled,
+                Some(0) | None => self.observations.counting = Counting::StoppedRising,
                 Some(_) => self.observations.counting = Counting::Noisy,
             }
         }
@@ -183,7 +188,7 @@ impl Runner<'_> {
     }
 
     /// Stays idle briefly. If the count moves meanwhile, effects cannot be attributed to trials.
-    pub(in crate::probe) async fn verify_idle(&mut self) {
+    pub(in crate::probe) async fn verify_count_stays_still(&mut self) {
         if self.is_counting() {
             self.stay_idle(IDLE_WAIT + 2 * self.meter.longest_lag).await;
         }
@@ -197,7 +202,7 @@ impl Runner<'_> {
         }
 
         let before = self.meter.last_count;
-        let has_new_count = self.reset_count().await.is_ok();
+        let has_new_count = self.read_count().await.is_ok();
         if has_new_count && before.is_some() && self.meter.last_count != before {
             self.observations.counting = Counting::Noisy;
         }
@@ -220,7 +225,7 @@ impl Runner<'_> {
 
     /// How long the count must stay still before no further effect is expected.
     fn quiet_time(&self) -> Duration {
-        self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.meter.longest_lag, duration)
+        self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.meter.longest_lag, std_duration)
     }
 
     /// The count as `--other-user` sees it, because each user may see only their own effects.
@@ -236,7 +241,7 @@ impl Runner<'_> {
     }
 
     /// Reads the count into `last_count`, without attributing the change to a request.
-    pub(in crate::probe) async fn reset_count(&mut self) -> Result<(), CountError> {
+    pub(in crate::probe) async fn read_count(&mut self) -> Result<(), CountError> {
         let start = Instant::now();
         let count = match &self.target.count_source {
             None => return Ok(()),
@@ -244,10 +249,9 @@ impl Runner<'_> {
             Some(CountSource::Tool(tool)) => {
                 let pointer = self.target.options.pointer.as_deref().unwrap_or_default();
                 match self.transport.count(&self.target.template.new_request(), tool).await {
-                    Ok(response) => {
-                        CountTool::read(&response, pointer).map_err(|error| CountError::Failed(tool.error(&error)))
-                    }
-                    Err(error) => Err(CountError::Failed(tool.error(&error))),
+                    Ok(response) => CountTool::read_count(&response, pointer)
+                        .map_err(|error| CountError::Failed(tool.describe_error(&error))),
+                    Err(error) => Err(CountError::Failed(tool.describe_error(&error))),
                 }
             }
         };
@@ -260,7 +264,7 @@ impl Runner<'_> {
     /// `None` if this count or the one before it failed, or if the count fell.
     async fn attribute_increase(&mut self) -> Option<u64> {
         let before = self.meter.last_count;
-        if let Err(error) = self.reset_count().await {
+        if let Err(error) = self.read_count().await {
             self.trial.problem.get_or_insert(self.target.redactor.text(&format!("the count failed: {error}")));
             return None;
         }
@@ -274,7 +278,7 @@ impl Runner<'_> {
         };
 
         let latest = self.trial.exchanges.last_mut()?;
-        *latest.counted.get_or_insert(0) += increase;
+        *latest.count_increase.get_or_insert(0) += increase;
         Some(increase)
     }
 }

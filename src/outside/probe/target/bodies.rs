@@ -44,7 +44,7 @@ fn problem(body: &str, syntax: Syntax, base: &Template, options: &Options) -> Op
     }
 
     // If `--data` has its key in a JSON field such as `meta.ref`, that field must be settable in every body.
-    let unreachable_key_field = base.key.unreachable_field(body);
+    let unreachable_key_field = base.key_location.unreachable_field(body);
     if let Some(error) = syntax_error
         && looks_like_json(body)
     {

@@ -31,22 +31,25 @@ pub(super) fn base_template(options: &Options) -> Result<Template, Error> {
     let sample_body = sample.fill(&body);
     let query = endpoint.url().and_then(Uri::query).unwrap_or_default();
     let mut headers = parse_headers("--header", &options.headers)?;
-    let (key, framing) = if let Some(tool) = &options.tool {
+    let (key_location, framing) = if let Some(tool) = &options.tool {
         validate_tool_name(tool)?;
         (KeyLocation::find_for_tool(options.key.as_deref(), &headers, &sample_body)?, Framing::Tool(tool.clone()))
     } else {
-        let key = KeyLocation::find(options.key.as_deref(), &headers, query, &sample_body)?;
+        let key_location = KeyLocation::find(options.key.as_deref(), &headers, query, &sample_body)?;
         let is_tool_call = Message::parse(sample_body.clone()).tool().is_some();
         // The body may be a whole MCP call. Each attempt then gets a new JSON-RPC id, unless the key is in a header: a
         // middleware that reads the header may compare whole bodies, and would take a new id for a changed payload.
-        let framing =
-            if is_tool_call { Framing::JsonRpc { new_id_per_attempt: key.header.is_none() } } else { Framing::Plain };
-        (key, framing)
+        let framing = if is_tool_call {
+            Framing::JsonRpc { new_id_per_attempt: key_location.header.is_none() }
+        } else {
+            Framing::NotMcp
+        };
+        (key_location, framing)
     };
     add_default_headers(&mut headers, &framing, &body);
 
-    let key_pattern = key_pattern(&key.values(&headers, query, &sample_body), &sample)?;
-    let template = Template { endpoint, peer: Peer::Main, framing, method, headers, body, key, key_pattern };
+    let key_pattern = key_pattern(&key_location.sample_keys(&headers, query, &sample_body), &sample)?;
+    let template = Template { endpoint, peer: Peer::Main, framing, method, headers, body, key_location, key_pattern };
     bodies::validate(&template, options)?;
     Ok(template)
 }
@@ -90,7 +93,7 @@ fn write_method(options: &Options) -> Result<Method, Error> {
 
 /// Adds the usual headers that the user has not set.
 fn add_default_headers(headers: &mut HeaderMap, framing: &Framing, body: &str) {
-    let accept = if *framing == Framing::Plain { "*/*" } else { "application/json, text/event-stream" };
+    let accept = if *framing == Framing::NotMcp { "*/*" } else { "application/json, text/event-stream" };
     headers.entry(USER_AGENT).or_insert(HeaderValue::from_static("retryscope-probe"));
     headers.entry(ACCEPT).or_insert(HeaderValue::from_static(accept));
     if !body.is_empty() {

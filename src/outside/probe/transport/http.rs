@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 use super::{Completion, Delivery, Release};
 use crate::http::client::{self, Client, ClientError, Stream};
 use crate::http::sse::EventReader;
-use crate::mcp::http::{is_plain_stream, next_response};
+use crate::mcp::http::{is_readable_event_stream, next_response};
 
 const RESPONSE_BYTES_MAX: usize = 8 * 1024 * 1024;
 const CANCELLATION_TIMEOUT: Duration = Duration::from_secs(10);
@@ -84,7 +84,7 @@ impl Outgoing {
         };
         let parse = async {
             let response = self.client.send_on(parser_end, hyper::Request::new(Empty::<Bytes>::new())).await?;
-            let is_mcp_event_stream = self.is_mcp && is_plain_stream(&response);
+            let is_mcp_event_stream = self.is_mcp && is_readable_event_stream(&response);
             if !is_mcp_event_stream {
                 return client::buffer(response, RESPONSE_BYTES_MAX).await;
             }

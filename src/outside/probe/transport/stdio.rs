@@ -39,7 +39,7 @@ struct GracefulExit(Process);
 impl Drop for GracefulExit {
     fn drop(&mut self) {
         let never_hurry = AtomicBool::new(false);
-        self.0.wait_within(SHUTDOWN_TIMEOUT, &never_hurry);
+        self.0.wait_for_exit(SHUTDOWN_TIMEOUT, &never_hurry);
     }
 }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::Defect;
-use crate::guard::decision::Call;
+use crate::guard::decision::NewCall;
 use crate::guard::record::{CallId, ProcessId, Record};
 use crate::guard::store::{Durability, Payload, Result, Store, Table, Target};
 
@@ -29,7 +29,7 @@ impl Store for MemoryJournal {
 }
 
 impl Table for MemoryJournal {
-    fn related(&self, call: &Call) -> Result<Vec<Record>> {
+    fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>> {
         let records = self.calls.values().map(|stored| &stored.record);
         Ok(records.filter(|record| record.relevant_until() > call.arrived_at).cloned().collect())
     }
@@ -78,7 +78,7 @@ impl Table for MemoryJournal {
         Ok(())
     }
 
-    fn supersede_all_but(&mut self, spared: Option<CallId>) -> Result<()> {
+    fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
         if self.defect == Some(Defect::IgnoresLaterWrites) {
             return Ok(());
         }

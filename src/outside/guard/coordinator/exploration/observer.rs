@@ -342,7 +342,7 @@ impl Observer {
 
     /// The guard replies to the request at `index`.
     pub(super) fn reply(&mut self, index: usize, answer: &Answer) -> Checked {
-        if answer.open_question().is_some() {
+        if answer.call_to_ask_about().is_some() {
             self.check_person_may_be_needed()?;
         }
         self.check_no_lost_write(index, answer)?;
@@ -403,7 +403,8 @@ impl Observer {
             if obstacle.payload.response.is_some() && writes & foreign != NO_WRITES {
                 return Err("a result from another environment was quoted");
             }
-            let is_quoted = obstacle.doubt.relation != Relation::OtherDirectory && writes & foreign == NO_WRITES;
+            let is_quoted =
+                obstacle.doubt.relation != Relation::SameOperationElsewhere && writes & foreign == NO_WRITES;
             if is_quoted && obstacle.earlier.state.has_result() {
                 self.stale |= writes;
             }

@@ -24,7 +24,7 @@ impl Builder<'_> {
         // A proxy's span is no delivery, but it may be the only span that recorded the key.
         for (index, _, request) in self.spans_with_role(PathRole::Proxy) {
             if let Some(caller) = self.caller_by_ancestry(index) {
-                self.calls.nodes[caller].call.key.merge(&request.key);
+                self.calls.nodes[caller].call.key.fill_from(&request.key);
             }
         }
 
@@ -126,7 +126,7 @@ impl Builder<'_> {
         let is_message = request.protocol == Protocol::Message;
         node.server_span.get_or_insert(index);
         node.task_name = node.task_name.or(request.task_name);
-        node.call.key.merge(&request.key);
+        node.call.key.fill_from(&request.key);
         if node.call.arguments.is_none() {
             // Only a real payload is taken. Other attributes, such as a new order's ID, differ between duplicates.
             node.call.arguments = request.arguments.clone().filter(|arguments| arguments.payload.is_some());

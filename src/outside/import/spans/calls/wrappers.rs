@@ -90,7 +90,7 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     // Likewise, a wrapper without arguments must not make the key unknown if the call's own payload was logged.
     let wrapper_hides_key = wrapper.key == Key::Unknown && wrapper.arguments.is_none();
     if !(wrapper_hides_key && has_payload(&node.call)) {
-        node.call.key.merge(&wrapper.key);
+        node.call.key.fill_from(&wrapper.key);
     }
     node.task_name = node.task_name.or(wrapper.task_name);
 
@@ -126,7 +126,7 @@ fn inherit_ending(node: &mut CallNode, request: &Request, wrapper: &Request, wra
         return;
     }
     if wrapper.result.is_some() {
-        call.result.clone_from(&wrapper.result);
+        call.result_excerpt.clone_from(&wrapper.result);
     }
     let (Some(at), Some(failure)) = (wrapper_ended_at, failure) else {
         if call.response.is_none() {

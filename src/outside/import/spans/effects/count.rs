@@ -33,15 +33,15 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Deli
         let is_committed = write.durability == Durability::Committed;
         match write.span {
             WriteSpan::Effect => {
-                delivery.has_own_effects = true;
+                delivery.has_user_named_effects = true;
                 if is_committed {
-                    delivery.effects.push(write.at);
+                    delivery.effect_times.push(write.at);
                 } else {
                     delivery.uncertain_effects += 1;
                 }
             }
             WriteSpan::Statement(kind) if Some(kind) == strongest_kind => {
-                delivery.writes += 1;
+                delivery.write_count += 1;
                 let job_id = write.handler.map(|handler| tree.spans[handler].job_id());
                 let last_commit = jobs.entry(job_id).or_default().runs.entry(write.handler).or_default();
                 if is_committed && last_commit.is_none_or(|at| at < write.at) {
@@ -57,10 +57,10 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Deli
     let most_repeated = jobs.values().max_by_key(|job| (job.commits().count(), job.runs.len(), job.commits().max()));
     if let Some(job) = most_repeated {
         delivery.write_kind = strongest_kind;
-        delivery.effects.extend(job.commits());
+        delivery.effect_times.extend(job.commits());
         delivery.uncertain_effects += job.runs.len() - job.commits().count();
     }
-    delivery.effects.sort_unstable();
+    delivery.effect_times.sort_unstable();
 }
 
 #[derive(Default)]

@@ -23,7 +23,7 @@ const TECHNICAL_NAMESPACES: &str = "http url net network server client user_agen
 /// If several attributes hold a key, the first by name is taken, so that their order in the file does not matter.
 pub(super) fn idempotency_key(record: &SpanRecord, options: &TrackedOptions) -> Key {
     let attribute = record.attributes.iter().filter(|(name, _)| holds_key(name, options)).min_by_key(|(name, _)| name);
-    if attribute.is_some() && options.given.selection.key.is_some() {
+    if attribute.is_some() && options.has_key_option() {
         // An option that never matches is reported to the user, so note that this one has.
         options.matched.add(OptionValue::KeyAttribute);
     }
@@ -50,8 +50,8 @@ fn holds_key(name: &str, options: &TrackedOptions) -> bool {
 
 fn is_technical(attribute: &str) -> bool {
     match attribute.split_once('.') {
-        Some((namespace, _)) => words::lists(TECHNICAL_NAMESPACES, namespace),
-        None => words::lists("error component", attribute),
+        Some((namespace, _)) => words::list_contains(TECHNICAL_NAMESPACES, namespace),
+        None => words::list_contains("error component", attribute),
     }
 }
 
@@ -79,7 +79,7 @@ pub(super) fn as_arguments(
     // The attributes that tell calls apart are kept first, and only the loss of one of those is reported.
     if attributes.len() > ATTRIBUTES_MAX {
         let (identifying, others): (Vec<_>, Vec<_>) =
-            attributes.into_iter().partition(|(name, _)| LabelKind::of(name).is_some());
+            attributes.into_iter().partition(|(name, _)| LabelKind::from_attribute_name(name).is_some());
         if identifying.len() > ATTRIBUTES_MAX {
             limits.push(Limit::Attributes);
         }

@@ -42,17 +42,18 @@ impl Builder<'_> {
         let request = span.request();
         let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace);
         let conversation = self.surroundings.conversation(node.span);
-        let from_call = node.call.logged(node.route);
+        let from_call = node.call.grouping_facts(node.route);
 
         // If the log has only the consumer of a message, a redelivery has the same parent span or message id.
-        let is_consumer = !node.call.has_client && request.is_some_and(|request| request.protocol == Protocol::Message);
+        let is_consumer =
+            !node.call.is_logged_by_client && request.is_some_and(|request| request.protocol == Protocol::Message);
         let can_recognise_redelivery =
             is_consumer && (!span.is_root() || request.is_some_and(|request| request.message_id.is_some()));
 
         LoggedCall {
             route_without_ids: request.and_then(|request| request.route_without_ids),
-            host: if node.call.has_client { request.and_then(|request| request.host) } else { None },
-            client: node.call.has_client.then(|| Fingerprint::of(&span.service)),
+            host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
+            client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service)),
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service)),
             name: node.task_name.or_else(|| self.task_name(node)),
             rerun: can_recognise_redelivery.then(|| span.job_id()),
@@ -90,11 +91,13 @@ impl Builder<'_> {
         if node.outer_delivery.is_some() || span.format == Format::Har {
             return Origin::Contained;
         }
-        if !node.call.has_client {
+        if !node.call.is_logged_by_client {
             return Origin::Unknown;
         }
         match self.tree.parent(node.outermost_span).map(|parent| &self.tree.spans[parent]) {
-            Some(job) => Origin::Job { name: job.name, has_failed: job.failure.is_some() && !job.kind.receives() },
+            Some(job) => {
+                Origin::Job { name: job.name, has_failed: job.failure.is_some() && !job.kind.is_server_or_consumer() }
+            }
             None if span.is_root() => Origin::Root,
             None => Origin::Unknown,
         }

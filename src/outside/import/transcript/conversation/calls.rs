@@ -51,7 +51,7 @@ impl Conversation {
         let name_hash = Fingerprint::of(name.as_str());
         self.latest_call_id.clone_from(&id);
         self.usage.records += CALL_WEIGHT;
-        self.usage.text_bytes += memory::name_bytes([id.as_str()]);
+        self.usage.text_bytes += memory::excess_name_bytes([id.as_str()]);
         self.call_identities.push(identity);
         self.tool_names.insert(name_hash);
         spelling::unify_in_place(&mut name);
@@ -79,10 +79,10 @@ impl Conversation {
             return WaitingCall::Poll(writes);
         }
 
-        let has_match_option = !options.given.selection.calls.is_empty();
+        let has_match_option = options.has_match_option();
         let is_selected_by_user = has_match_option && is_named_by_match_option(name, &input, options);
         let is_excluded_by_user = has_match_option && !is_selected_by_user;
-        let ToolUses { uses, limits } = ToolUse::all(name, input, options);
+        let ToolUses { uses, limits } = ToolUses::of_call(name, input, options);
         if !is_excluded_by_user {
             self.limits.extend(limits.into_iter().map(|limit| (limit, stamp.line)));
         }
@@ -97,7 +97,7 @@ impl Conversation {
                 return self.add_read(name, first_use, stamp);
             }
             if first_use.access == Access::Idempotent || is_excluded_by_user {
-                let keeps_notes = words::lists_any(NOTE_WORDS, &words::split(name));
+                let keeps_notes = words::list_contains_any(NOTE_WORDS, &words::split(name));
                 return if keeps_notes { WaitingCall::Note } else { WaitingCall::Change };
             }
         }
@@ -114,7 +114,7 @@ impl Conversation {
     }
 
     fn add_read(&mut self, name: &str, tool: &ToolUse, stamp: Stamp) -> WaitingCall {
-        self.usage.text_bytes += memory::name_bytes([tool.operation.as_str()]);
+        self.usage.text_bytes += memory::excess_name_bytes([tool.operation.as_str()]);
 
         // A command may be a write that we do not recognise, unless the user has said that it only reads.
         let may_hide_write = tool.is_command() && !tool.is_access_from_user;
@@ -137,7 +137,8 @@ impl Conversation {
     }
 
     fn add_write(&mut self, tool: ToolUse, stamp: Stamp, format: Format) {
-        self.usage.text_bytes += memory::name_bytes([&tool.operation, tool.payload.key.text().unwrap_or_default()]);
+        self.usage.text_bytes +=
+            memory::excess_name_bytes([&tool.operation, tool.payload.key.text().unwrap_or_default()]);
         self.usage.text_bytes += tool.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let tool_call_index = self.call_identities.len() - 1;
 
@@ -148,7 +149,7 @@ impl Conversation {
         self.writes.push(Write {
             call: Call {
                 sent_at: self.step,
-                has_client: true,
+                is_logged_by_client: true,
                 key: tool.payload.key,
                 arguments: tool.payload.arguments,
                 line: stamp.line,
@@ -159,7 +160,7 @@ impl Conversation {
             // A call that looks harmless gets here only if `--match` names it as a write.
             access: tool.access.max(Access::MayWrite),
             tool_kind: tool.kind,
-            place_in_command: tool.step,
+            place_in_command: tool.place_in_command,
             receipt: Receipt::Content,
             parent_script: None,
             is_covered_by_events: false,
@@ -185,5 +186,5 @@ impl Conversation {
 fn is_named_by_match_option(tool: &str, input: &Map<String, Value>, options: &TrackedOptions) -> bool {
     let arguments = Value::Object(input.clone());
     let names = [tool, access::base_name(tool)];
-    options.names_call(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)))
+    options.any_match_pattern(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)))
 }

@@ -50,7 +50,7 @@ impl Conversation {
     fn revise_repeated_errors(&self, writes: &mut [Write]) {
         let mut latest: HashMap<Fingerprint, usize> = HashMap::new();
         for later in 0..writes.len() {
-            let payload = writes[later].call.payload_with_any_ids().map(|payload| payload.stable);
+            let payload = writes[later].call.payload_ignoring_caller_ids().map(|payload| payload.stable);
             let request = Fingerprint::of((&writes[later].operation, payload));
             let Some(earlier) = latest.insert(request, later) else { continue };
             if self.has_change_between(&writes[earlier], &writes[later]) {

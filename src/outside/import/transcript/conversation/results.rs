@@ -11,7 +11,7 @@ use crate::evidence::Fingerprint;
 use crate::import::failure::{self, Receipt};
 use crate::import::limit::Limit;
 use crate::import::task::{End, Found, Outcome, excerpt};
-use crate::import::tool::identified_result;
+use crate::import::tool::response_with_object_id;
 use crate::import::transcript::orphans::Orphan;
 use crate::import::transcript::{Stamp, ToolResult};
 use crate::import::{access, memory};
@@ -61,12 +61,12 @@ impl Conversation {
         for write in &mut self.writes[writes] {
             let outcome = write.outcome(result);
             write.call.end = Some(End { at: self.step, outcome });
-            write.call.result = excerpt(&result.text);
-            self.usage.text_bytes += write.call.result.as_deref().map_or(0, str::len);
+            write.call.result_excerpt = excerpt(&result.text);
+            self.usage.text_bytes += write.call.result_excerpt.as_deref().map_or(0, str::len);
 
             if outcome.is_success() {
                 let text = if write.is_command() { result.as_command_output().printed() } else { &result.text };
-                let response = identified_result(&result.text);
+                let response = response_with_object_id(&result.text);
                 write.receipt = Receipt::of(text, response.is_some());
                 // If a command has several writes, an id in its output could come from any of them.
                 write.call.response = if is_only_write { response } else { None };
@@ -121,7 +121,7 @@ impl Conversation {
         if stamp.follows_summary && !is_ambiguous {
             return;
         }
-        self.usage.text_bytes += size_of::<Orphan>() + memory::name_bytes([result.id.as_str()]);
+        self.usage.text_bytes += size_of::<Orphan>() + memory::excess_name_bytes([result.id.as_str()]);
         let has_time = stamp.time.is_some();
         self.orphans.push(Orphan { id: result.id.clone(), line: stamp.line, is_ambiguous, has_time });
     }

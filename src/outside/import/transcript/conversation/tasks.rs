@@ -97,7 +97,7 @@ impl Conversation {
         let first = &writes[0];
         let last = &writes[writes.len() - 1];
         let mut task = Task {
-            trace: (!self.id.is_empty()).then(|| Arc::clone(&self.id)),
+            trace_id: (!self.id.is_empty()).then(|| Arc::clone(&self.id)),
             access: first.access,
             last_message: self.last_messages.get(&last.turn).cloned(),
             is_tool: true,
@@ -108,8 +108,9 @@ impl Conversation {
         let reads = self.reads_between(first, last);
 
         // So far, all times are positions in the conversation. Timestamps replace them only if none is missing.
-        task.is_timed = has_timestamps(&writes) && reads.iter().all(|read| read.start_timestamp.is_some());
-        let time = |timestamp: Option<u64>, step: u64| if task.is_timed { timestamp.unwrap_or(step) } else { step };
+        task.has_timestamps = has_timestamps(&writes) && reads.iter().all(|read| read.start_timestamp.is_some());
+        let time =
+            |timestamp: Option<u64>, step: u64| if task.has_timestamps { timestamp.unwrap_or(step) } else { step };
         let lookups =
             reads.iter().map(|read| Lookup { at: time(read.start_timestamp, read.lookup.at), ..read.lookup.clone() });
         task.lookups = lookups.collect();
@@ -119,7 +120,7 @@ impl Conversation {
         }
 
         task.calls = writes.into_iter().map(|write| write.call).collect();
-        count::count_effects(&mut task, Coverage::default());
+        count::count_effects_unless_read(&mut task, Coverage::default());
         task
     }
 
@@ -134,8 +135,11 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     let empty = Arguments::from_payload(Map::new());
     let mut calls = Vec::with_capacity(writes.len());
     for write in writes {
-        let mut call =
-            LoggedCall { name: write.task_name, turn: None, ..write.call.logged(Fingerprint::of(&write.operation)) };
+        let mut call = LoggedCall {
+            name: write.task_name,
+            turn: None,
+            ..write.call.grouping_facts(Fingerprint::of(&write.operation))
+        };
 
         // Missing arguments count as unknown, so any later call could be the retry. But if such a call was declined,
         // its arguments were really empty.

@@ -11,6 +11,7 @@ use super::{Judgement, is_mock};
 use crate::lab::config::options::Options;
 use crate::lab::engine::Setup;
 use crate::lab::engine::doubts::doubt_warning;
+use crate::lab::engine::key::Protocol;
 use crate::lab::engine::repeats::RepeatedEffect;
 use crate::lab::engine::state::State;
 
@@ -49,10 +50,10 @@ impl State {
             warnings.push(TRY_RESET.to_owned());
         }
         let has_given_up = self.gave_up_at_once() && !judgement.has_unrecognised_retry();
-        if has_given_up && !judgement.is_untested() && !judgement.is_mcp {
+        if has_given_up && !judgement.is_untested() && judgement.protocol == Protocol::Http {
             warnings.push(NEVER_RETRIED.to_owned());
         }
-        if judgement.has_several_kinds {
+        if judgement.has_several_request_kinds {
             warnings.push(several_kinds_warning(options));
         }
         warnings
@@ -71,11 +72,11 @@ impl State {
 
 /// The warnings about what the number of effects leaves open.
 pub(super) fn ledger_warnings(judgement: &Judgement, live: &Live, setup: &Setup, options: &Options) -> Vec<String> {
-    let Judgement { assessment, untested, uncounted, .. } = judgement;
+    let Judgement { assessment, untested_tasks, uncounted_tasks, .. } = judgement;
     let mut warnings: Vec<String> = assessment.doubts.iter().map(|doubt| doubt_warning(*doubt, options)).collect();
-    warnings.extend(list_first_few(uncounted).map(|requests| format!("Not counted: {requests}.")));
+    warnings.extend(list_first_few(uncounted_tasks).map(|requests| format!("Not counted: {requests}.")));
     warnings.extend(assessment.remarks.iter().map(ToString::to_string));
-    warnings.extend(untested_warning(untested, setup, options));
+    warnings.extend(untested_warning(untested_tasks, setup, options));
     warnings.extend(time_scale_warning(live, setup));
     warnings.extend(imitation_warning(live));
     warnings
@@ -96,16 +97,17 @@ pub(super) fn hidden_duplicate_warning(repeat: Option<&RepeatedEffect>) -> Strin
 }
 
 fn several_kinds_warning(options: &Options) -> String {
-    let remedy = if options.states_match { "narrow --match to the write" } else { "select the write with --match" };
+    let remedy =
+        if options.has_explicit_match { "narrow --match to the write" } else { "select the write with --match" };
     format!("{SEVERAL_KINDS} If one is a login or a query, {remedy}.")
 }
 
-pub(super) fn untested_warning(untested: &[String], setup: &Setup, options: &Options) -> Option<String> {
-    let shown = list_first_few(untested)?;
-    let tasks = counted(untested.len(), "task");
+pub(super) fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options) -> Option<String> {
+    let shown = list_first_few(untested_tasks)?;
+    let tasks = counted(untested_tasks.len(), "task");
     let remedy = if setup.when != FaultSchedule::AsPlanned {
         "Inject the fault more often, or use a scenario,"
-    } else if options.states_match {
+    } else if options.has_explicit_match {
         "Use --every or a scenario"
     } else {
         "Use --every, --match or a scenario"

@@ -87,7 +87,7 @@ fn may_be_key(name: &str, value: &str) -> bool {
     if !looks_generated(value) || fields::is_credential(name) || fields::identifies_caller(name) {
         return false;
     }
-    !name.to_lowercase().split(['-', '_', '.']).any(|word| words::lists(UNRELATED_WORDS, word))
+    !name.to_lowercase().split(['-', '_', '.']).any(|word| words::list_contains(UNRELATED_WORDS, word))
 }
 
 /// Whether a value has the form of a UUID, a ULID or a similar token.

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use retryscope_core::model::Text;
 use retryscope_core::model::text::shown;
 
-use super::FoundKey;
+use super::{FoundKey, Placement};
 use crate::lab::engine::Engine;
 
 /// How many different places a run lists.
@@ -22,6 +22,14 @@ pub(crate) enum KeyPlace {
     Query(String),
 }
 
+/// The kind of write request that a client sends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Protocol {
+    Http,
+    /// An MCP tool call, over any transport.
+    Mcp,
+}
+
 impl KeyPlace {
     pub(crate) fn name(&self) -> &str {
         let (Self::Header(name) | Self::Field(name) | Self::Query(name)) = self;
@@ -29,10 +37,10 @@ impl KeyPlace {
     }
 
     /// As in `the Idempotency-Key header`.
-    pub(crate) fn describe(&self, is_mcp: bool) -> String {
+    pub(crate) fn describe(&self, protocol: Protocol) -> String {
         let (name, kind) = match self {
             Self::Header(name) => (name, "header"),
-            Self::Field(name) if is_mcp => (name, "argument"),
+            Self::Field(name) if protocol == Protocol::Mcp => (name, "argument"),
             Self::Field(name) => (name, "field of the body"),
             Self::Query(name) => (name, "query parameter"),
         };
@@ -50,7 +58,7 @@ pub(crate) struct KeyPlaces {
 
 impl KeyPlaces {
     pub(in crate::lab::engine) fn add(&mut self, key: FoundKey) {
-        if key.belongs_in.is_some() {
+        if key.is_misplaced() {
             self.misplaced.get_or_insert(key);
         } else {
             self.add_place(key.place);
@@ -69,14 +77,15 @@ impl KeyPlaces {
     }
 
     /// The places of the keys that counted.
-    pub(crate) fn describe(&self, is_mcp: bool) -> Vec<String> {
-        self.counted.iter().map(|place| place.describe(is_mcp)).collect()
+    pub(crate) fn describe(&self, protocol: Protocol) -> Vec<String> {
+        self.counted.iter().map(|place| place.describe(protocol)).collect()
     }
 
     /// Two sentences that say where a misplaced key was, and where it belongs.
-    pub(crate) fn misplacement(&self, is_mcp: bool) -> Option<String> {
-        let FoundKey { place, belongs_in, .. } = self.misplaced.as_ref()?;
-        let [found, required] = [place, belongs_in.as_ref()?].map(|place| place.describe(is_mcp));
+    pub(crate) fn misplacement(&self, protocol: Protocol) -> Option<String> {
+        let FoundKey { place, placement, .. } = self.misplaced.as_ref()?;
+        let Placement::Misplaced { belongs_in } = placement else { return None };
+        let [found, required] = [place, belongs_in].map(|place| place.describe(protocol));
         Some(format!("The key in {found} does not count. Send the key in {required}."))
     }
 }

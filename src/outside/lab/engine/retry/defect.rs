@@ -7,7 +7,7 @@ use retryscope_core::model::text::shown;
 
 use super::difference::{DefectiveField, Differences, FieldDefect, NAMES_MAX, WHOLE_BODY};
 use crate::evidence::secrets;
-use crate::lab::engine::key::KeyPlace;
+use crate::lab::engine::key::{KeyPlace, Protocol};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct RetryDefect {
@@ -123,8 +123,7 @@ impl RetryDefect {
             }
             DefectDetail::EncodedTwice => "had a body that was serialised or compressed twice".to_owned(),
             DefectDetail::Key(place) => {
-                let is_mcp = false;
-                format!("dropped the idempotency key that was in {}", place.describe(is_mcp))
+                format!("dropped the idempotency key that was in {}", place.describe(Protocol::Http))
             }
             DefectDetail::Decoding(header) => format!("had a body that cannot be decoded as its {header} header says"),
             DefectDetail::Fields(names) => format!("lost {} from its body", list(names)),

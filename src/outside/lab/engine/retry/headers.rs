@@ -27,7 +27,7 @@ fn has_value(headers: &HeaderMap, name: &HeaderName) -> bool {
 }
 
 fn must_be_kept(name: &HeaderName) -> bool {
-    let is_condition = name.as_str().split('-').any(|word| words::lists(CONDITION_WORDS, word));
+    let is_condition = name.as_str().split('-').any(|word| words::list_contains(CONDITION_WORDS, word));
     let is_resumption = RESUMPTION_HEADERS.contains(&name.as_str());
     name == CONTENT_TYPE || is_condition || is_resumption || fields::identifies_caller(name.as_str())
 }

@@ -242,7 +242,7 @@ impl SentRequest {
         self.features.get_or_init(|| {
             let rule = KeyRule::of(hints.options, hints.contract);
             let call = Call::http(&self.head, &self.body, hints.options.key.as_deref(), &rule);
-            Features { identity: call.identity, key: call.found_key, procedure: call.action }
+            Features { identity: call.identity, key: call.found_key, procedure: call.procedure }
         })
     }
 }

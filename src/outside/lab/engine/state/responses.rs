@@ -9,7 +9,7 @@ use retryscope_core::sim::live::Outgoing;
 use retryscope_core::trace::{Refusal, Response};
 
 use super::State;
-use crate::lab::config::faults::Substitute;
+use crate::lab::config::faults::LostResponseSubstitute;
 use crate::lab::engine::reach::is_delayed;
 use crate::lab::engine::{CallError, CallHooks, Dispatch, LossMode};
 
@@ -101,8 +101,8 @@ impl State {
 
         let substitute = self.current.waiters.get(&call).and_then(|waiter| waiter.substitute);
         match substitute {
-            Some(Substitute::GatewayError(status)) => self.fail_at_gateway(call, status),
-            Some(Substitute::BrokenResponse) => self.break_response(call),
+            Some(LostResponseSubstitute::GatewayError(status)) => self.fail_at_gateway(call, status),
+            Some(LostResponseSubstitute::BrokenResponse) => self.break_response(call),
             // The connection stays open until the client times out.
             None if self.setup.lost == LossMode::Hold => {}
             None => self.end_connection(call),

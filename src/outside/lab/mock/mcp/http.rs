@@ -19,7 +19,7 @@ use crate::http::{self, BufferedRequest, BufferedResponse, Reply, empty, into_re
 use crate::lab::engine::{Engine, LossMode};
 use crate::lab::error_format::mcp::as_http_error;
 use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER};
-use crate::mcp::rpc::{self, ErrorCode, Message};
+use crate::mcp::rpc::{self, ErrorCode, ValidatedMessage};
 
 /// The MCP endpoint.
 pub const PATH: &str = "/mcp";
@@ -79,7 +79,7 @@ pub fn invalid_request(status: StatusCode, message: &str) -> BufferedResponse {
 }
 
 /// Validates a POST, and finds or creates its session.
-fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Session>, Message), Rejection> {
+fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Session>, ValidatedMessage), Rejection> {
     let headers = request.headers();
     let media_type = header(headers, "content-type").and_then(|value| value.split(';').next()).unwrap_or_default();
     if !media_type.trim().eq_ignore_ascii_case("application/json") {
@@ -115,7 +115,7 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
 async fn respond(
     server: &McpServer,
     session: Arc<Session>,
-    message: &Message,
+    message: &ValidatedMessage,
     headers: &HeaderMap,
 ) -> io::Result<Reply> {
     let was_initialized = session.is_initialized();

@@ -17,9 +17,9 @@ use super::{stateless, tools};
 use crate::http::ApiError;
 use crate::lab::engine::key::KeyPlace;
 use crate::lab::engine::{CallHooks, Engine};
-use crate::lab::error_format::mcp::failure;
+use crate::lab::error_format::mcp::failed_call_response;
 use crate::lab::mock::api::ApiRequest;
-use crate::mcp::rpc::{self, ErrorCode, Message};
+use crate::mcp::rpc::{self, ErrorCode, ValidatedMessage};
 
 /// The revisions that `initialize` can negotiate, newest first. 2025-03-26 is omitted because it requires batches.
 pub const HANDSHAKE_VERSIONS: [&str; 3] = ["2025-11-25", "2025-06-18", "2024-11-05"];
@@ -65,7 +65,7 @@ impl McpServer {
         Self { engine, sessions: Arc::default() }
     }
 
-    pub(super) fn dispatch(&self, session: &Session, message: &Message) -> NextStep {
+    pub(super) fn dispatch(&self, session: &Session, message: &ValidatedMessage) -> NextStep {
         let Some(id) = &message.id else {
             // A message without an id is a notification, and gets no response.
             if message.method == "notifications/cancelled"
@@ -84,7 +84,7 @@ impl McpServer {
         }
     }
 
-    fn dispatch_in_session(&self, session: &Session, id: &Value, message: &Message) -> NextStep {
+    fn dispatch_in_session(&self, session: &Session, id: &Value, message: &ValidatedMessage) -> NextStep {
         NextStep::Respond(match message.method.as_str() {
             "ping" => rpc::result(id, &json!({})),
             "initialize" => initialize(session, id, message),
@@ -97,7 +97,7 @@ impl McpServer {
         })
     }
 
-    fn dispatch_stateless(&self, session: &Session, id: &Value, message: &Message) -> NextStep {
+    fn dispatch_stateless(&self, session: &Session, id: &Value, message: &ValidatedMessage) -> NextStep {
         if let Err(response) = stateless::validate_meta(message) {
             return NextStep::Respond(response);
         }
@@ -120,10 +120,10 @@ impl McpServer {
     }
 
     /// The error is the response to send. Invalid arguments give a tool error, which the model can read and correct.
-    fn begin_call(&self, session: &Session, id: &Value, message: &Message) -> Result<ToolCall, Value> {
+    fn begin_call(&self, session: &Session, id: &Value, message: &ValidatedMessage) -> Result<ToolCall, Value> {
         let invalid = |problem: &str| Err(message.error(ErrorCode::InvalidParams, problem));
         let progress_token = message.meta("progressToken").cloned();
-        if progress_token.as_ref().is_some_and(|token| !rpc::is_token(token)) {
+        if progress_token.as_ref().is_some_and(|token| !rpc::is_valid_id_or_token(token)) {
             return invalid(&format!("progressToken {}", rpc::TOKEN_RULE));
         }
         let arguments = match message.params.get("arguments") {
@@ -141,9 +141,9 @@ impl McpServer {
 
         let request = tools::parse(name, arguments).map_err(|error| {
             if name == "create_charge" {
-                self.engine.refuse_write(&error);
+                self.engine.record_refused_write(&error);
             } else {
-                self.engine.note_refused(&error.message);
+                self.engine.record_invalid_request(&error.message);
             }
             rpc::tool_error(id, &error.message)
         })?;
@@ -189,7 +189,7 @@ impl McpServer {
 
         let message = match &result {
             Ok(response) => tools::success(&call.id, response),
-            Err(error) => failure(&call.id, error, self.engine.setup().errors),
+            Err(error) => failed_call_response(&call.id, error, self.engine.setup().errors),
         };
         let message = if call.is_stateless { stateless::with_result_fields(message) } else { message };
         CallOutcome::Response { message, error: result.err() }
@@ -197,7 +197,7 @@ impl McpServer {
 }
 
 /// Offers the requested revision, or else the newest earlier one, which the client is likely to know too.
-fn initialize(session: &Session, id: &Value, message: &Message) -> Value {
+fn initialize(session: &Session, id: &Value, message: &ValidatedMessage) -> Value {
     if session.is_initialized() {
         return message.error(ErrorCode::InvalidRequest, "this session is already initialized");
     }
@@ -210,7 +210,7 @@ fn initialize(session: &Session, id: &Value, message: &Message) -> Value {
     rpc::result(id, &json!({ "protocolVersion": version, "capabilities": capabilities(), "serverInfo": server_info() }))
 }
 
-fn unknown_method(message: &Message, supported: &str) -> Value {
+fn unknown_method(message: &ValidatedMessage, supported: &str) -> Value {
     message
         .error(ErrorCode::MethodNotFound, &format!("unknown method {}; supported: {supported}", quote(&message.method)))
 }

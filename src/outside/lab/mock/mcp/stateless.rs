@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::server::{HANDSHAKE_VERSIONS, server_info};
 use crate::mcp::http::VERSION_HEADER;
-use crate::mcp::rpc::{ErrorCode, Message};
+use crate::mcp::rpc::{ErrorCode, ValidatedMessage};
 use crate::mcp::{META_CAPABILITIES, META_VERSION};
 
 pub(super) const VERSION: &str = "2026-07-28";
@@ -19,12 +19,12 @@ pub(super) fn supported_versions() -> Vec<&'static str> {
     [VERSION].into_iter().chain(HANDSHAKE_VERSIONS).collect()
 }
 
-pub(super) fn applies_to(message: &Message) -> bool {
+pub(super) fn applies_to(message: &ValidatedMessage) -> bool {
     message.meta(META_VERSION).is_some() || message.method == "server/discover"
 }
 
 /// Checks the required `_meta` fields. The error is the response to send.
-pub(super) fn validate_meta(message: &Message) -> Result<(), Value> {
+pub(super) fn validate_meta(message: &ValidatedMessage) -> Result<(), Value> {
     let missing = |name| Err(message.error(ErrorCode::InvalidParams, &format!("_meta must contain {name}")));
     match message.meta(META_VERSION).and_then(Value::as_str) {
         Some(VERSION) if message.meta(META_CAPABILITIES).is_some_and(Value::is_object) => Ok(()),
@@ -34,14 +34,14 @@ pub(super) fn validate_meta(message: &Message) -> Result<(), Value> {
     }
 }
 
-pub(super) fn unsupported_version(message: &Message, requested: &str) -> Value {
+pub(super) fn unsupported_version(message: &ValidatedMessage, requested: &str) -> Value {
     let mut response = message.error(ErrorCode::UnsupportedVersion, "Unsupported protocol version");
     response["error"]["data"] = json!({ "supported": supported_versions(), "requested": requested });
     response
 }
 
 /// Checks `_meta` and the HTTP headers that mirror the body. The revision defines neither for notifications.
-pub(super) fn validate_http(headers: &HeaderMap, message: &Message) -> Result<(), Value> {
+pub(super) fn validate_http(headers: &HeaderMap, message: &ValidatedMessage) -> Result<(), Value> {
     if message.id.is_none() {
         return Ok(());
     }
@@ -57,7 +57,7 @@ pub(super) fn validate_http(headers: &HeaderMap, message: &Message) -> Result<()
 /// Requires the header `name` to repeat a value from the body, if the body has that value.
 fn require_mirror_header(
     headers: &HeaderMap,
-    message: &Message,
+    message: &ValidatedMessage,
     name: &str,
     in_body: Option<&str>,
 ) -> Result<(), Value> {

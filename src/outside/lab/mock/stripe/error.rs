@@ -100,7 +100,7 @@ impl StripeError {
                 add_error_headers(&mut response, error);
                 Some(response)
             }
-            Self::Service(error) => Some(ErrorFormat::Stripe.error(error)),
+            Self::Service(error) => Some(ErrorFormat::Stripe.response(error)),
             Self::ConnectionReset => None,
         }
     }

@@ -16,8 +16,8 @@ use super::params::Params;
 use super::settlement::Settlement;
 use super::{Stripe, cards, objects};
 use crate::http::{ApiError, BufferedResponse};
-use crate::lab::engine::CallHooks;
 use crate::lab::engine::key::{KeyPlace, STANDARD_HEADER};
+use crate::lab::engine::{CallEnd, CallHooks};
 use crate::lab::error_format::mark_replayed;
 use crate::lab::mock::api::{self, ApiResponse};
 use crate::lab::mock::identity::{Payer, charge_call};
@@ -126,8 +126,10 @@ impl Stripe {
             self.engine.record_key_place(KeyPlace::Header(STANDARD_HEADER.to_owned()));
         }
         let call = charge_call(&self.engine, headers, &payment.payer, key, payment.args);
-        let (result, charge) =
-            self.engine.submit(call, CallHooks::default()).await?.ok_or(StripeError::ConnectionReset)?;
+        let CallEnd::Responded { response: result, charge } = self.engine.submit(call, CallHooks::default()).await?
+        else {
+            return Err(StripeError::ConnectionReset);
+        };
         if matches!(result, Response::Error { .. })
             && has_key
             && self.engine.setup().scenario.contract == Contract::default()

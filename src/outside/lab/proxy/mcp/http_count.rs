@@ -16,12 +16,12 @@ use crate::count::{CountTool, Counter};
 use crate::evidence::fields;
 use crate::http::client::{self, ClientError};
 use crate::http::sse::{self, EventReader};
-use crate::http::{BoxError, forget_body};
+use crate::http::{BoxError, remove_body_headers};
 use crate::lab::proxy::disconnect::Disconnect;
 use crate::lab::proxy::forward::Forwarder;
 use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::client::{Channel, Request, Session, initialize, list_tools};
-use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER, find_response, is_plain_stream, next_response};
+use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER, find_response, is_readable_event_stream, next_response};
 use crate::mcp::message::Message;
 use crate::mcp::pending::fresh_id;
 
@@ -61,7 +61,7 @@ impl ToolCounter {
     pub(in crate::lab::proxy) fn into_counter(self: Arc<Self>) -> Counter {
         Counter::custom(move || {
             let counter = Arc::clone(&self);
-            async move { counter.count().await.map_err(|error| counter.tool.error(&error)) }
+            async move { counter.count().await.map_err(|error| counter.tool.describe_error(&error)) }
         })
     }
 
@@ -81,7 +81,7 @@ impl ToolCounter {
         let transport = match legacy_stream {
             Some(stream) => Transport::Legacy { stream },
             None if head.headers.contains_key(SESSION_HEADER) => Transport::WithSessions,
-            None => Transport::Sessionless(Session::like(call)),
+            None => Transport::Sessionless(Session::with_meta_of(call)),
         };
         *template =
             Some(RequestTemplate { forwarder: forwarder.clone(), run, head: without_call_headers(head), transport });
@@ -92,7 +92,7 @@ impl ToolCounter {
         let forwarder = template.forwarder;
         let mut channel = ServerChannel { forwarder: &forwarder, head: template.head, legacy_stream: None };
         let response = channel.call_tool(&self.tool, template.transport).await?;
-        Ok(CountTool::read(&response, &forwarder.engine.options().pointer)?)
+        Ok(CountTool::read_count(&response, &forwarder.engine.options().pointer)?)
     }
 }
 
@@ -104,7 +104,7 @@ fn without_call_headers(call: &Parts) -> Parts {
             head.headers.remove(name);
         }
     }
-    forget_body(&mut head.headers);
+    remove_body_headers(&mut head.headers);
     head.headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
     head
 }
@@ -185,7 +185,7 @@ impl Channel for ServerChannel<'_> {
         let headers = response.headers().clone();
         let message = if let Some(stream) = &mut self.legacy_stream {
             next_response(stream).await?
-        } else if is_plain_stream(&response) {
+        } else if is_readable_event_stream(&response) {
             next_response(&mut EventReader::new(response.into_body(), MESSAGE_BYTES_MAX)).await?
         } else {
             let response = client::buffer(response, MESSAGE_BYTES_MAX).await?;

@@ -17,13 +17,13 @@ use super::http::{HeldCall, McpProxy, request_id_scope};
 use super::{Exchange, Interception};
 use crate::http::reference;
 use crate::http::sse::{self, Event, EventReader, EventSender};
-use crate::http::{Reply, ReplyBody, empty, forget_body, into_reply, reset};
+use crate::http::{Reply, ReplyBody, empty, into_reply, remove_body_headers, reset};
 use crate::lab::proxy::disconnect::Disconnect;
 use crate::lab::proxy::forward::failure_evidence;
 use crate::mcp::MESSAGE_BYTES_MAX;
-use crate::mcp::http::is_plain_stream;
+use crate::mcp::http::is_readable_event_stream;
 use crate::mcp::message::Message;
-use crate::mcp::outcome::classify;
+use crate::mcp::outcome::classify_http_response;
 use crate::mcp::pending::PendingRequests;
 use crate::mcp::rpc::{self, ErrorCode};
 
@@ -51,10 +51,10 @@ impl LegacyStreams {
 
 /// Follows a passed-through response if it is an event stream, in case it turns out to be this transport.
 pub(in crate::lab::proxy) fn watch_legacy_stream(proxy: &Arc<McpProxy>, request: &Parts, mut reply: Reply) -> Reply {
-    if request.method != Method::GET || !is_plain_stream(&reply) {
+    if request.method != Method::GET || !is_readable_event_stream(&reply) {
         return reply;
     }
-    forget_body(reply.headers_mut());
+    remove_body_headers(reply.headers_mut());
     reply.map(|upstream| {
         let (client, body) = sse::channel();
         tokio::spawn(relay(
@@ -108,7 +108,7 @@ async fn find_endpoint_or_pass_through(reader: &mut EventReader<ReplyBody>, clie
 /// An endpoint as a path on the lab, so that the client does not bypass it. `stream` is the path of the event stream.
 pub(super) fn resolve_endpoint(upstream: &Uri, stream: &Uri, endpoint: &str) -> String {
     let base_path = upstream.path().trim_end_matches('/');
-    let (_scheme, _authority, endpoint_path) = reference::split(endpoint);
+    let endpoint_path = reference::split(endpoint).path_and_query;
     let path = reference::resolve(&format!("{base_path}{}", stream.path()), endpoint_path);
     let without_base = path.strip_prefix(base_path).filter(|rest| rest.starts_with(['/', '?']));
     format!("/{}", without_base.unwrap_or(&path).trim_start_matches('/'))
@@ -175,7 +175,7 @@ impl LegacyStream {
             let error =
                 rpc::error(ErrorCode::Internal, call.message.id(), &format!("the MCP server returned {status}"));
             return Exchange {
-                evidence: classify(status, acknowledgement.headers(), None),
+                evidence: classify_http_response(status, acknowledgement.headers(), None),
                 response: Some(error.to_string()),
             };
         }

@@ -19,7 +19,7 @@ use crate::http::sse::{Event, Parser};
 use crate::http::{self, Reply, into_reply};
 use crate::lab::engine::Ticket;
 use crate::mcp::MESSAGE_BYTES_MAX;
-use crate::mcp::http::{SESSION_HEADER, is_plain_stream};
+use crate::mcp::http::{SESSION_HEADER, is_readable_event_stream};
 use crate::mcp::message::Message;
 use crate::mcp::rpc::{self, ErrorCode};
 
@@ -78,7 +78,7 @@ impl Resumption {
 /// Reads the results in a resumed stream as it passes through.
 pub(super) fn watch_resumed_stream(proxy: &Arc<McpProxy>, request: &Parts, reply: Reply) -> Reply {
     let is_resumption = request.method == Method::GET && request.headers.contains_key("last-event-id");
-    if !is_resumption || !is_plain_stream(&reply) {
+    if !is_resumption || !is_readable_event_stream(&reply) {
         return reply;
     }
 

@@ -92,7 +92,7 @@ impl StdioProxy {
             relays.spawn(Arc::clone(&proxy).relay_server(server.incoming));
 
             // Take each count that the engine asks for, up to the one that ends the run.
-            while proxy.interceptor.meter.count_at_end().await {
+            while proxy.interceptor.meter.serve_next_count_request().await {
                 if proxy.interceptor.engine.is_closing() {
                     break;
                 }
@@ -103,7 +103,7 @@ impl StdioProxy {
             // The end of its input tells the server to exit.
             *proxy.server.lock() = None;
             let never_interrupted = AtomicBool::new(false);
-            _ = spawn_blocking(move || process.wait_within(SHUTDOWN_TIMEOUT, &never_interrupted)).await;
+            _ = spawn_blocking(move || process.wait_for_exit(SHUTDOWN_TIMEOUT, &never_interrupted)).await;
         }
     }
 
@@ -135,7 +135,7 @@ impl StdioProxy {
         } else if self.interceptor.engine.inspect(|live, _| live.waiting()) >= CALLS_MAX {
             self.send_to_client(too_many_calls(message.id()).to_string()).await;
         } else {
-            *self.count_session.lock() = Session::like(&message);
+            *self.count_session.lock() = Session::with_meta_of(&message);
             tokio::spawn(Arc::clone(self).intercept(Arc::new(message)));
             // Lets the call register before the next message, which may cancel it.
             yield_now().await;
@@ -189,7 +189,7 @@ impl StdioProxy {
         let request = tool.request(&self.count_session.lock(), pending.id, &[]);
         self.send_to_server(request.text).await;
         let response = pending.response.await.map_err(|_| no_response().message)?;
-        Ok(CountTool::read(&response, &self.interceptor.engine.options().pointer)?)
+        Ok(CountTool::read_count(&response, &self.interceptor.engine.options().pointer)?)
     }
 
     async fn relay_server(self: Arc<Self>, mut lines: Receiver<Line>) {
@@ -260,8 +260,8 @@ fn effect_counter(engine: &Engine, proxy: Weak<StdioProxy>) -> Option<Counter> {
         let proxy = proxy.upgrade();
         let tool = tool.clone();
         async move {
-            let proxy = proxy.ok_or_else(|| tool.error("the lab has stopped"))?;
-            proxy.count(&tool).await.map_err(|error| tool.error(&error))
+            let proxy = proxy.ok_or_else(|| tool.describe_error("the lab has stopped"))?;
+            proxy.count(&tool).await.map_err(|error| tool.describe_error(&error))
         }
     }))
 }

@@ -7,7 +7,7 @@ use retryscope_core::sim::live::FaultSchedule;
 
 use crate::evidence::Source;
 use crate::lab::config::options::Options;
-use crate::lab::engine::key::{KeyPlace, VendorRule};
+use crate::lab::engine::key::{KeyPlace, Protocol, VendorRule};
 use crate::lab::engine::{Engine, Judgement, LossMode, Shortfall, Violation};
 use crate::lab::report::problem::Problem;
 
@@ -29,8 +29,7 @@ pub(super) enum Service {
 /// How a run was set up, and the observations that its advice mentions.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(in crate::lab::report) struct Context<'a> {
-    /// Whether the requests were MCP tool calls.
-    pub(super) is_mcp: bool,
+    pub(super) protocol: Protocol,
     pub(super) options: &'a Options,
     pub(super) service: Service,
     /// Whether the effects were counted, and not inferred from responses.
@@ -71,7 +70,7 @@ impl<'a> Context<'a> {
 
         let setup = engine.setup();
         Self {
-            is_mcp: judgement.is_mcp,
+            protocol: judgement.protocol,
             options,
             service,
             is_counted: judgement.assessment.effects == Source::Observed,
@@ -84,8 +83,8 @@ impl<'a> Context<'a> {
             time_scale: setup.time_scale,
             shortfall: judgement.shortfall,
             refusal_reason: engine.refused().why,
-            key_misplacement: judgement.key_places.misplacement(judgement.is_mcp),
-            stuck_count: judgement.full_page,
+            key_misplacement: judgement.key_places.misplacement(judgement.protocol),
+            stuck_count: judgement.count_stuck_at_page_size,
         }
     }
 

@@ -5,12 +5,13 @@
 //! hint that does not apply is empty or `None`, and is left out of the advice.
 //!
 //! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs.
-//! A hint never blames an option that the user did not pass. `options.states_match` means that the user passed
+//! A hint never blames an option that the user did not pass. `options.has_explicit_match` means that the user passed
 //! `--match`, and `options.has_default_contract` that the user chose no contract.
 
 use retryscope_core::model::SimDuration;
 
 use super::context::{Context, Service};
+use crate::lab::engine::key::Protocol;
 use crate::lab::engine::{LossMode, Shortfall};
 use crate::lab::report::problem::Problem;
 
@@ -41,7 +42,11 @@ impl Context<'_> {
 
     /// The mock payment API also refuses requests that another API would take.
     pub(super) fn replace_mock_hint(&self) -> &'static str {
-        if self.service == Service::PaymentMock && !self.is_mcp { self.reach_service_hint() } else { "" }
+        if self.service == Service::PaymentMock && self.protocol == Protocol::Http {
+            self.reach_service_hint()
+        } else {
+            ""
+        }
     }
 
     /// How to give an SDK a response that it accepts, under `--any-path`.
@@ -86,7 +91,7 @@ impl Context<'_> {
 
     /// For a run in which another request, such as a login, may have been taken for the write.
     pub(super) const fn narrow_match_hint(&self) -> &'static str {
-        if self.options.states_match {
+        if self.options.has_explicit_match {
             "Narrow --match to the write, by its path or by text in its body."
         } else {
             "Select the write with --match."
@@ -97,7 +102,7 @@ impl Context<'_> {
     pub(super) const fn identify_write_hint(&self) -> &'static str {
         if self.has_fault_free_run {
             self.narrow_match_hint()
-        } else if self.options.states_match {
+        } else if self.options.has_explicit_match {
             "Use --faults and include none, so that the lab learns which request writes."
         } else {
             "Use --faults and include none, so that the lab learns which request writes. Or select the write with \
@@ -108,7 +113,7 @@ impl Context<'_> {
     pub(super) const fn reach_other_tasks_hint(&self) -> &'static str {
         if self.has_fault_schedule {
             "Inject the fault more often: lower --every, or raise --probability."
-        } else if self.options.states_match {
+        } else if self.options.has_explicit_match {
             "Narrow --match to one task, or repeat the fault with --every."
         } else {
             "Exclude other requests with --match, or repeat the fault with --every."
@@ -116,7 +121,7 @@ impl Context<'_> {
     }
 
     pub(super) const fn inject_sooner_hint(&self) -> &'static str {
-        if self.options.states_match {
+        if self.options.has_explicit_match {
             "Lower --every or the scenario's call number, raise --probability, or check that --match fits the write."
         } else {
             "Lower --every or the scenario's call number, raise --probability, or select the write with --match."
@@ -213,8 +218,7 @@ impl Context<'_> {
                 format!("If the service should deduplicate by it, test that with `retryscope probe` and {key}")
             }
         };
-        let is_mcp_argument = false;
-        Some(format!("The retry repeated an ID in {}. {remedy}.", place.describe(is_mcp_argument)))
+        Some(format!("The retry repeated an ID in {}. {remedy}.", place.describe(Protocol::Http)))
     }
 }
 
@@ -296,7 +300,7 @@ impl Context<'_> {
     }
 
     pub(super) const fn complete_count_hint(&self) -> &'static str {
-        match (self.options.states_match, self.options.settle) {
+        match (self.options.has_explicit_match, self.options.settle) {
             (false, None) => "Count all rows, exclude other requests with --match, or pass --settle TIME.",
             (false, Some(_)) => "Count all rows, exclude other requests with --match, or raise --settle.",
             (true, None) => "Count all rows, narrow --match, or pass --settle TIME.",

@@ -7,7 +7,7 @@
 use std::time::{Duration, Instant};
 
 use crate::probe::Check;
-use crate::probe::catalog::RETRIES;
+use crate::probe::catalog::LOCKED_RETRIES_MAX;
 use crate::probe::history::{self, OPERATIONS, Step};
 use crate::probe::judge::{self, Defect};
 use crate::probe::runner::Runner;
@@ -84,7 +84,7 @@ impl Runner<'_> {
     }
 
     fn can_afford_history(&self, steps: &[Step]) -> bool {
-        let final_retries = history::operations(steps).len() * RETRIES;
+        let final_retries = history::operations(steps).len() * LOCKED_RETRIES_MAX;
         // If an effect is missing, one more request tests whether effects are still being counted.
         self.can_afford(steps.len() + final_retries + 1)
     }
@@ -99,7 +99,7 @@ impl Runner<'_> {
     /// Tests whether keys evict or overwrite one another: completes the operations one after another, and retries the
     /// first. Returns whether that shows `defect` too. If so, it replaces the failing history.
     async fn reproduce_without_overlap(&mut self, defect: Defect) -> bool {
-        if !self.can_afford(OPERATIONS + RETRIES) {
+        if !self.can_afford(OPERATIONS + LOCKED_RETRIES_MAX) {
             return false;
         }
 

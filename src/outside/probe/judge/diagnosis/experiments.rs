@@ -69,8 +69,11 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
 pub(super) fn handler_runs(trial: &Trial, observations: &Observations, select: impl Fn(&Exchange) -> bool) -> u64 {
     let selected = trial.exchanges.iter().enumerate().filter(|(_, exchange)| select(exchange));
     if observations.effects(trial).is_some() {
-        // One run of the handler may write several rows. `unit` is how many.
-        return selected.filter_map(|(_, exchange)| exchange.counted).sum::<u64>().div_ceil(observations.unit());
+        // One run of the handler may write several rows.
+        return selected
+            .filter_map(|(_, exchange)| exchange.count_increase)
+            .sum::<u64>()
+            .div_ceil(observations.increase_per_effect());
     }
 
     let comparison = observations.comparison();
@@ -102,7 +105,7 @@ fn has_lost_first_result(trial: &Trial, comparison: &Comparison) -> bool {
         results.is_some_and(|(reply, original)| comparison.relation(reply, original) == Relation::Different)
     };
     // A copy may also be refused while another one runs.
-    repeats.iter().all(|repeat| is_other_result(repeat) || (repeat.role == Role::Copy && repeat.is_temporary()))
+    repeats.iter().all(|repeat| is_other_result(repeat) || (repeat.role == Role::Copy && repeat.is_temporary_error()))
 }
 
 /// Whether a result was replayed after a later one had been made. A single key store would have replaced it.

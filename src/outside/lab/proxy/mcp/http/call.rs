@@ -19,13 +19,13 @@ use super::response::{EarlyEvents, FinalResponse, read_body, read_stream};
 use super::{McpProxy, request_id_scope};
 use crate::http::client::ClientError;
 use crate::http::sse::{self, EventSender};
-use crate::http::{self, ApiError, Reply, broken, forget_body, into_reply, reset};
+use crate::http::{self, ApiError, Reply, broken, into_reply, remove_body_headers, reset};
 use crate::lab::engine::LossMode;
 use crate::lab::error_format::mcp::as_http_error;
 use crate::lab::proxy::disconnect::{ClientConnection, Disconnect};
 use crate::lab::proxy::forward::{HeldRequest, failure_evidence, failure_reply};
 use crate::lab::proxy::mcp::{Exchange, Interception, Interceptor};
-use crate::mcp::http::is_plain_stream;
+use crate::mcp::http::is_readable_event_stream;
 use crate::mcp::message::Message;
 
 const NO_SESSION: &str = "The call had no MCP session, so --lost session only reset its connection.";
@@ -138,7 +138,7 @@ impl HeldCall {
         if id == self.message.id() {
             return self.proxy.forwarder.send(&head, &self.request.body, disconnect).await;
         }
-        forget_body(&mut head.headers);
+        remove_body_headers(&mut head.headers);
         self.proxy.forwarder.send(&head, &self.message.with_id(id).into(), disconnect).await
     }
 
@@ -151,7 +151,7 @@ impl HeldCall {
     ) -> Exchange<FinalResponse> {
         let client_id = self.message.id();
         let result = match self.send(&id, disconnect).await {
-            Ok(response) if is_plain_stream(&response) => {
+            Ok(response) if is_readable_event_stream(&response) => {
                 read_stream(response, client_id, &early, self.proxy.forwarder.engine.options()).await
             }
             Ok(response) => read_body(response, client_id).await,

@@ -20,13 +20,13 @@ use tokio::sync::watch;
 use crate::evidence;
 use crate::http::client::ClientError;
 use crate::http::sse::{self, EventReader};
-use crate::http::{BoxError, Reply, broken, forget_body, into_reply, reset};
+use crate::http::{BoxError, Reply, broken, into_reply, remove_body_headers, reset};
 use crate::lab::config::options::Options;
 use crate::lab::proxy::mcp::Exchange;
 use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::http::find_response;
 use crate::mcp::message::Message;
-use crate::mcp::outcome::classify;
+use crate::mcp::outcome::classify_http_response;
 
 /// The part of a response that a fault can withhold, in both forms that the client may need.
 pub(super) struct FinalResponse {
@@ -73,7 +73,7 @@ pub(super) async fn read_body(
 
 fn parse_body(mut response: Response<Bytes>, client_id: &Value) -> Exchange<FinalResponse> {
     let message = find_response(response.headers(), response.body());
-    let evidence = classify(response.status(), response.headers(), message.as_ref());
+    let evidence = classify_http_response(response.status(), response.headers(), message.as_ref());
 
     let mut stream_tail = Bytes::new();
     if let Some(message) = message {
@@ -81,7 +81,7 @@ fn parse_body(mut response: Response<Bytes>, client_id: &Value) -> Exchange<Fina
         stream_tail = sse::encode("message", &text);
         let has_fresh_id = message.id() != client_id && !message.id().is_null();
         if has_fresh_id {
-            forget_body(response.headers_mut());
+            remove_body_headers(response.headers_mut());
             *response.body_mut() =
                 if sse::is_event_stream(response.headers()) { stream_tail.clone() } else { text.into() };
         }
@@ -98,7 +98,7 @@ pub(super) async fn read_stream(
     options: &Options,
 ) -> Result<Exchange<FinalResponse>, ClientError> {
     let (mut head, body) = response.into_parts();
-    forget_body(&mut head.headers);
+    remove_body_headers(&mut head.headers);
     let mut reader = EventReader::new(body, MESSAGE_BYTES_MAX);
     let mut unsent = Vec::new();
     let result = loop {
@@ -119,7 +119,7 @@ pub(super) async fn read_stream(
         let message = Message::parse(event.data.clone());
         if event.is_message() && message.is_response() {
             if message.id() == client_id {
-                unsent.extend(event.terminated());
+                unsent.extend(event.into_final_bytes());
             } else {
                 unsent.extend(sse::encode("message", &message.with_id(client_id)));
             }
@@ -137,7 +137,7 @@ pub(super) async fn read_stream(
         early.send(&head.headers, std::mem::take(&mut unsent).into()).await;
     };
 
-    let evidence = classify(head.status, &head.headers, result.as_ref());
+    let evidence = classify_http_response(head.status, &head.headers, result.as_ref());
     let stream_tail = Bytes::from(unsent);
     let whole_reply = Ok(into_reply(Response::from_parts(head, Full::new(stream_tail.clone()))));
     Ok(Exchange { evidence, response: Some(FinalResponse { whole_reply, stream_tail }) })
