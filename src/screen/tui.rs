@@ -1,8 +1,10 @@
 //! The terminal user interface, at the paths that earlier releases published and other crates may import.
 //!
 //! This module holds re-exports, deprecated code, and the released methods that start threads. No other module of this
-//! crate imports it. A renamed enum stays a re-export, although rustc cannot deprecate one: `use Alias::Variant` does
-//! not compile for a type alias.
+//! crate imports it.
+//!
+//! The old name of a renamed struct is a deprecated type alias. The old name of a renamed enum is a re-export instead,
+//! because `use OldName::Variant` does not compile for an alias. rustc cannot mark a re-export as deprecated.
 
 mod deprecated;
 mod threads;

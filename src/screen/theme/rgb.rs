@@ -6,11 +6,11 @@ use ratatui::style::Color;
 pub struct Rgb(pub [u8; 3]);
 
 /// The colours that exports use for the terminal's defaults.
-pub(crate) const TEXT: Rgb = Rgb([0xd3, 0xd7, 0xcf]);
-pub(crate) const GROUND: Rgb = Rgb([0x1c, 0x1c, 0x1c]);
+pub(crate) const DEFAULT_TEXT: Rgb = Rgb([0xd3, 0xd7, 0xcf]);
+pub(crate) const DEFAULT_BACKGROUND: Rgb = Rgb([0x1c, 0x1c, 0x1c]);
 
 /// Typical values of the 16 ANSI colours on a dark background.
-const SIXTEEN: [(Color, [u8; 3]); 16] = [
+const ANSI_COLOURS: [(Color, [u8; 3]); 16] = [
     (Color::Black, [0x1c, 0x1c, 0x1c]),
     (Color::Red, [0xe0, 0x5a, 0x52]),
     (Color::Green, [0x5f, 0xb3, 0x2a]),
@@ -31,9 +31,10 @@ const SIXTEEN: [(Color, [u8; 3]); 16] = [
 
 impl Rgb {
     /// Blends this colour over a background, with the given opacity.
-    pub(crate) fn over(self, ground: Self, percent: u16) -> Self {
-        let mix = |n: usize| {
-            let sum = u16::from(self.0[n]) * percent + u16::from(ground.0[n]) * (100 - percent);
+    pub(crate) fn over(self, background: Self, opacity_percent: u16) -> Self {
+        let mix = |channel: usize| {
+            let sum = u16::from(self.0[channel]) * opacity_percent
+                + u16::from(background.0[channel]) * (100 - opacity_percent);
             u8::try_from(sum / 100).unwrap_or(u8::MAX)
         };
         Self([mix(0), mix(1), mix(2)])
@@ -53,7 +54,7 @@ pub fn rgb(color: Color) -> Option<Rgb> {
     match color {
         Color::Rgb(r, g, b) => Some(Rgb([r, g, b])),
         Color::Indexed(n) => Some(indexed(n)),
-        named => SIXTEEN.iter().find(|(name, _)| *name == named).map(|(_, rgb)| Rgb(*rgb)),
+        named => ANSI_COLOURS.iter().find(|(name, _)| *name == named).map(|(_, rgb)| Rgb(*rgb)),
     }
 }
 
@@ -61,7 +62,7 @@ pub fn rgb(color: Color) -> Option<Rgb> {
 fn indexed(n: u8) -> Rgb {
     const STEPS: [u8; 6] = [0, 95, 135, 175, 215, 255];
     match n {
-        0..16 => Rgb(SIXTEEN[usize::from(n)].1),
+        0..16 => Rgb(ANSI_COLOURS[usize::from(n)].1),
         16..232 => {
             let n = usize::from(n) - 16;
             Rgb([STEPS[n / 36], STEPS[n / 6 % 6], STEPS[n % 6]])
@@ -74,7 +75,7 @@ fn indexed(n: u8) -> Rgb {
 mod tests {
     #[test]
     fn a_colour_on_another_is_mixed() {
-        let [mixed, right] = [[200, 100, 0], [100, 50, 0]].map(super::Rgb);
-        assert_eq!(mixed.over(super::Rgb::default(), 50), right);
+        let [colour, expected] = [[200, 100, 0], [100, 50, 0]].map(super::Rgb);
+        assert_eq!(colour.over(super::Rgb::default(), 50), expected);
     }
 }

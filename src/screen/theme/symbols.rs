@@ -17,7 +17,15 @@ pub(crate) enum Stroke {
 }
 
 impl Appearance {
-    /// Like [`Self::junction`], for a line that joins two sides of a cell.
+    /// The light line that joins the given sides of a cell. For example, `DOWN | RIGHT` is `╭`.
+    pub(crate) const fn junction(self, sides: u8) -> &'static str {
+        const UNICODE: [&str; 16] = [" ", "│", "│", "│", "─", "╯", "╮", "┤", "─", "╰", "╭", "├", "─", "┴", "┬", "┼"];
+        const ASCII: [&str; 16] = [" ", "|", "|", "|", "-", "'", ".", "+", "-", "'", ".", "+", "-", "+", "+", "+"];
+        let index = (sides & 15) as usize;
+        if self.ascii { ASCII[index] } else { UNICODE[index] }
+    }
+
+    /// A straight line or a corner in the given stroke. A shape that is not listed here is drawn light.
     pub(crate) const fn stroke_of(self, stroke: Stroke, sides: u8) -> &'static str {
         let (unicode, ascii) = match (stroke, sides) {
             (Stroke::Heavy, sides) if sides == LEFT | RIGHT => ("━", "="),
@@ -65,14 +73,6 @@ impl Appearance {
     /// An empty box in a checklist.
     pub(crate) const fn checkbox(self) -> &'static str {
         if self.ascii { "o" } else { "□" }
-    }
-
-    /// The character that joins the given sides of a cell.
-    pub(crate) const fn junction(self, sides: u8) -> &'static str {
-        const UNICODE: [&str; 16] = [" ", "│", "│", "│", "─", "╯", "╮", "┤", "─", "╰", "╭", "├", "─", "┴", "┬", "┼"];
-        const ASCII: [&str; 16] = [" ", "|", "|", "|", "-", "'", ".", "+", "-", "'", ".", "+", "-", "+", "+", "+"];
-        let index = (sides & 15) as usize;
-        if self.ascii { ASCII[index] } else { UNICODE[index] }
     }
 
     /// The arrowhead that points to one side.

@@ -7,7 +7,8 @@ use super::rgb::{Rgb, rgb};
 use super::{Appearance, Glyph, StyleRole, Theme};
 
 /// The contrast that WCAG 2 requires of text.
-const LEGIBLE: f64 = 4.5;
+const CONTRAST_MIN: f64 = 4.5;
+const DIM_OPACITY_PERCENT: u16 = 60;
 
 /// A terminal's own colours, as it ships them.
 struct Terminal {
@@ -46,7 +47,7 @@ const TERMINALS: [Terminal; 4] = [
 ];
 
 impl Terminal {
-    fn shows(&self, colour: Option<Color>, default: u32) -> Rgb {
+    fn rgb_of(&self, colour: Option<Color>, default: u32) -> Rgb {
         let value = match colour {
             None | Some(Color::Reset) => default,
             Some(indexed @ Color::Indexed(16..)) => return rgb(indexed).unwrap(),
@@ -56,17 +57,19 @@ impl Terminal {
         Rgb([red, green, blue])
     }
 
+    /// WCAG 2's contrast ratio between a style's text and its background, from 1 to 21.
     fn contrast(&self, style: Style) -> f64 {
-        let background = self.shows(style.bg, self.background);
-        let mut text = self.shows(style.fg, self.text);
+        let background = self.rgb_of(style.bg, self.background);
+        let mut text = self.rgb_of(style.fg, self.text);
         if style.add_modifier.contains(Modifier::DIM) {
-            text = text.over(background, 60);
+            text = text.over(background, DIM_OPACITY_PERCENT);
         }
         let [text, background] = [text, background].map(|colour| luminance(colour) + 0.05);
         text.max(background) / text.min(background)
     }
 }
 
+/// WCAG 2's relative luminance, from 0 for black to 1 for white.
 fn luminance(Rgb(channels): Rgb) -> f64 {
     let linear = |value: f64| if value <= 0.040_45 { value / 12.92 } else { ((value + 0.055) / 1.055).powf(2.4) };
     let [red, green, blue] = channels.map(|channel| linear(f64::from(channel) / 255.0));
@@ -93,17 +96,17 @@ fn styles(appearance: Appearance) -> Vec<(String, Style)> {
 
 /// The styles whose contrast is too low, each with its terminal and its contrast.
 fn illegible(theme: Theme, terminals: &[Terminal]) -> Vec<String> {
-    let mut found = Vec::new();
+    let mut failures = Vec::new();
     for terminal in terminals {
         let on_light = terminal.background > terminal.text;
         for (name, style) in styles(Appearance { theme, ascii: false, on_light }) {
             let contrast = terminal.contrast(style);
-            if contrast < LEGIBLE {
-                found.push(format!("{}: {name}, {contrast:.1}", terminal.name));
+            if contrast < CONTRAST_MIN {
+                failures.push(format!("{}: {name}, {contrast:.1}", terminal.name));
             }
         }
     }
-    found
+    failures
 }
 
 #[test]
@@ -134,8 +137,10 @@ fn the_terminals_palette_is_legible_except_for_ubuntus_red() {
 #[test]
 fn a_duplicate_is_white_on_strong_red() {
     for theme in [Theme::Light, Theme::Dark, Theme::HighContrast] {
-        let look = Appearance { theme, ..Appearance::default() };
-        for style in [look.style(StyleRole::Alarm), look.filled(StyleRole::Alarm), look.filled(StyleRole::Bad)] {
+        let appearance = Appearance { theme, ..Appearance::default() };
+        for style in
+            [appearance.style(StyleRole::Alarm), appearance.filled(StyleRole::Alarm), appearance.filled(StyleRole::Bad)]
+        {
             assert_eq!(
                 [style.fg, style.bg].map(|colour| rgb(colour.unwrap()).unwrap().to_string()),
                 ["#ffffff", "#d70000"]
@@ -152,6 +157,7 @@ fn cascadia_mono_has_every_glyph() {
     let appearance = Appearance::default();
     assert!([appearance.effect_bar(), appearance.hurry(), appearance.effect_mark()].concat().chars().all(has));
     for glyph in Glyph::ALL {
-        assert!(glyph.forms().0.chars().all(has), "{glyph:?}");
+        let (symbol, _) = glyph.unicode_and_ascii();
+        assert!(symbol.chars().all(has), "{glyph:?}");
     }
 }

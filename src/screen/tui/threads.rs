@@ -1,6 +1,7 @@
-//! The released constructors and methods that supply the threads for background tasks.
+//! The published constructors and methods that need threads for background tasks, such as a search.
 //!
-//! Their signatures were published without a parameter for starting threads, so each passes on `threads()` itself.
+//! Screens do not start threads themselves. Their methods take a `Spawner`, and [`threads`] returns the spawner that
+//! starts real threads. The methods here were published without that parameter, so they supply it.
 
 use ratatui::layout::Size;
 use retryscope_core::internal::spec::RunSpec;
@@ -48,7 +49,9 @@ impl<T: Send + 'static> Task<T> {
 }
 
 impl Evidence {
-    /// Shows `scenario` in the current tab, starting background work if needed.
+    /// Shows `scenario` in the current tab of the Search and Map screen, starting background work if needed.
+    ///
+    /// Only the map uses the scenario's fault. The other tabs try faults of their own.
     #[expect(deprecated, reason = "the removed tabs still compute their results")]
     pub fn open(&mut self, scenario: &Scenario, appearance: Appearance) {
         let faultless = without_fault(&RunSpec::of(scenario.clone()));

@@ -1,7 +1,15 @@
-//! A listing behind a vertical rule, with the current line highlighted, and changed and faulty lines marked.
+//! Draws a code listing to the right of a vertical rule.
 //!
-//! A listing can be a diff, with `+` and `-` before its lines. A *flaw* is a short note beside a faulty line. If rows
-//! are short, the least important lines are left out before the listing scrolls.
+//! ```text
+//! │ title: subtitle
+//! │   for attempt in attempts:
+//! │ -   key = saved_key(id)
+//! │▸+   key = new_key()   × flaw
+//! ```
+//!
+//! `▸` points at the line that is executing, or that the speaker has marked. `+` and `-` appear if the listing is a
+//! diff. A *flaw* is a short note beside a line that has duplicated or lost an effect. A line with `▸` or a flaw is
+//! *notable*. If the area has too few rows, the least important lines are left out before the listing scrolls.
 
 use std::cmp::Reverse;
 
@@ -19,22 +27,28 @@ use super::{list, pane};
 use crate::explain::code::{Change, CodeLine, CodeView};
 use crate::theme::{Appearance, Glyph, StyleRole};
 
-/// The least width of generated code. Most listings fit in it, so the text beside them stays in place as the strategy
-/// changes or a line gets marked.
+/// The least width of a listing that is generated from a strategy. Most fit in it, so the text beside the listing stays
+/// in place as the strategy changes or a line gets marked.
 pub(crate) const GENERATED_COLUMNS: u16 = 49;
 /// The columns of the rule and the markers.
 pub(crate) const MARKER_COLUMNS: usize = 4;
-/// The columns around the words of a flaw.
+/// The columns of the glyph and the spaces around a flaw's text.
 const FLAW_MARGINS: usize = 6;
+/// The least distance between a line of code and a caption in the same row.
+const CAPTION_GAP: u16 = 2;
 /// The words that are coloured as keywords.
 const KEYWORDS: [&str; 15] =
     ["and", "def", "elif", "else", "else:", "for", "if", "in", "is", "not", "or", "return", "to", "while", "with"];
 
 /// The size of the whole listing.
 pub(crate) fn size(code: &CodeView, is_generated: bool) -> Size {
-    let columns = |line: &CodeLine| width(&line.text) + line.flaw.map_or(0, |flaw| flaw.len() + FLAW_MARGINS);
-    let longest = capped_u16(code.lines.iter().map(columns).max().unwrap_or(0) + MARKER_COLUMNS);
-    Size::new(if is_generated { longest.max(GENERATED_COLUMNS) } else { longest + 1 }, capped_u16(code.lines.len()))
+    let widest = capped_u16(code.lines.iter().map(width_with_flaw).max().unwrap_or(0) + MARKER_COLUMNS);
+    let columns = if is_generated { widest.max(GENERATED_COLUMNS) } else { widest + 1 };
+    Size::new(columns, capped_u16(code.lines.len()))
+}
+
+fn width_with_flaw(line: &CodeLine) -> usize {
+    width(&line.text) + line.flaw.map_or(0, |flaw| flaw.len() + FLAW_MARGINS)
 }
 
 /// Draws the lines that fit, in the middle of the area. The title appears only if there is a spare row for it.
@@ -44,27 +58,29 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, co
     }
     let shown = visible_lines(&code.lines, area.height);
     let has_title_row = shown.len() < area.height.into();
-    let rows = shown.len() + usize::from(has_title_row);
-    let area = Rect { height: capped_u16(rows), ..skip_rows(area, (usize::from(area.height) - rows) / 2) };
-    let [rule, area] = split(area, 1);
+    let title_rows = usize::from(has_title_row);
+    let rows = title_rows + shown.len();
+    let top_margin = (usize::from(area.height) - rows) / 2;
+    let [rule, body] = split(Rect { height: capped_u16(rows), ..skip_rows(area, top_margin) }, 1);
+
     pane::fill(frame, rule, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
-    let widths = draw_lines(frame, skip_rows(area, has_title_row.into()), appearance, code, &shown);
+    let line_widths = draw_lines(frame, skip_rows(body, title_rows), appearance, code, &shown);
+
     let caption = Line::styled(caption(code, shown.len()), appearance.style(StyleRole::Dim));
     if has_title_row {
-        return write(frame, split(area, 1)[1], &caption);
-    }
-    if shown.len() == code.lines.len() {
-        return;
-    }
-
-    // The number of hidden lines goes into a free corner.
-    let start = area.width.saturating_sub(capped_u16(caption.width() + 1));
-    if let Some(index) = widths.iter().position(|width| width + 2 <= start) {
-        write(frame, split(skip_rows(area, index), start)[1], &caption);
+        let [_margin, title_area] = split(body, 1);
+        write(frame, title_area, &caption);
+    } else if shown.len() < code.lines.len() {
+        // A caption such as "2 lines hidden" goes at the right end of the first row that has space for it.
+        let caption_start = body.width.saturating_sub(capped_u16(caption.width() + 1));
+        if let Some(row) = line_widths.iter().position(|width| width + CAPTION_GAP <= caption_start) {
+            let [_code, caption_area] = split(skip_rows(body, row), caption_start);
+            write(frame, caption_area, &caption);
+        }
     }
 }
 
-/// The title, followed by the subtitle or the number of lines that are left out.
+/// The title and the subtitle. If only some lines are `shown`, the number of hidden lines instead.
 pub(crate) fn caption(code: &CodeView, shown: usize) -> String {
     match code.lines.len() - shown {
         0 if code.subtitle.is_empty() => code.title.clone(),
@@ -83,32 +99,33 @@ fn draw_lines(
 ) -> Vec<u16> {
     let mut widths = Vec::new();
     for (line, row) in lines.iter().zip(area.rows()) {
-        let words = with_text(line_start(appearance, code, line), line, area.width);
-        widths.push(capped_u16(words.width()));
-        write(frame, row, &words.line());
+        let builder = with_text(line_start(appearance, code, line), line, area.width);
+        widths.push(capped_u16(builder.width()));
+        write(frame, row, &builder.line());
     }
     widths
 }
 
-/// The marks of a highlighted line and of a changed one.
+/// Starts a row with the markers: `▸` or a space, and then the sign of a diff.
 pub(crate) fn line_start(appearance: Appearance, code: &CodeView, line: &CodeLine) -> LineBuilder {
-    let words = LineBuilder::list_row(appearance, line.is_current || line.is_marked);
-    with_marker(words, code, line).pad_to(2)
+    let builder = LineBuilder::list_row(appearance, line.is_current || line.is_marked);
+    with_diff_sign(builder, code, line).pad_to(2)
 }
 
 /// Appends the line and its flaw. If the line is wider than `columns`, its comment is left out.
-pub(crate) fn with_text(words: LineBuilder, line: &CodeLine, columns: u16) -> LineBuilder {
-    let (code, _) = split_comment(&line.text);
-    if words.width() + width(&line.text) > columns.into() && !code.trim().is_empty() {
-        let short = CodeLine { text: code.trim_end().to_owned(), ..line.clone() };
-        return with_flaw(highlight(words, &short), line);
+pub(crate) fn with_text(builder: LineBuilder, line: &CodeLine, columns: u16) -> LineBuilder {
+    let code = without_comment(line);
+    if builder.width() + width(&line.text) > columns.into() && !code.is_empty() {
+        let short = CodeLine { text: code.to_owned(), ..line.clone() };
+        return with_flaw(with_highlighted_code(builder, &short), line);
     }
-    with_flaw(highlight(words, line), line)
+    with_flaw(with_highlighted_code(builder, line), line)
 }
 
-/// Breaks a statement that is wider than `columns`. A comment that wide is left out.
+/// Breaks a statement that is wider than `columns` into two lines, if it can. A line that is only a comment, and too
+/// wide, is left out.
 pub(crate) fn fold(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
-    let statement = split_comment(&line.text).0.trim_end();
+    let statement = without_comment(line);
     if statement.is_empty() && width(&line.text) > columns {
         return Vec::new();
     }
@@ -119,21 +136,23 @@ pub(crate) fn fold(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
     fold_statement(statement).into_iter().map(|text| CodeLine { text, ..line.clone() }).collect()
 }
 
-/// The lines that fit in `rows`. Lines that the page can do without go first, and then the listing scrolls to the line
-/// under discussion.
+/// The lines that fit in `rows`. Unimportant lines are removed one at a time. If too many lines remain, the listing
+/// scrolls to its first notable line.
 fn visible_lines(all: &[CodeLine], rows: u16) -> Vec<&CodeLine> {
     let mut lines: Vec<&CodeLine> = all.iter().collect();
     while lines.len() > rows.into()
-        && let Some(index) =
-            farthest_from_a_change(&lines).or_else(|| last_filler(&lines, rows)).or_else(|| last_detail(&lines))
+        && let Some(index) = farthest_from_a_change(&lines)
+            .or_else(|| last_blank_or_comment(&lines, rows))
+            .or_else(|| last_detail(&lines))
     {
         lines.remove(index);
     }
-    let subject = lines.iter().position(|line| is_notable(line)).unwrap_or(0);
-    lines[list::window(subject, lines.len(), rows)].to_vec()
+    let first_notable = lines.iter().position(|line| is_notable(line)).unwrap_or(0);
+    lines[list::window(first_notable, lines.len(), rows)].to_vec()
 }
 
-/// The unchanged line of a diff that gives the least context. Lines that open a block or return win a tie, and stay.
+/// The unchanged line of a diff that is farthest from any change, and not notable. At equal distances, an ordinary
+/// line is chosen before one that opens a block or returns, and then a later line before an earlier one.
 fn farthest_from_a_change(lines: &[&CodeLine]) -> Option<usize> {
     let changes: Vec<usize> = (0..lines.len()).filter(|index| lines[*index].change != Change::Same).collect();
     let context = lines.iter().enumerate().filter(|(_, line)| line.change == Change::Same && !is_notable(line));
@@ -147,12 +166,13 @@ fn farthest_from_a_change(lines: &[&CodeLine]) -> Option<usize> {
 }
 
 /// The last blank or comment line, if the listing would fit without such lines.
-fn last_filler(lines: &[&CodeLine], rows: u16) -> Option<usize> {
-    let is_filler = |line: &&CodeLine| !is_notable(line) && split_comment(&line.text).0.trim().is_empty();
+fn last_blank_or_comment(lines: &[&CodeLine], rows: u16) -> Option<usize> {
+    let is_filler = |line: &&CodeLine| !is_notable(line) && without_comment(line).is_empty();
     let code_rows = lines.iter().filter(|line| !is_filler(line)).count();
     if code_rows <= rows.into() { lines.iter().rposition(is_filler) } else { None }
 }
 
+/// The last line that the listing itself marks as a detail that may be hidden.
 fn last_detail(lines: &[&CodeLine]) -> Option<usize> {
     lines.iter().rposition(|line| line.is_detail && !is_notable(line))
 }
@@ -162,29 +182,31 @@ const fn is_notable(line: &CodeLine) -> bool {
 }
 
 /// Appends `+`, `-` or a space, if the listing is a diff.
-pub(crate) fn with_marker(words: LineBuilder, code: &CodeView, line: &CodeLine) -> LineBuilder {
+pub(crate) fn with_diff_sign(builder: LineBuilder, code: &CodeView, line: &CodeLine) -> LineBuilder {
     match line.change {
-        Change::Added => words.text(StyleRole::Good, "+ "),
-        Change::Removed => words.text(StyleRole::Bad, "- "),
-        Change::Same if code.lines.iter().any(|line| line.change != Change::Same) => words.text(StyleRole::Text, "  "),
-        Change::Same => words,
+        Change::Added => builder.text(StyleRole::Good, "+ "),
+        Change::Removed => builder.text(StyleRole::Bad, "- "),
+        Change::Same if code.lines.iter().any(|line| line.change != Change::Same) => {
+            builder.text(StyleRole::Text, "  ")
+        }
+        Change::Same => builder,
     }
 }
 
-fn with_flaw(words: LineBuilder, line: &CodeLine) -> LineBuilder {
-    let Some(flaw) = line.flaw else { return words };
-    let label = format!(" {} {flaw} ", words.appearance.glyph(Glyph::Failed));
-    words.text(StyleRole::Text, "  ").text(StyleRole::Alarm, label)
+fn with_flaw(builder: LineBuilder, line: &CodeLine) -> LineBuilder {
+    let Some(flaw) = line.flaw else { return builder };
+    let label = format!(" {} {flaw} ", builder.appearance.glyph(Glyph::Failed));
+    builder.text(StyleRole::Text, "  ").text(StyleRole::Alarm, label)
 }
 
-/// Appends the line, with the key, keywords and comments set apart.
-fn highlight(mut words: LineBuilder, line: &CodeLine) -> LineBuilder {
-    let appearance = words.appearance;
+/// Appends the line, with separate colours for the idempotency key, keywords and comments.
+fn with_highlighted_code(mut builder: LineBuilder, line: &CodeLine) -> LineBuilder {
+    let appearance = builder.appearance;
     if line.change == Change::Removed {
         let style = appearance.style(StyleRole::Lost).add_modifier(Modifier::CROSSED_OUT);
         let code = line.text.trim_start();
         let indent = width(&line.text) - width(code);
-        return words.text(StyleRole::Text, " ".repeat(indent)).styled_text(code.to_owned(), style);
+        return builder.text(StyleRole::Text, " ".repeat(indent)).styled_text(code.to_owned(), style);
     }
 
     let role = if line.flaw.is_some() {
@@ -212,12 +234,19 @@ fn highlight(mut words: LineBuilder, line: &CodeLine) -> LineBuilder {
         } else {
             appearance.style(role)
         };
-        words = words.styled_text(token.to_owned(), style);
+        builder = builder.styled_text(token.to_owned(), style);
     }
-    words.text(StyleRole::Dim, comment.to_owned())
+    builder.text(StyleRole::Dim, comment.to_owned())
 }
 
-/// Splits off a `#` or `//` comment. The language is unknown, so the marker must stand alone and outside quotes.
+/// The code of a line, which is empty if the line is blank or only a comment.
+fn without_comment(line: &CodeLine) -> &str {
+    let (code, _) = split_comment(&line.text);
+    code.trim_end()
+}
+
+/// Splits a line into its code and its `#` or `//` comment. The language is unknown, so the comment marker must stand
+/// alone and outside quotes.
 fn split_comment(text: &str) -> (&str, &str) {
     let is_comment = |start: &usize| {
         let before = &text[..*start];

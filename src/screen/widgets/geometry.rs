@@ -6,9 +6,7 @@ use ratatui::layout::{Margin, Rect};
 pub(crate) const NARROW: u16 = 70;
 /// A narrower screen is laid out for a phone that is upright.
 pub(crate) const PHONE_BELOW: u16 = 58;
-/// The height from which a lesson's headline is three rows tall.
-pub(crate) const SPACED_FROM: u16 = 36;
-/// Beyond this width, the eye loses its row between the Agent and the Ledger.
+/// The widest content. On a wider stage, it is hard to follow a row from the Agent column to the Ledger column.
 const WIDTH_MAX: u16 = 160;
 
 /// The screen without the side margins of a very wide terminal.
@@ -16,7 +14,7 @@ pub(crate) const fn content(screen: Rect) -> Rect {
     centered_columns(screen, WIDTH_MAX)
 }
 
-/// The middle of an area, at least `columns` wide if the area is.
+/// The middle `columns` of an area, or one more to keep the margins equal. A narrower area is returned whole.
 pub(crate) const fn centered_columns(area: Rect, columns: u16) -> Rect {
     area.inner(Margin::new(area.width.saturating_sub(columns) / 2, 0))
 }

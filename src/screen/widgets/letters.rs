@@ -13,10 +13,13 @@ pub(crate) const FULL: Size = Size::new(8, 8);
 /// The size of a letter with four pixels per cell.
 pub(crate) const QUARTER: Size = Size::new(4, 4);
 
-/// The font lacks this sign. Each byte is a row, with its leftmost pixel in the lowest bit.
-const EURO: [u8; 8] = [0x3c, 0x66, 0x1f, 0x06, 0x1f, 0x66, 0x3c, 0x00];
+/// A letter's pixels. Each byte is a row, with its leftmost pixel in the lowest bit.
+type Bitmap = [u8; 8];
 
-/// Draws one line of block letters, clipped to the area.
+/// The font lacks this sign.
+const EURO: Bitmap = [0x3c, 0x66, 0x1f, 0x06, 0x1f, 0x66, 0x3c, 0x00];
+
+/// Draws one line of block letters, clipped to the area. `size` is [`FULL`] or [`QUARTER`].
 pub(crate) fn draw_centered(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -25,25 +28,34 @@ pub(crate) fn draw_centered(
     text: &str,
     style: Style,
 ) {
-    let across = 8 / size.width;
-    let down = 8 / size.height;
+    let pixels_per_cell = Size::new(FULL.width / size.width, FULL.height / size.height);
     let start = area.x + area.width.saturating_sub(capped_u16(text.chars().count()) * size.width) / 2;
     // An underline would run through every row of a letter.
     let style = style.remove_modifier(Modifier::UNDERLINED);
+
     let buffer = frame.buffer_mut();
     for (character, left) in text.chars().zip((start..area.right()).step_by(size.width.into())) {
         let letter = Rect { x: left, width: size.width, height: size.height, ..area }.intersection(area);
         buffer.set_style(letter, replacing(style));
         let Some(bitmap) = bitmap(character) else { continue };
         for cell in letter.positions() {
-            let x = (cell.x - letter.x) * across;
-            let y = (cell.y - letter.y) * down;
-            // In the full-size font, one pixel fills all four quadrants.
-            let pixel = |dx: u16, dy: u16| bitmap[usize::from(y + dy.min(down - 1))] >> (x + dx.min(across - 1)) & 1;
-            let quadrants = pixel(0, 0) | pixel(1, 0) << 1 | pixel(0, 1) << 2 | pixel(1, 1) << 3;
+            let quadrants = cell_quadrants(bitmap, cell.x - letter.x, cell.y - letter.y, pixels_per_cell);
             buffer[cell].set_char(appearance.quarters(quadrants));
         }
     }
+}
+
+/// The filled quadrants of one cell of a letter, as the bits that [`Appearance::quarters`] takes.
+///
+/// Each quadrant shows the pixel in its corner of the cell. At full size, all four corners are the same pixel.
+fn cell_quadrants(bitmap: Bitmap, column: u16, row: u16, pixels_per_cell: Size) -> u8 {
+    let left = column * pixels_per_cell.width;
+    let right = left + pixels_per_cell.width - 1;
+    let top = row * pixels_per_cell.height;
+    let bottom = top + pixels_per_cell.height - 1;
+
+    let pixel = |x: u16, y: u16| (bitmap[usize::from(y)] >> x) & 1;
+    pixel(left, top) | pixel(right, top) << 1 | pixel(left, bottom) << 2 | pixel(right, bottom) << 3
 }
 
 /// Whether the font has every character of `text`.
@@ -51,7 +63,7 @@ pub(crate) fn is_supported(text: &str) -> bool {
     text.chars().all(|character| bitmap(character).is_some())
 }
 
-fn bitmap(character: char) -> Option<[u8; 8]> {
+fn bitmap(character: char) -> Option<Bitmap> {
     if character == '\u{20ac}' {
         return Some(EURO);
     }

@@ -1,4 +1,5 @@
-//! Text helpers: building, truncating, wrapping and writing lines.
+//! Text helpers, in four groups: fitting text into a width, wrapping it, writing lines into an area, and formatting
+//! values. A parameter called `columns` is the available width in terminal cells.
 
 mod buffer;
 mod builder;
@@ -17,72 +18,34 @@ use retryscope_core::model::text::{fit, width};
 
 use crate::theme::{Appearance, Glyph, StyleRole};
 
-/// Formats a duration so that every second changes it: `90 s`, `59 min 58 s`, `1 h 5 s`.
-pub(crate) fn time_left(span: SimDuration) -> String {
-    let seconds = span.as_ms() / 1_000;
-    if seconds < 120 {
-        let precision = if seconds == 0 { 1 } else { 100 };
-        return SimDuration::ms((span.as_ms() + precision / 2) / precision * precision).human();
-    }
-    let parts = [(seconds / 3_600, "h"), (seconds / 60 % 60, "min"), (seconds % 60, "s")];
-    let parts = parts.into_iter().filter(|(count, _)| *count > 0).map(|(count, unit)| format!("{count} {unit}"));
-    parts.collect::<Vec<_>>().join(" ")
+// Fitting text into a width.
+
+/// The first of `texts` that fits in `columns`. Callers list the alternatives from the longest to the shortest.
+pub(crate) fn first_fitting<T: AsRef<str>>(texts: impl IntoIterator<Item = T>, columns: usize) -> Option<T> {
+    texts.into_iter().find(|text| width(text.as_ref()) <= columns)
 }
 
-/// A duration in a few columns: `51 s`, `1.5 s`, `3 min`, or rounded, as in `~25 h`.
-pub(crate) fn approximately(duration: SimDuration) -> String {
-    const SECOND: u64 = 1_000;
-    const MINUTE: u64 = 60 * SECOND;
-    const HOUR: u64 = 60 * MINUTE;
-    let ms = duration.as_ms();
-    // Each duration takes the unit of the first limit that it is below.
-    let units = [(SECOND, 1), (10 * SECOND, 100), (10 * MINUTE, SECOND), (2 * HOUR, MINUTE), (96 * HOUR, HOUR)];
-    let unit = units.into_iter().find(|(limit, _)| ms < *limit).map_or(24 * HOUR, |(_, unit)| unit);
-    let rounded = SimDuration::ms((ms + unit / 2) / unit * unit);
-    format!("{}{}", if rounded == duration { "" } else { "~" }, rounded.human())
+/// The first of `texts` that fits in `columns`, or else the last one, truncated.
+pub(crate) fn best_fit(appearance: Appearance, texts: &[impl AsRef<str>], columns: usize) -> String {
+    let best = first_fitting(texts, columns).or(texts.last());
+    best.map_or_else(String::new, |text| cut(appearance, text.as_ref(), columns))
 }
 
 /// Truncates text with an ellipsis, at a word boundary if that keeps most of it.
 pub(crate) fn cut(appearance: Appearance, text: &str, columns: usize) -> String {
     let ellipsis = appearance.glyph(Glyph::Ellipsis);
-    let cut = fit(text, columns, ellipsis);
-    let prefix = cut.strip_suffix(ellipsis).filter(|prefix| text[prefix.len()..].starts_with(char::is_alphanumeric));
-    // A partial key could be mistaken for another key.
-    match prefix.and_then(|prefix| prefix.rsplit_once(' ').or_else(|| prefix.rsplit_once('-'))) {
-        Some((words, part)) if words.len() > part.len() => format!("{words}{ellipsis}"),
-        _ => cut,
-    }
-}
+    let truncated = fit(text, columns, ellipsis);
+    let Some(kept) = truncated.strip_suffix(ellipsis) else { return truncated };
 
-/// The last `chars` characters of a text.
-pub(crate) fn tail(text: &str, chars: usize) -> &str {
-    let start = text.char_indices().rev().take(chars).last();
-    start.map_or("", |(at, _)| &text[at..])
-}
-
-/// Wraps text to at most `rows`, with an ellipsis if it is cut. Every input line gets a row before any gets two.
-pub(crate) fn wrap_to_rows(appearance: Appearance, text: &str, columns: usize, rows: usize) -> Vec<String> {
-    let mut lines = Vec::new();
-    let parts: Vec<&str> = text.splitn(rows, '\n').collect();
-    for (part, later) in parts.iter().zip((0..parts.len()).rev()) {
-        let room = rows - lines.len() - later;
-        let mut wrapped = wrap(&part.replace('\n', " "), columns);
-        if wrapped.len() > room {
-            let rest = wrapped.split_off(room - 1).join(" ");
-            wrapped.push(cut(appearance, &rest, columns));
-        }
-        lines.append(&mut wrapped);
+    // Avoid a partial word, because part of a key such as `task-42:create` could be mistaken for another key.
+    let splits_a_word = text[kept.len()..].starts_with(char::is_alphanumeric);
+    if splits_a_word
+        && let Some((whole_words, partial_word)) = kept.rsplit_once(' ').or_else(|| kept.rsplit_once('-'))
+        && whole_words.len() > partial_word.len()
+    {
+        return format!("{whole_words}{ellipsis}");
     }
-    lines
-}
-
-/// Joins values with slashes, or gives a single one if all are equal.
-pub(crate) fn join_values(values: impl Iterator<Item = String>) -> String {
-    let mut values: Vec<String> = values.collect();
-    if values.iter().all(|one| *one == values[0]) {
-        values.truncate(1);
-    }
-    values.join(" / ")
+    truncated
 }
 
 /// The longest prefix of whole sentences that fits. May be empty.
@@ -91,8 +54,30 @@ pub(crate) fn sentences(text: &str, fits: impl Fn(&str) -> bool) -> &str {
     ends.map(|end| &text[..end]).take_while(|part| fits(part)).last().unwrap_or("")
 }
 
+/// The last `chars` characters of a text.
+pub(crate) fn tail(text: &str, chars: usize) -> &str {
+    let start = text.char_indices().rev().take(chars).last();
+    start.map_or("", |(at, _)| &text[at..])
+}
+
+// Wrapping.
+
+/// Wraps text, and gives every line the role's style.
+pub(crate) fn wrapped(appearance: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
+    styled(appearance, role, wrap_with_urls(text, columns)).collect()
+}
+
+pub(crate) fn styled(
+    appearance: Appearance,
+    role: StyleRole,
+    lines: Vec<String>,
+) -> impl Iterator<Item = Line<'static>> {
+    lines.into_iter().map(move |line| Line::styled(line, appearance.style(role)))
+}
+
 /// Wraps text, breaking long URLs after a slash.
 pub(crate) fn wrap_with_urls(text: &str, columns: usize) -> Vec<String> {
+    // `wrap` breaks at spaces, so insert a space after the last slash that fits in each row.
     let mut broken = String::with_capacity(text.len());
     for word in text.split(' ') {
         let mut column = 0;
@@ -109,14 +94,45 @@ pub(crate) fn wrap_with_urls(text: &str, columns: usize) -> Vec<String> {
     wrap(broken.trim_end(), columns)
 }
 
-/// Packs pieces into as few lines as possible, in order.
+/// Wraps text to at most `rows`, with an ellipsis if it is cut. Every input line gets a row before any gets two.
+pub(crate) fn wrap_to_rows(appearance: Appearance, text: &str, columns: usize, rows: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    let input_lines: Vec<&str> = text.splitn(rows, '\n').collect();
+    for (index, input_line) in input_lines.iter().enumerate() {
+        let rows_for_later_lines = input_lines.len() - index - 1;
+        let free_rows = rows - lines.len() - rows_for_later_lines;
+        // If the text has more lines than `rows`, the last piece of `splitn` still contains line breaks.
+        let mut wrapped = wrap(&input_line.replace('\n', " "), columns);
+        if wrapped.len() > free_rows {
+            let last_row = wrapped.split_off(free_rows - 1).join(" ");
+            wrapped.push(cut(appearance, &last_row, columns));
+        }
+        lines.append(&mut wrapped);
+    }
+    lines
+}
+
+/// Wraps text to the right of a heading. Every line of the text starts at the column `indent`.
+pub(crate) fn beside(
+    head: LineBuilder,
+    indent: usize,
+    role: StyleRole,
+    text: &str,
+    columns: usize,
+) -> Vec<Line<'static>> {
+    let appearance = head.appearance;
+    let heads = std::iter::once(head).chain(std::iter::repeat_with(|| LineBuilder::new(appearance)));
+    let lines = wrap_with_urls(text, columns.saturating_sub(indent)).into_iter().zip(heads);
+    lines.map(|(line, head)| head.pad_to(indent).text(role, line).line()).collect()
+}
+
+/// Puts pieces side by side with gaps between them, and starts a new line whenever the next piece does not fit.
 pub(crate) fn flow(appearance: Appearance, pieces: Vec<LineBuilder>, columns: usize) -> Vec<Line<'static>> {
     let places = flow_places(&pieces, columns);
     let mut lines: Vec<LineBuilder> = Vec::new();
     for (piece, place) in pieces.into_iter().zip(places) {
-        let start = if place.x > 0
-            && let Some(line) = lines.pop()
-        {
+        let continues_line = place.x > 0;
+        let start = if continues_line && let Some(line) = lines.pop() {
             line.pad_to(place.x.into())
         } else {
             LineBuilder::new(appearance)
@@ -143,43 +159,7 @@ pub(crate) fn flow_places(pieces: &[LineBuilder], columns: usize) -> Vec<Rect> {
     places
 }
 
-/// Formats a percentage, with a decimal near 0 and 100.
-#[expect(clippy::cast_precision_loss, reason = "plans are far below 2^53")]
-pub(crate) fn percent(part: u64, whole: u64) -> String {
-    let share = part as f64 * 100.0 / whole.max(1) as f64;
-    match share {
-        share if part > 0 && share < 0.1 => "<0.1 %".to_owned(),
-        share if part < whole && share > 99.9 => ">99.9 %".to_owned(),
-        share if (part > 0 && share < 10.0) || (part < whole && share > 99.0) => format!("{share:.1} %"),
-        share => format!("{share:.0} %"),
-    }
-}
-
-pub(crate) fn styled(
-    appearance: Appearance,
-    role: StyleRole,
-    lines: Vec<String>,
-) -> impl Iterator<Item = Line<'static>> {
-    lines.into_iter().map(move |line| Line::styled(line, appearance.style(role)))
-}
-
-pub(crate) fn wrapped(appearance: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
-    styled(appearance, role, wrap_with_urls(text, columns)).collect()
-}
-
-/// A heading followed by text with a hanging indent at `column`.
-pub(crate) fn beside(
-    head: LineBuilder,
-    column: usize,
-    role: StyleRole,
-    text: &str,
-    columns: usize,
-) -> Vec<Line<'static>> {
-    let appearance = head.appearance;
-    let heads = std::iter::once(head).chain(std::iter::repeat_with(|| LineBuilder::new(appearance)));
-    let lines = wrap_with_urls(text, columns.saturating_sub(column)).into_iter().zip(heads);
-    lines.map(|(line, head)| head.pad_to(column).text(role, line).line()).collect()
-}
+// Writing into an area.
 
 /// Writes lines from the top of an area, with an ellipsis if some do not fit.
 pub(crate) fn write_all<'a>(frame: &mut Frame<'_>, area: Rect, lines: impl IntoIterator<Item: Borrow<Line<'a>>>) {
@@ -198,19 +178,20 @@ pub(crate) fn paragraph(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -
     skip_rows(area, lines.len())
 }
 
+/// Writes text in the middle of the first row of an area.
+pub(crate) fn centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Style) {
+    let margin = area.width.saturating_sub(capped_u16(width(text))) / 2;
+    write(frame, Rect { x: area.x + margin, width: area.width - margin, ..area }, &Line::styled(text, style));
+}
+
 /// The width of an area without its two margins.
 pub(crate) fn columns_in(area: Rect) -> usize {
     area.width.saturating_sub(2).into()
 }
 
+/// The area without its left margin of one column.
 pub(crate) fn indented(area: Rect) -> Rect {
     Rect { x: area.x + 1, width: area.width.saturating_sub(1), ..area }
-}
-
-/// Converts a count of cells to `u16`, capped so that sums of several cannot overflow.
-pub(crate) fn capped_u16(cells: usize) -> u16 {
-    const MOST: u16 = 4_000;
-    u16::try_from(cells).unwrap_or(MOST).min(MOST)
 }
 
 /// The area without its first `rows`.
@@ -219,21 +200,78 @@ pub(crate) fn skip_rows(area: Rect, rows: usize) -> Rect {
     Rect { y: area.y + taken, height: area.height - taken, ..area }
 }
 
-/// The first of `texts` that fits in `columns`. Callers list the alternatives from the longest to the shortest.
-pub(crate) fn first_fitting<T: AsRef<str>>(texts: impl IntoIterator<Item = T>, columns: usize) -> Option<T> {
-    texts.into_iter().find(|text| width(text.as_ref()) <= columns)
+/// Converts a count of cells to `u16`, capped so that sums of several cannot overflow.
+pub(crate) fn capped_u16(cells: usize) -> u16 {
+    const CELLS_MAX: u16 = 4_000;
+    u16::try_from(cells).unwrap_or(CELLS_MAX).min(CELLS_MAX)
 }
 
-/// The first of `texts` that fits in `columns`, or else the last one, truncated.
-pub(crate) fn best_fit(appearance: Appearance, texts: &[impl AsRef<str>], columns: usize) -> String {
-    let best = first_fitting(texts, columns).or(texts.last());
-    best.map_or_else(String::new, |text| cut(appearance, text.as_ref(), columns))
+// Formatting values.
+
+/// Formats a countdown, which must change every second even if it is long: `90 s`, `59 min 58 s`, `1 h 5 s`.
+pub(crate) fn time_left(span: SimDuration) -> String {
+    let seconds = span.as_ms() / 1_000;
+    if seconds < 120 {
+        let unit_ms = if seconds == 0 { 1 } else { 100 };
+        return round_to(span, unit_ms).human();
+    }
+    let parts = [(seconds / 3_600, "h"), (seconds / 60 % 60, "min"), (seconds % 60, "s")];
+    let parts = parts.into_iter().filter(|(count, _)| *count > 0).map(|(count, unit)| format!("{count} {unit}"));
+    parts.collect::<Vec<_>>().join(" ")
 }
 
-/// Writes text in the middle of the first row of an area.
-pub(crate) fn centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Style) {
-    let margin = area.width.saturating_sub(capped_u16(width(text))) / 2;
-    write(frame, Rect { x: area.x + margin, width: area.width - margin, ..area }, &Line::styled(text, style));
+/// A duration in a few columns: `51 s`, `1.5 s`, `3 min`, or rounded, as in `~25 h`.
+pub(crate) fn approximately(duration: SimDuration) -> String {
+    const SECOND: u64 = 1_000;
+    const MINUTE: u64 = 60 * SECOND;
+    const HOUR: u64 = 60 * MINUTE;
+    const DAY: u64 = 24 * HOUR;
+
+    let ms = duration.as_ms();
+    let unit = if ms < SECOND {
+        1
+    } else if ms < 10 * SECOND {
+        SECOND / 10
+    } else if ms < 10 * MINUTE {
+        SECOND
+    } else if ms < 2 * HOUR {
+        MINUTE
+    } else if ms < 4 * DAY {
+        HOUR
+    } else {
+        DAY
+    };
+    let rounded = round_to(duration, unit);
+    format!("{}{}", if rounded == duration { "" } else { "~" }, rounded.human())
+}
+
+fn round_to(duration: SimDuration, unit_ms: u64) -> SimDuration {
+    SimDuration::ms((duration.as_ms() + unit_ms / 2) / unit_ms * unit_ms)
+}
+
+/// Formats a percentage, with a decimal near 0 and 100.
+#[expect(clippy::cast_precision_loss, reason = "the counts are far below 2^53")]
+pub(crate) fn percent(part: u64, whole: u64) -> String {
+    let share = part as f64 * 100.0 / whole.max(1) as f64;
+    let is_more_than_none = part > 0;
+    let is_less_than_all = part < whole;
+    if is_more_than_none && share < 0.1 {
+        return "<0.1 %".to_owned();
+    }
+    if is_less_than_all && share > 99.9 {
+        return ">99.9 %".to_owned();
+    }
+    let needs_decimal = (is_more_than_none && share < 10.0) || (is_less_than_all && share > 99.0);
+    if needs_decimal { format!("{share:.1} %") } else { format!("{share:.0} %") }
+}
+
+/// Joins values with slashes, or gives a single one if all are equal.
+pub(crate) fn join_values(values: impl Iterator<Item = String>) -> String {
+    let mut values: Vec<String> = values.collect();
+    if values.iter().all(|one| *one == values[0]) {
+        values.truncate(1);
+    }
+    values.join(" / ")
 }
 
 #[cfg(test)]

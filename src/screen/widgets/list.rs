@@ -1,4 +1,11 @@
-//! A scrolling list with a selection.
+//! A scrolling list with a selection. If some rows do not fit, the last row of the area counts them.
+//!
+//! ```text
+//!  lost-ack
+//! ▸late-commit
+//!  redelivery
+//!   1 more above, 4 below
+//! ```
 
 use std::ops::Range;
 
@@ -12,15 +19,15 @@ use crate::theme::{Appearance, StyleRole};
 /// The area of each row on screen, with its index.
 pub(crate) type Rows = Vec<(Rect, usize)>;
 
-/// Draws the rows around the selection and a count of the hidden ones. `row` receives an index and a width.
+/// Draws the rows around the selection and a count of the hidden ones. `build_row` receives an index and a width.
 pub(crate) fn draw(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
     (selected, len): (usize, usize),
-    row: impl Fn(usize, usize) -> LineBuilder,
+    build_row: impl Fn(usize, usize) -> LineBuilder,
 ) -> Rows {
-    draw_with_headings(frame, area, appearance, (Some(selected), len), |_| false, row)
+    draw_with_headings(frame, area, appearance, (Some(selected), len), |_| false, build_row)
 }
 
 /// Like [`draw`], for a list that may have no selection.
@@ -29,9 +36,9 @@ pub(crate) fn draw_optional(
     area: Rect,
     appearance: Appearance,
     (selected, len): (Option<usize>, usize),
-    row: impl Fn(usize, usize) -> LineBuilder,
+    build_row: impl Fn(usize, usize) -> LineBuilder,
 ) {
-    draw_with_headings(frame, area, appearance, (selected, len), |_| false, row);
+    draw_with_headings(frame, area, appearance, (selected, len), |_| false, build_row);
 }
 
 /// Like [`draw_optional`], for a list in which some rows are headings. The count of hidden rows leaves those out.
@@ -41,33 +48,40 @@ pub(crate) fn draw_with_headings(
     appearance: Appearance,
     (selected, len): (Option<usize>, usize),
     is_heading: impl Fn(usize) -> bool,
-    row: impl Fn(usize, usize) -> LineBuilder,
+    build_row: impl Fn(usize, usize) -> LineBuilder,
 ) -> Rows {
-    let cut = len > usize::from(area.height);
-    let shown = window(selected.unwrap_or(0), len, area.height.saturating_sub(u16::from(cut)));
-    let room = usize::from(area.width).saturating_sub(2);
-    for (n, row_area) in shown.clone().zip(area.rows()) {
-        write(frame, row_area, &LineBuilder::list_row(appearance, Some(n) == selected).append(row(n, room)).line());
-        if Some(n) == selected {
+    let overflows = len > usize::from(area.height);
+    let list_rows = if overflows { area.height.saturating_sub(1) } else { area.height };
+    let shown = window(selected.unwrap_or(0), len, list_rows);
+
+    // The selection marker and the right margin take one column each.
+    let columns = usize::from(area.width).saturating_sub(2);
+    for (index, row_area) in shown.clone().zip(area.rows()) {
+        let is_selected = Some(index) == selected;
+        let row = LineBuilder::list_row(appearance, is_selected).append(build_row(index, columns));
+        write(frame, row_area, &row.line());
+        if is_selected {
             frame.buffer_mut().set_style(indented(row_area), appearance.filled(StyleRole::Key));
         }
     }
-    if cut && area.height > 1 {
-        let items = |rows: Range<usize>| rows.filter(|n| !is_heading(*n)).count();
-        let text = format!("  {}", beyond(items(0..shown.start), items(shown.end..len)));
+
+    if overflows && area.height > 1 {
+        let count_items = |rows: Range<usize>| rows.filter(|index| !is_heading(*index)).count();
+        let text = format!("  {}", beyond(count_items(0..shown.start), count_items(shown.end..len)));
         let last = Rect { y: area.bottom() - 1, height: 1, ..area };
         write(frame, last, &Line::styled(text, appearance.style(StyleRole::Dim)));
     }
     area.rows().zip(shown).collect()
 }
 
-/// Splits an area into a list, a separator and a description. The list keeps at least `least` rows.
-pub(crate) fn above(area: Rect, len: usize, description_rows: usize, least: usize) -> [Rect; 3] {
-    let room = usize::from(area.height).saturating_sub(1 + description_rows).max(least);
-    let list_rows = capped_u16(len.min(room));
+/// Splits an area into a list, a separator and a description. The list keeps at least `min_list_rows` rows.
+pub(crate) fn above(area: Rect, len: usize, description_rows: usize, min_list_rows: usize) -> [Rect; 3] {
+    let free_rows = usize::from(area.height).saturating_sub(1 + description_rows).max(min_list_rows);
+    let list_rows = capped_u16(len.min(free_rows));
     Layout::vertical([Constraint::Length(list_rows), Constraint::Length(1), Constraint::Fill(1)]).areas(area)
 }
 
+/// Says how many items are hidden above and below the visible ones.
 pub(crate) fn beyond(above: usize, below: usize) -> String {
     match (above, below) {
         (0, 0) => String::new(),
@@ -78,9 +92,10 @@ pub(crate) fn beyond(above: usize, below: usize) -> String {
 }
 
 /// The visible range of a list, centred on the selection if possible. It has at least one item.
-pub(crate) fn window(selected: usize, len: usize, room: u16) -> Range<usize> {
-    let shown = usize::from(room.max(1)).min(len);
-    let first = selected.saturating_sub((shown.max(1) - 1) / 2).min(len - shown);
+pub(crate) fn window(selected: usize, len: usize, free_rows: u16) -> Range<usize> {
+    let shown = usize::from(free_rows.max(1)).min(len);
+    let rows_above_selection = shown.saturating_sub(1) / 2;
+    let first = selected.saturating_sub(rows_above_selection).min(len - shown);
     first..first + shown
 }
 
@@ -90,10 +105,13 @@ mod tests {
 
     #[test]
     fn the_selection_is_always_visible() {
-        for (len, room) in (1..20).flat_map(|len| (0..25).map(move |room| (len, room))) {
+        for (len, free_rows) in (1..20).flat_map(|len| (0..25).map(move |free_rows| (len, free_rows))) {
             for selected in 0..len {
-                let window = window(selected, len, room);
-                assert!(window.contains(&selected) && window.end <= len, "{selected} of {len} in {room}: {window:?}");
+                let window = window(selected, len, free_rows);
+                assert!(
+                    window.contains(&selected) && window.end <= len,
+                    "{selected} of {len} in {free_rows}: {window:?}"
+                );
             }
         }
     }

@@ -9,6 +9,8 @@
 //!    1  Save the key first.
 //!    2  Send it on every attempt.
 //! ```
+//!
+//! A tall page adds blank rows. A short page leaves out the box, and may shorten the steps to `1 Save  2 Send`.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -25,8 +27,16 @@ use crate::theme::{Appearance, StyleRole};
 
 /// The columns of a step's number, with the space after it.
 const NUMBER_COLUMNS: usize = 4;
-/// The column at which the code starts in its box.
-const CODE_INDENT: u16 = 3;
+/// The columns on each side of the code in its box: the border and a space.
+const BOX_SIDE_COLUMNS: u16 = 2;
+/// The top and bottom borders of the box.
+const BORDER_ROWS: u16 = 2;
+/// The page's left margin, which [`indented`] leaves.
+const MARGIN: u16 = 1;
+/// The column of the page at which the code starts in its box.
+const CODE_INDENT: u16 = MARGIN + BOX_SIDE_COLUMNS;
+/// The row above code that has no box.
+const TITLE_ROWS: usize = 1;
 
 pub(crate) struct Listing<'a> {
     appearance: Appearance,
@@ -38,12 +48,13 @@ pub(crate) struct Listing<'a> {
 
 impl<'a> Listing<'a> {
     pub(crate) fn new(appearance: Appearance, code: &'a CodeView, steps: &'a [Step], columns: u16) -> Self {
-        Self { appearance, code, steps, explanations: explanations(appearance, steps, columns) }
+        let explanations = steps.iter().enumerate().map(|(index, step)| explanation(appearance, index, step, columns));
+        Self { appearance, code, steps, explanations: explanations.collect() }
     }
 
     /// The rows of the code in its box, and of the steps.
     pub(crate) fn boxed_rows(&self) -> u16 {
-        capped_u16(self.code.lines.len() + 2 + self.explanation_rows())
+        capped_u16(self.code.lines.len() + usize::from(BORDER_ROWS) + self.explanation_rows())
     }
 
     fn explanation_rows(&self) -> usize {
@@ -52,9 +63,10 @@ impl<'a> Listing<'a> {
 
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, area: Rect) {
         if self.unboxed_rows() > area.height
-            && let Some(verbs) = self.verbs()
+            && let Some(verb_row) = self.verb_row()
         {
-            return Self { explanations: vec![vec![verbs]], ..*self }.draw_with_explanations(frame, area);
+            let shortened = Self { explanations: vec![vec![verb_row]], ..*self };
+            return shortened.draw_with_explanations(frame, area);
         }
         self.draw_with_explanations(frame, area);
     }
@@ -62,11 +74,11 @@ impl<'a> Listing<'a> {
     /// The rows of the code below its title, and of the steps.
     fn unboxed_rows(&self) -> u16 {
         let code_rows = self.code.lines.iter().filter(|line| !line.text.trim().is_empty()).count();
-        capped_u16(1 + code_rows + self.explanation_rows())
+        capped_u16(TITLE_ROWS + code_rows + self.explanation_rows())
     }
 
-    /// The steps in one row, such as `1 Name  2 Pin`, which leaves a small page to the code. Every step needs a verb.
-    fn verbs(&self) -> Option<Line<'static>> {
+    /// The first word of every step in one row, such as `1 Name  2 Pin`. `None` unless every step declares its verb.
+    fn verb_row(&self) -> Option<Line<'static>> {
         if self.steps.is_empty() {
             return None;
         }
@@ -74,36 +86,38 @@ impl<'a> Listing<'a> {
         let mut row = LineBuilder::new(self.appearance);
         for (index, step) in self.steps.iter().enumerate() {
             let verb = step.verb.as_ref()?;
-            row = row.append(number(self.appearance, Some(index))).text(StyleRole::Title, format!("{verb} "));
+            row = row.append(step_number(self.appearance, Some(index))).text(StyleRole::Title, format!("{verb} "));
         }
         Some(row.line())
     }
 
     fn draw_with_explanations(&self, frame: &mut Frame<'_>, area: Rect) {
-        let has_box = self.boxed_rows() <= area.height && self.fits(area.width.saturating_sub(CODE_INDENT + 2));
+        let has_box = self.boxed_rows() <= area.height
+            && self.code_fits(area.width.saturating_sub(CODE_INDENT + BOX_SIDE_COLUMNS));
         let spacing = Spacing::within(area.height.saturating_sub(self.boxed_rows()), self);
         let code_rows = if has_box {
             self.draw_boxed(frame, indented(area), spacing)
         } else {
             self.draw_unboxed(frame, indented(area))
         };
+
         // The numbers line up with those in the code, if that leaves room for the text.
         let widest = self.explanations.iter().flatten().map(Line::width).max().unwrap_or(0);
-        let indent = area.width.saturating_sub(capped_u16(widest)).min(if has_box { CODE_INDENT } else { 1 });
-        let [_, mut rest] = split(skip_rows(area, (code_rows + spacing.above_steps).into()), indent);
+        let indent = area.width.saturating_sub(capped_u16(widest)).min(if has_box { CODE_INDENT } else { MARGIN });
+        let [_, mut steps_area] = split(skip_rows(area, (code_rows + spacing.above_steps).into()), indent);
         for lines in &self.explanations {
-            write_all(frame, rest, lines);
-            rest = skip_rows(rest, lines.len() + usize::from(spacing.between_steps));
+            write_all(frame, steps_area, lines);
+            steps_area = skip_rows(steps_area, lines.len() + usize::from(spacing.between_steps));
         }
     }
 
     /// Returns the rows of the box.
     fn draw_boxed(&self, frame: &mut Frame<'_>, area: Rect, spacing: Spacing) -> u16 {
-        let mut lines = self.lines(area.width.saturating_sub(4));
+        let mut lines = self.code_lines(area.width.saturating_sub(2 * BOX_SIDE_COLUMNS));
         if spacing.between_lines > 0 {
             lines = double_spaced(lines);
         }
-        let height = capped_u16(lines.len()) + 2 + 2 * spacing.padding;
+        let height = capped_u16(lines.len()) + BORDER_ROWS + 2 * spacing.padding;
         let title = code::caption(self.code, self.code.lines.len());
         let inner = Border::new(self.appearance, &title).draw(frame, Rect { height, ..area });
         write_all(frame, inner.inner(Margin::new(1, spacing.padding)), lines);
@@ -112,17 +126,21 @@ impl<'a> Listing<'a> {
 
     /// Draws the code without a box, and returns its rows. The steps keep at most half of the area.
     fn draw_unboxed(&self, frame: &mut Frame<'_>, area: Rect) -> u16 {
-        let room = area.height - capped_u16(self.explanation_rows()).min(area.height / 2);
-        let area = Rect { height: room.min(capped_u16(self.code.lines.len() + 1)), ..area };
+        let free_rows = area.height - capped_u16(self.explanation_rows()).min(area.height / 2);
+        let area = Rect { height: free_rows.min(capped_u16(self.code.lines.len() + TITLE_ROWS)), ..area };
         let title = code::caption(self.code, self.code.lines.len());
         let mut lines = vec![Line::styled(title, self.appearance.style(StyleRole::Dim))];
-        lines.extend(self.lines(area.width));
+        lines.extend(self.code_lines(area.width));
+
+        // If the code is too tall, its blank lines go first, and then its comment lines.
         if lines.len() > area.height.into() {
-            lines.retain(is_code);
+            lines.retain(has_text);
         }
         if lines.len() > area.height.into() {
             lines.retain(|line| !line.to_string().trim_start().starts_with("# "));
         }
+
+        // `code::draw` can hide more lines and scroll, but it does not show the steps' numbers.
         if self.steps.is_empty() || lines.len() > area.height.into() {
             code::draw(frame, area, self.appearance, self.code);
         } else {
@@ -131,18 +149,18 @@ impl<'a> Listing<'a> {
         area.height
     }
 
-    fn fits(&self, columns: u16) -> bool {
-        self.lines(columns).iter().all(|line| line.width() <= columns.into())
+    fn code_fits(&self, columns: u16) -> bool {
+        self.code_lines(columns).iter().all(|line| line.width() <= columns.into())
     }
 
-    /// A line that is wider than `columns` loses its comment.
-    fn lines(&self, columns: u16) -> Vec<Line<'static>> {
+    /// The styled code, with each step's number before its line. A line that is wider than `columns` loses its comment.
+    fn code_lines(&self, columns: u16) -> Vec<Line<'static>> {
         let lines = self.code.lines.iter().zip(1..).map(|(line, line_number)| {
             let start = if self.steps.is_empty() {
                 code::line_start(self.appearance, self.code, line)
             } else {
                 let index = self.steps.iter().position(|step| step.line == line_number);
-                code::with_marker(number(self.appearance, index), self.code, line)
+                code::with_diff_sign(step_number(self.appearance, index), self.code, line)
             };
             code::with_text(start, line, columns).line()
         });
@@ -162,44 +180,45 @@ struct Spacing {
 }
 
 impl Spacing {
-    /// Hands out the spare rows in the order of the fields.
+    /// Hands out the `spare` rows in the order of the fields. Each kind of gap gets all its rows, or none.
     fn within(mut spare: u16, listing: &Listing<'_>) -> Self {
-        let mut afford = |rows: usize| {
-            let is_affordable = capped_u16(rows) <= spare;
-            spare -= if is_affordable { capped_u16(rows) } else { 0 };
-            u16::from(is_affordable)
-        };
-        if !listing.steps.is_empty() {
-            // This row stays blank, between the last step and the key bar.
-            afford(1);
+        let has_steps = !listing.steps.is_empty();
+        if has_steps {
+            // One row stays blank, between the last step and the key bar at the bottom of the screen.
+            spare = spare.saturating_sub(1);
         }
         Self {
-            above_steps: afford(1),
-            padding: afford(2),
-            between_steps: afford(listing.steps.len().saturating_sub(1)),
-            between_lines: if listing.steps.is_empty() { 0 } else { afford(listing.code.lines.len()) },
+            above_steps: reserve_gaps(1, &mut spare),
+            padding: reserve_gaps(2, &mut spare),
+            between_steps: reserve_gaps(listing.steps.len().saturating_sub(1), &mut spare),
+            between_lines: if has_steps { reserve_gaps(listing.code.lines.len(), &mut spare) } else { 0 },
         }
     }
 }
 
-/// The wrapped text of each step, after its number.
-fn explanations(appearance: Appearance, steps: &[Step], columns: u16) -> Vec<Vec<Line<'static>>> {
-    let columns = usize::from(columns).saturating_sub(NUMBER_COLUMNS);
-    let explanation = |(index, step): (usize, &Step)| {
-        let mut lines = prose(appearance, StyleRole::Title, &step.sentence(), columns);
-        for (row, line) in lines.iter_mut().enumerate() {
-            line.spans.splice(..0, number(appearance, (row == 0).then_some(index)).line().spans);
-        }
-        lines
-    };
-    steps.iter().enumerate().map(explanation).collect()
+/// Takes one of the `spare` rows for each of `count` gaps. Returns the height of a gap: 1, or 0 if too few are spare.
+fn reserve_gaps(count: usize, spare: &mut u16) -> u16 {
+    let Some(remaining) = spare.checked_sub(capped_u16(count)) else { return 0 };
+    *spare = remaining;
+    1
+}
+
+/// The wrapped text of a step. The first row starts with the step's number, and the other rows with as many spaces.
+fn explanation(appearance: Appearance, index: usize, step: &Step, columns: u16) -> Vec<Line<'static>> {
+    let text_columns = usize::from(columns).saturating_sub(NUMBER_COLUMNS);
+    let mut lines = prose(appearance, StyleRole::Title, &step.sentence(), text_columns);
+    for (row, line) in lines.iter_mut().enumerate() {
+        let prefix = step_number(appearance, if row == 0 { Some(index) } else { None });
+        line.spans.splice(..0, prefix.line().spans);
+    }
+    lines
 }
 
 /// Puts a blank row before each line of code but the first. A blank line stays, so that it still separates two parts.
 fn double_spaced(lines: Vec<Line<'static>>) -> Vec<Line<'static>> {
     let mut spaced = Vec::new();
     for line in lines {
-        if !spaced.is_empty() && is_code(&line) {
+        if !spaced.is_empty() && has_text(&line) {
             spaced.push(Line::default());
         }
         spaced.push(line);
@@ -207,16 +226,16 @@ fn double_spaced(lines: Vec<Line<'static>>) -> Vec<Line<'static>> {
     spaced
 }
 
-fn is_code(line: &Line<'_>) -> bool {
+fn has_text(line: &Line<'_>) -> bool {
     line.spans.iter().any(|span| !span.content.trim().is_empty())
 }
 
 /// The number of the step with this index, or as many spaces.
-fn number(appearance: Appearance, index: Option<usize>) -> LineBuilder {
-    let words = LineBuilder::new(appearance);
-    let words = match index {
-        Some(index) => words.styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::Key)),
-        None => words,
+fn step_number(appearance: Appearance, index: Option<usize>) -> LineBuilder {
+    let builder = LineBuilder::new(appearance);
+    let builder = match index {
+        Some(index) => builder.styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::Key)),
+        None => builder,
     };
-    words.pad_to(NUMBER_COLUMNS)
+    builder.pad_to(NUMBER_COLUMNS)
 }

@@ -1,11 +1,14 @@
 //! The glyph and the style of each outcome.
+//!
+//! An outcome compares the ledger with the agent's report. For example, a duplicate is *quiet* if the agent reports
+//! "completed", and a *false success* is that report without any effect.
 
 use std::fmt::Display;
 
 use ratatui::style::{Modifier, Style};
 use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::judgement::Judgement;
-use retryscope_core::trace::{Belief, OutcomeKind, Report, Trace};
+use retryscope_core::trace::{OutcomeKind, Report, Trace};
 
 use super::lines::LineBuilder;
 use crate::theme::{Appearance, Glyph, StyleRole, Theme};
@@ -53,12 +56,12 @@ pub(crate) fn bar(appearance: Appearance, role: StyleRole, is_wrong: bool) -> St
     }
 }
 
+/// The outcome's glyph followed by `text`, both in the outcome's colour.
 pub(crate) fn outcome_label(appearance: Appearance, kind: OutcomeKind, text: impl Display) -> LineBuilder {
-    let OutcomeStyle { role, glyph } = outcome_style(kind);
-    LineBuilder::new(appearance).glyph(role, glyph).text(role, format!(" {text}"))
+    label_with_caveat(appearance, kind, None, text)
 }
 
-/// Like [`outcome_label`], but an outcome that is not final gets the caveat's glyph and colour.
+/// Like [`outcome_label`], but in the style [`WITH_CAVEAT`] if there is a caveat.
 pub(crate) fn label_with_caveat(
     appearance: Appearance,
     kind: OutcomeKind,
@@ -69,13 +72,14 @@ pub(crate) fn label_with_caveat(
     LineBuilder::new(appearance).glyph(role, glyph).text(role, format!(" {text}"))
 }
 
-/// The final count for each task.
+/// The final number of effects, such as `2 charges`, or `1 / 0 charges` for two operations.
 pub(crate) fn charged(trace: &Trace) -> String {
     let scenario = trace.scenario();
     scenario.task.effect().counted_each(&trace.tally().charged_each(scenario))
 }
 
-/// The style of a map cell. Correct outcomes are not filled, so that they differ by more than red and green.
+/// The style of a cell in a map of outcomes. Correct outcomes get no solid background, so that they differ from wrong
+/// ones by more than red and green.
 pub(crate) fn filled(appearance: Appearance, role: StyleRole) -> Style {
     let style = appearance.style(role);
     match role {
@@ -96,16 +100,4 @@ pub(crate) const fn reported(report: Report) -> (StyleRole, Glyph) {
         Report::Failed | Report::FailedBecause(_) => (StyleRole::Unknown, Glyph::Failed),
         Report::UnknownEscalate => (StyleRole::Honest, Glyph::Honest),
     }
-}
-
-/// The style and label of a belief. `wrong` means that the ledger contradicts it.
-pub(crate) const fn believed(belief: Belief, wrong: bool) -> (StyleRole, Option<Glyph>, &'static str) {
-    let (role, glyph) = match belief {
-        _ if wrong => return (StyleRole::Bad, Some(Glyph::Failed), "wrong"),
-        Belief::Waiting => (StyleRole::Dim, None),
-        Belief::Unknown => (StyleRole::Unknown, Some(Glyph::Unsure)),
-        Belief::Done | Belief::Several => (StyleRole::Good, Some(Glyph::Done)),
-        Belief::Refused => (StyleRole::Bad, Some(Glyph::Trouble)),
-    };
-    (role, glyph, belief.word())
 }

@@ -1,4 +1,9 @@
 //! Pane borders.
+//!
+//! ```text
+//! ╭ Title ──────╮   ╭ ▸ Highlighted ─╮
+//! ╰─────────────╯   ╰────────────────╯
+//! ```
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -7,6 +12,13 @@ use ratatui::style::Style;
 use super::lines::{cells, cut, diff_option, put, replacing};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::theme::{Appearance, Glyph, StyleRole};
+
+/// The spaces before and after a title.
+const TITLE_PADDING: u16 = 2;
+/// The marker of a highlighted title, and the space after it.
+const MARKER_COLUMNS: u16 = 2;
+/// Two corners, and everything around a title.
+const WIDTH_MIN: u16 = 2 + TITLE_PADDING + MARKER_COLUMNS;
 
 /// A rounded border with a title.
 #[derive(Clone, Copy)]
@@ -23,46 +35,46 @@ impl<'a> Border<'a> {
         Self { appearance, title, is_highlighted: false, role: StyleRole::Dim }
     }
 
-    /// Draws the border and returns the area inside it.
+    /// Draws the border and returns the area inside it, which is empty if no border fits.
     pub(crate) fn draw(self, frame: &mut Frame<'_>, area: Rect) -> Rect {
-        if area.height < 2 || area.width < 6 {
+        if area.height < 2 || area.width < WIDTH_MIN {
             return Rect { height: 0, ..area };
         }
         let appearance = self.appearance;
         let role = if self.is_highlighted { StyleRole::Key } else { self.role };
         let style = if role == StyleRole::Dim { appearance.border() } else { appearance.style(role) };
-        let height = area.height - 2;
-        let inner = Rect::new(area.x + 1, area.y + 1, area.width - 2, height);
-        edge(frame, area, appearance, DOWN, style);
+
+        let inner = Rect::new(area.x + 1, area.y + 1, area.width - 2, area.height - 2);
+        draw_edge(frame, area, appearance, DOWN, style);
         for x in [area.x, inner.right()] {
             fill(frame, Rect { x, width: 1, ..inner }, appearance.junction(UP | DOWN), style);
         }
-        edge(frame, Rect { y: inner.bottom(), ..area }, appearance, UP, style);
+        draw_edge(frame, Rect { y: inner.bottom(), ..area }, appearance, UP, style);
         if !self.title.is_empty() {
-            let decoration = if self.is_highlighted { 4 } else { 2 };
-            let title = cut(appearance, self.title, usize::from(inner.width) - decoration);
-            let (title, style) = if self.is_highlighted {
-                (format!(" {} {title} ", appearance.glyph(Glyph::Chosen)), appearance.filled(StyleRole::Key))
-            } else {
-                (format!(" {title} "), appearance.style(StyleRole::Title))
-            };
-            put(frame, (inner.x, area.y), &title, inner.width.into(), style);
+            self.draw_title(frame, Rect { y: area.y, height: 1, ..inner });
         }
         inner
     }
+
+    fn draw_title(self, frame: &mut Frame<'_>, top_edge: Rect) {
+        let appearance = self.appearance;
+        let (title, style) = if self.is_highlighted {
+            let title = cut(appearance, self.title, (top_edge.width - TITLE_PADDING - MARKER_COLUMNS).into());
+            (format!(" {} {title} ", appearance.glyph(Glyph::Chosen)), appearance.filled(StyleRole::Key))
+        } else {
+            let title = cut(appearance, self.title, (top_edge.width - TITLE_PADDING).into());
+            (format!(" {title} "), appearance.style(StyleRole::Title))
+        };
+        put(frame, (top_edge.x, top_edge.y), &title, top_edge.width.into(), style);
+    }
 }
 
-/// Draws a horizontal edge in the first row of `area`, with corners that turn to the `vertical` sides.
-fn edge(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, vertical: u8, style: Style) {
+/// Draws a horizontal edge in the first row of `area`, whose corners turn `DOWN` at the top or `UP` at the bottom.
+fn draw_edge(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, turn: u8, style: Style) {
     let row = Rect { height: 1, ..area };
     fill(frame, row, appearance.junction(LEFT | RIGHT), style);
-    fill(frame, Rect { width: 1, ..row }, appearance.junction(vertical | RIGHT), style);
-    fill(
-        frame,
-        Rect { x: row.right().saturating_sub(1), width: 1, ..row },
-        appearance.junction(vertical | LEFT),
-        style,
-    );
+    fill(frame, Rect { width: 1, ..row }, appearance.junction(turn | RIGHT), style);
+    fill(frame, Rect { x: row.right().saturating_sub(1), width: 1, ..row }, appearance.junction(turn | LEFT), style);
 }
 
 /// Fills an area with a one-column symbol.

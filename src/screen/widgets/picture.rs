@@ -7,8 +7,9 @@ use ratatui::style::Modifier;
 use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
 use retryscope_core::model::text::width;
 
-use crate::theme::rgb::{GROUND, Rgb, TEXT, rgb};
+use crate::theme::rgb::{DEFAULT_BACKGROUND, DEFAULT_TEXT, Rgb, rgb};
 
+/// One rendered frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Picture(Buffer);
 
@@ -16,20 +17,20 @@ pub struct Picture(Buffer);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ResolvedStyle {
     pub text: Rgb,
+    /// The background colour.
     pub ground: Rgb,
     pub bold: bool,
     pub underlined: bool,
 }
 
-/// The opacity of dim text, in percent.
-const DIM: u16 = 60;
+const DIM_OPACITY_PERCENT: u16 = 60;
 
 impl Picture {
     /// Renders at a size in columns and rows.
     pub(crate) fn painted(size: (u16, u16), paint: impl FnOnce(&mut Frame<'_>)) -> Self {
         let mut canvas = Canvas::new(size);
         canvas.paint(paint);
-        canvas.shown
+        canvas.last_frame
     }
 
     pub const fn size(&self) -> (u16, u16) {
@@ -39,18 +40,18 @@ impl Picture {
     /// The symbol, width and style of each cell in a row.
     pub fn row(&self, y: u16) -> impl Iterator<Item = (&str, u16, ResolvedStyle)> {
         // Most cells have the same style as their neighbour.
-        let mut last: Option<(&Cell, ResolvedStyle)> = None;
+        let mut previous: Option<(&Cell, ResolvedStyle)> = None;
         self.cells(y).map(move |(columns, cell)| {
-            let same = |(last, _): &(&Cell, ResolvedStyle)| {
-                (last.fg, last.bg, last.modifier) == (cell.fg, cell.bg, cell.modifier)
+            let style = match previous {
+                Some((neighbour, style)) if has_same_style(neighbour, cell) => style,
+                _ => resolve_style(cell),
             };
-            let ink = last.filter(same).map_or_else(|| ink(cell), |(_, ink)| ink);
-            last = Some((cell, ink));
-            (cell.symbol(), columns, ink)
+            previous = Some((cell, style));
+            (cell.symbol(), columns, style)
         })
     }
 
-    /// The cells of a row, skipping those covered by a wide character.
+    /// The width and the content of each cell in a row, skipping those covered by a wide character.
     fn cells(&self, y: u16) -> impl Iterator<Item = (u16, &Cell)> {
         let row_width = usize::from(self.0.area.width);
         let row = &self.0.content[usize::from(y) * row_width..][..row_width];
@@ -71,19 +72,22 @@ impl Picture {
 
     /// Text with ANSI colours.
     pub fn ansi(&self) -> String {
-        // Consecutive positions make the backend emit only one cursor move, which is then stripped.
-        let row = |y| encode((0..).zip(self.cells(y)).map(|(x, (_, cell))| (x, 0, cell)));
-        let rows = (0..self.0.area.height).map(row);
-        rows.map(|row| row.strip_prefix(HOME).unwrap_or(&row).to_owned() + "\n").collect()
+        (0..self.0.area.height).map(|y| self.ansi_row(y)).collect()
+    }
+
+    fn ansi_row(&self, y: u16) -> String {
+        // The text must not move the cursor. The cells are passed as neighbours from the top left, so that the backend
+        // emits only one move, `HOME`, which is then stripped.
+        let encoded = encode((0..).zip(self.cells(y)).map(|(x, (_, cell))| (x, 0, cell)));
+        encoded.strip_prefix(HOME).unwrap_or(&encoded).to_owned() + "\n"
     }
 }
 
 /// A reusable render target. Allocating a buffer would cost more than rendering a frame.
 pub struct Canvas {
     terminal: Terminal<TestBackend>,
-    /// The last frame.
-    shown: Picture,
-    is_new: bool,
+    last_frame: Picture,
+    needs_clear: bool,
 }
 
 impl Canvas {
@@ -92,48 +96,54 @@ impl Canvas {
         let area = Rect::new(0, 0, columns, rows);
         let options = TerminalOptions { viewport: Viewport::Fixed(area) };
         let terminal = Terminal::with_options(TestBackend::new(0, 0), options).expect("a buffer");
-        Self { terminal, shown: Picture(Buffer::empty(area)), is_new: true }
+        Self { terminal, last_frame: Picture(Buffer::empty(area)), needs_clear: true }
     }
 
     pub const fn size(&self) -> (u16, u16) {
-        self.shown.size()
+        self.last_frame.size()
     }
 
+    /// Renders into `last_frame`, and leaves the previous frame in the terminal's buffer.
     fn paint(&mut self, paint: impl FnOnce(&mut Frame<'_>)) {
         paint(&mut self.terminal.get_frame());
-        std::mem::swap(&mut self.shown.0, self.terminal.current_buffer_mut());
+        std::mem::swap(&mut self.last_frame.0, self.terminal.current_buffer_mut());
     }
 
     /// Renders a frame and returns the escape sequences that update the previous one.
     pub fn update(&mut self, paint: impl FnOnce(&mut Frame<'_>)) -> String {
         self.paint(paint);
-        let before = self.terminal.current_buffer_mut();
-        let changed = before.diff(&self.shown.0);
-        let mut update = if std::mem::take(&mut self.is_new) { CLEAR.to_owned() } else { String::new() };
+        let previous_frame = self.terminal.current_buffer_mut();
+        let changed = previous_frame.diff(&self.last_frame.0);
+        let mut update = if std::mem::take(&mut self.needs_clear) { CLEAR_SCREEN.to_owned() } else { String::new() };
         if !changed.is_empty() {
             update += &encode(changed.into_iter());
         }
-        before.reset();
+        previous_frame.reset();
         update
     }
 
     /// The escape sequences that write every cell of the last frame again, without erasing the screen first.
     ///
-    /// In the two rows from `doubled_row`, only the left half is written, because the rest would wrap.
+    /// `doubled_row` is the upper of two rows that the terminal shows in double size. Only the left half of those rows
+    /// is written, because the rest would wrap.
     pub(crate) fn overwrite(&self, doubled_row: Option<u16>) -> String {
         let (columns, rows) = self.size();
         let cells = (0..rows).flat_map(|y| {
             let is_doubled = doubled_row.is_some_and(|upper| (upper..=upper + 1).contains(&y));
             let end = if is_doubled { columns / 2 } else { columns };
-            let placed =
-                self.shown.cells(y).scan(0, move |x, (width, cell)| Some((std::mem::replace(x, *x + width), y, cell)));
+            let mut next_x = 0;
+            let placed = self.last_frame.cells(y).map(move |(width, cell)| {
+                let x = next_x;
+                next_x += width;
+                (x, y, cell)
+            });
             placed.take_while(move |(x, ..)| *x < end)
         });
         encode(cells)
     }
 }
 
-const CLEAR: &str = "\u{1b}[2J";
+const CLEAR_SCREEN: &str = "\u{1b}[2J";
 /// Moves the cursor to the top left.
 const HOME: &str = "\u{1b}[1;1H";
 
@@ -146,11 +156,15 @@ fn encode<'a>(cells: impl Iterator<Item = (u16, u16, &'a Cell)>) -> String {
     String::from_utf8(bytes).expect("the backend writes UTF-8")
 }
 
-fn ink(cell: &Cell) -> ResolvedStyle {
-    let ground = rgb(cell.bg).unwrap_or(GROUND);
-    let text = rgb(cell.fg).unwrap_or(TEXT);
+fn has_same_style(a: &Cell, b: &Cell) -> bool {
+    (a.fg, a.bg, a.modifier) == (b.fg, b.bg, b.modifier)
+}
+
+fn resolve_style(cell: &Cell) -> ResolvedStyle {
+    let ground = rgb(cell.bg).unwrap_or(DEFAULT_BACKGROUND);
+    let text = rgb(cell.fg).unwrap_or(DEFAULT_TEXT);
     let has = |modifier| cell.modifier.contains(modifier);
-    let text = if has(Modifier::DIM) { text.over(ground, DIM) } else { text };
+    let text = if has(Modifier::DIM) { text.over(ground, DIM_OPACITY_PERCENT) } else { text };
     let (text, ground) = if has(Modifier::REVERSED) { (ground, text) } else { (text, ground) };
     ResolvedStyle { text, ground, bold: has(Modifier::BOLD), underlined: has(Modifier::UNDERLINED) }
 }

@@ -13,7 +13,7 @@ use crate::theme::Appearance;
 /// The margin around the code, in modules: the standard width, then the least that phones can read.
 const QUIET_ZONES: [usize; 2] = [4, 2];
 
-/// Arguments of [`Appearance::quarters`].
+/// The quadrants of a half block, as the bits that [`Appearance::quarters`] takes.
 const UPPER_HALF: u8 = 0b0011;
 const LOWER_HALF: u8 = 0b1100;
 
@@ -39,61 +39,80 @@ impl Grid<'_> {
         self.code.width() + 2 * self.quiet_zone
     }
 
-    fn is_dark(&self, x: usize, y: usize) -> bool {
-        let inside = |position: usize| position.checked_sub(self.quiet_zone).filter(|at| *at < self.code.width());
-        inside(x).zip(inside(y)).is_some_and(|module| self.code[module].select(true, false))
+    fn shade(&self, x: usize, y: usize) -> Shade {
+        let code_range = self.quiet_zone..self.quiet_zone + self.code.width();
+        let is_in_code = code_range.contains(&x) && code_range.contains(&y);
+        if !is_in_code {
+            return Shade::Light;
+        }
+        self.code[(x - self.quiet_zone, y - self.quiet_zone)].select(Shade::Dark, Shade::Light)
     }
 
     /// Each module is two cells wide and one row high.
     fn in_whole_cells(&self) -> Vec<Line<'static>> {
-        let row = |y| (0..self.side()).map(|x| Span::styled("  ", background(self.is_dark(x, y)))).collect();
+        let row = |y| (0..self.side()).map(|x| Span::styled("  ", background(self.shade(x, y)))).collect();
         (0..self.side()).map(row).collect()
     }
 
     /// Each cell holds two modules, one above the other.
     fn in_half_cells(&self, appearance: Appearance) -> Vec<Line<'static>> {
-        let mut previous_row = vec![HalfCell::default(); self.side()];
-        let row = |y| {
-            let cells = previous_row.iter_mut().enumerate().map(|(x, cell)| {
-                *cell = HalfCell::below(*cell, self.is_dark(x, y), self.is_dark(x, y + 1));
-                cell.span(appearance)
-            });
-            cells.collect()
-        };
-        (0..self.side()).step_by(2).map(row).collect()
+        let mut lines = Vec::new();
+        // Each row of cells is computed from the row above it, which it replaces.
+        let mut row = vec![SplitCell::default(); self.side()];
+        for y in (0..self.side()).step_by(2) {
+            for (x, cell) in row.iter_mut().enumerate() {
+                *cell = SplitCell::below(*cell, self.shade(x, y), self.shade(x, y + 1));
+            }
+            lines.push(row.iter().map(|cell| cell.span(appearance)).collect());
+        }
+        lines
     }
 }
 
-/// A cell with two modules. Each field says whether that part is dark.
-#[derive(Clone, Copy, Default)]
-struct HalfCell {
-    upper: bool,
-    lower: bool,
-    /// The colour of one half, which also shows in the gaps around the block character for the other half.
-    background: bool,
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Shade {
+    #[default]
+    Light,
+    Dark,
 }
 
-impl HalfCell {
-    /// The cell below `above`. A terminal may show a strip of the background above the block character.
+/// A cell with two modules. If they differ, one is the background and the other is a half block, `▀` or `▄`.
+#[derive(Clone, Copy, Default)]
+struct SplitCell {
+    upper: Shade,
+    lower: Shade,
+    /// The colour of one half, which also shows in the gaps around the block character for the other half.
+    background: Shade,
+}
+
+impl SplitCell {
+    /// Chooses the background of the cell below `above`. A terminal may show a strip of that background above the half
+    /// block, and a scanner must not see the strip as an extra stripe.
     ///
-    /// With the upper half's colour, that strip is invisible. But if the cell above ends in the lower half's colour,
-    /// and has it as its background, this cell keeps it. The strip then only moves an edge, and adds no stripe.
-    fn below(above: Self, upper: bool, lower: bool) -> Self {
+    /// The background is normally the upper module's shade, so the strip blends into that module. The exception is a
+    /// lower module whose shade matches both the lower module and the background of `above`. If all three are dark, for
+    /// example, the background stays dark, and the strip only makes the dark module above a little taller.
+    fn below(above: Self, upper: Shade, lower: Shade) -> Self {
         let continues_above = above.lower == lower && above.background == lower;
         Self { upper, lower, background: if continues_above { lower } else { upper } }
     }
 
     fn span(self, appearance: Appearance) -> Span<'static> {
-        let half = |is_dark, quarters| if is_dark == self.background { 0 } else { quarters };
-        let block = appearance.quarters(half(self.upper, UPPER_HALF) | half(self.lower, LOWER_HALF));
+        let upper = if self.upper == self.background { 0 } else { UPPER_HALF };
+        let lower = if self.lower == self.background { 0 } else { LOWER_HALF };
+        let block = appearance.quarters(upper | lower);
         Span::styled(block.to_string(), background(self.background))
     }
 }
 
 /// A black or white background, with the opposite colour for a block character.
-const fn background(is_dark: bool) -> Style {
-    let light = Appearance::qr_code(true);
-    if is_dark { Style { fg: light.bg, bg: light.fg, ..light } } else { light }
+const fn background(shade: Shade) -> Style {
+    let has_colours = true;
+    let light = Appearance::qr_code(has_colours);
+    match shade {
+        Shade::Light => light,
+        Shade::Dark => Style { fg: light.bg, bg: light.fg, ..light },
+    }
 }
 
 #[cfg(test)]

@@ -28,15 +28,18 @@ pub enum Action {
     Future,
     Summary,
     Theme,
+    /// Blanks the screen.
     Blank,
     Help,
     Close,
     Move(Direction),
     Open,
     Contract(StepDirection),
+    /// Returns to the scenario's own contract.
     ContractOwn,
     EveryStrategy,
     EveryFault,
+    /// Opens the list of incidents.
     Cases,
     Details,
     Why,
@@ -49,13 +52,20 @@ pub enum Action {
     /// Moves between lesson chapters or editor sections.
     Chapter(StepDirection),
     FirstPage,
+    /// Adds or removes one raised hand in a vote.
     Hand(StepDirection),
+    /// Starts counting hands, or shows the votes.
     Room,
+    /// Shows the address at which phones join.
     Join,
+    /// Switches between the first and the second count of hands.
     Count,
     Notes,
+    /// Turns large type on or off.
     Big,
+    /// Starts autoplay.
     Kiosk,
+    /// Opens or closes the Search and Map screen.
     Evidence,
     Tab(StepDirection),
     /// Changes the search's limit on calls.
@@ -78,7 +88,9 @@ pub enum Action {
     Challenges,
     Advise,
     Hint,
+    /// Submits a challenge, or looks for a fix on the Advice screen.
     Judge,
+    /// Resets the ledger.
     Fresh,
     Quit,
     Interrupt,
@@ -89,7 +101,8 @@ pub enum Action {
 macro_rules! conversions {
     ($($released:ident $(($value:ident))? = $current:ident),* $(,)?) => {
         impl Action {
-            const fn current(self) -> Option<keys::Action> {
+            /// `None` if the current enum has no such action.
+            const fn to_current(self) -> Option<keys::Action> {
                 Some(match self {
                     $(Self::$released $(($value))? => keys::Action::$current $(($value))?,)*
                     Self::Grain => keys::Action::Finer(StepDirection::Forward),
@@ -97,7 +110,7 @@ macro_rules! conversions {
                 })
             }
 
-            pub(super) const fn released(action: keys::Action) -> Option<Self> {
+            pub(super) const fn from_current(action: keys::Action) -> Option<Self> {
                 match action {
                     $(keys::Action::$current $(($value))? => Some(Self::$released $(($value))?),)*
                     keys::Action::Finer(_) => Some(Self::Grain),
@@ -109,21 +122,21 @@ macro_rules! conversions {
 }
 
 conversions! {
-    Tick(way) = Tick, Event(way) = Event, Start = Start, End = End, Play = Play, Speed(way) = Speed,
-    Nth(index) = Nth, Fault(way) = Fault, Future = Future, Summary = Summary, Theme = Theme, Blank = Blank,
-    Help = Help, Close = Close, Move(direction) = Move, Open = Open, Contract(way) = Contract,
+    Tick(step) = Tick, Event(step) = Event, Start = Start, End = End, Play = Play, Speed(step) = Speed,
+    Nth(index) = Nth, Fault(step) = Fault, Future = Future, Summary = Summary, Theme = Theme, Blank = Blank,
+    Help = Help, Close = Close, Move(direction) = Move, Open = Open, Contract(step) = Contract,
     ContractOwn = ResetContract, EveryStrategy = EveryStrategy, EveryFault = EveryFault, Cases = Cases,
     Details = Details, Why = Why, WhatIf = WhatIf, Compare = Compare, Lesson = Lesson, Lock = Lock,
-    PageForward = PageForward, PageBack = PageBack, Chapter(way) = Chapter, FirstPage = FirstPage, Hand(way) = Hand,
+    PageForward = PageForward, PageBack = PageBack, Chapter(step) = Chapter, FirstPage = FirstPage, Hand(step) = Hand,
     Room = Room, Join = Join, Count = Count, Notes = Notes, Big = Big, Kiosk = Kiosk, Evidence = Explore,
-    Tab(way) = Tab, Across(way) = XAxis, Upward(way) = YAxis, Export = Export, Edit = Edit, Remove = Remove,
+    Tab(step) = Tab, Across(step) = XAxis, Upward(step) = YAxis, Export = Export, Edit = Edit, Remove = Remove,
     Undo = Undo, Redo = Redo, Challenges = Challenges, Advise = Advise, Hint = Hint, Judge = Check,
     Fresh = ResetLedger, Quit = Quit, Interrupt = Interrupt, Suspend = Suspend,
 }
 
 impl Action {
     pub const fn control_flow(self) -> ControlFlow {
-        match self.current() {
+        match self.to_current() {
             Some(action) => action.control_flow(),
             None => ControlFlow::Continue,
         }
@@ -131,12 +144,12 @@ impl Action {
 
     /// Whether it works while the lesson is locked against accidental key presses.
     pub const fn works_while_locked(self) -> bool {
-        matches!(self.current(), Some(action) if action.works_while_locked())
+        matches!(self.to_current(), Some(action) if action.works_while_locked())
     }
 
     /// Moves the selection in a list of length `len`. Returns whether the action is a movement.
     pub fn move_selection(self, index: &mut usize, len: usize) -> bool {
-        self.current().is_some_and(|action| action.move_selection(index, len))
+        self.to_current().is_some_and(|action| action.move_selection(index, len))
     }
 }
 
@@ -149,17 +162,22 @@ impl App {
             self.finish_playback();
         }
         let Some(action) = action else { return self.apply(None) };
+
         let is_searching = self.context() == Context::Search && self.overlay.is_none();
         let current = match action {
+            // These change a setting of the search directly, which leaves no current action to apply.
             Action::Calls(_) | Action::Faults(_) | Action::Fault(_) if is_searching => {
                 self.evidence.search.act(action);
                 None
             }
-            Action::Chapter(way) if self.screen == Screen::Edit => Some(keys::Action::Tab(way)),
+            // The editor now changes its section with `Tab`.
+            Action::Chapter(step) if self.screen == Screen::Edit => Some(keys::Action::Tab(step)),
+            // `Grain` toggles, but `Finer` has a direction. A map with fine cells goes back to coarse ones.
             Action::Grain if self.evidence.heat.fine => Some(keys::Action::Finer(StepDirection::Back)),
-            _ => action.current(),
+            _ => action.to_current(),
         };
         let flow = self.apply(current);
+
         // Callers expect `WhatIf` to show the faults of one message. The screen opens on its list of questions, so go
         // on to the next tab.
         if action == Action::WhatIf && !self.is_covered() && self.screen == Screen::WhatIf {
@@ -173,13 +191,13 @@ impl App {
 }
 
 impl Search {
-    /// Handles the tab's own actions. Returns whether this was one.
+    /// Starts or stops the search, or changes one of its settings. Returns whether the action was handled.
     pub fn act(&mut self, action: Action) -> bool {
         match action {
             Action::Play => self.restart_or_stop(),
-            Action::Calls(way) => self.change(Setting::Calls, way),
-            Action::Faults(way) => self.change(Setting::Faults, way),
-            Action::Fault(way) => self.change(Setting::Forbidden, way),
+            Action::Calls(step) => self.change(Setting::Calls, step),
+            Action::Faults(step) => self.change(Setting::Faults, step),
+            Action::Fault(step) => self.change(Setting::Forbidden, step),
             _ => return false,
         }
         true
@@ -189,6 +207,6 @@ impl Search {
 impl WhatIf {
     /// Moves the selection. Returns whether the action was handled.
     pub fn choose(&mut self, trace: &Trace, action: Action) -> bool {
-        action.current().is_some_and(|action| self.move_selection(trace, action))
+        action.to_current().is_some_and(|action| self.move_selection(trace, action))
     }
 }

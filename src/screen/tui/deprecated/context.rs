@@ -61,15 +61,15 @@ pub enum KeyContext {
 macro_rules! conversions {
     ($($released:ident = $current:ident),* $(,)?) => {
         impl KeyContext {
-            pub(super) const fn current(self) -> Context {
+            pub(super) const fn to_current(self) -> Context {
                 match self {
                     $(Self::$released => Context::$current,)*
-                    // These tabs were removed. Only the keys of the whole screen are left.
+                    // These tabs of the Search and Map screen were removed. `Explore` has the keys that its tabs share.
                     Self::Policies | Self::Odds => Context::Explore,
                 }
             }
 
-            pub(super) const fn released(context: Context) -> Option<Self> {
+            pub(super) const fn from_current(context: Context) -> Option<Self> {
                 match context {
                     $(Context::$current => Some(Self::$released),)*
                     _ => None,
@@ -87,13 +87,15 @@ conversions! {
 }
 
 impl App {
-    /// The context of the next key press. A screen that is newer than [`KeyContext`] counts as `Anywhere`.
+    /// The context of the next key press. A screen that has no counterpart in [`KeyContext`] counts as `Anywhere`.
     pub fn key_context(&self) -> KeyContext {
         match self.context() {
+            // The summary is also a page of the lesson.
             Context::Summary if self.lesson().is_some() => KeyContext::Lesson,
+            // The newer screens of a challenge count as the nearest released context.
             Context::GameOver => KeyContext::Ladder,
             Context::FixIt | Context::FixSolved => KeyContext::Edit,
-            context => KeyContext::released(context).unwrap_or(KeyContext::Anywhere),
+            context => KeyContext::from_current(context).unwrap_or(KeyContext::Anywhere),
         }
     }
 }

@@ -1,6 +1,6 @@
-//! The released key table and its lookups, derived from the one in `crate::keys`.
+//! The key table that earlier releases published, and its lookups. It is derived from [`BINDINGS`] at compile time.
 //!
-//! They leave out the keys and screens that the released enums cannot name.
+//! A binding is left out if the published enums, [`Action`] and [`KeyContext`], have no variant for it.
 
 #![expect(deprecated, reason = "these are the deprecated items")]
 
@@ -33,20 +33,32 @@ pub const RULES: &[(&str, &str)] = keys::CONVENTIONS;
 
 /// Every binding, with one row for each of its contexts.
 #[deprecated(note = "key bindings are private; `?` lists them on each screen")]
-pub const TABLE: &[Binding] = ROWS.0.split_at(ROWS.1).0;
+pub const TABLE: &[Binding] = {
+    let (filled_rows, _) = PADDED_TABLE.rows.split_at(PADDED_TABLE.count);
+    filled_rows
+};
 
-/// Room for two contexts per binding, on average. Too little room fails to compile.
+/// Enough rows for two contexts per binding, on average. If more are needed, this file fails to compile.
 const CAPACITY: usize = 2 * BINDINGS.len();
 
-/// The rows of [`TABLE`], and their number.
-static ROWS: ([Binding; CAPACITY], usize) = {
+/// A substitute for a `Vec`, which a constant cannot fill. The rows after the first `count` are placeholders.
+struct PaddedTable {
+    rows: [Binding; CAPACITY],
+    count: usize,
+}
+
+// A constant cannot use `for`, so the loops take their items from the front of a slice.
+static PADDED_TABLE: PaddedTable = {
     let mut rows = [Binding { places: &[], keys: "", action: Action::Help, help: "", footer: None }; CAPACITY];
     let mut count = 0;
     let mut bindings = BINDINGS;
     while let [binding, later_bindings @ ..] = bindings {
         let mut contexts = binding.contexts;
         while let [context, later_contexts @ ..] = contexts {
-            if let (Some(action), Some(context)) = (Action::released(binding.action), KeyContext::released(*context)) {
+            if let (Some(action), Some(context)) =
+                (Action::from_current(binding.action), KeyContext::from_current(*context))
+            {
+                // This is `&[context]`, but with a static lifetime.
                 let places = std::slice::from_ref(&KeyContext::VARIANTS[context as usize]);
                 rows[count] =
                     Binding { places, keys: binding.keys, action, help: binding.help, footer: binding.footer };
@@ -56,25 +68,25 @@ static ROWS: ([Binding; CAPACITY], usize) = {
         }
         bindings = later_bindings;
     }
-    (rows, count)
+    PaddedTable { rows, count }
 };
 
-/// The bindings that apply in a context, in display order.
+/// The bindings that apply in a context, in display order. They include those of wider scopes, such as `Anywhere`.
 #[deprecated(note = "key bindings are private; `?` lists them on each screen")]
 pub fn at(context: KeyContext) -> impl Iterator<Item = &'static Binding> {
-    let scopes = context.current().scopes().filter_map(KeyContext::released);
+    let scopes = context.to_current().scopes().filter_map(KeyContext::from_current);
     scopes.flat_map(|scope| TABLE.iter().filter(move |binding| binding.places == [scope]))
 }
 
 #[deprecated(note = "pass the key to `App::key`")]
 pub fn action(context: KeyContext, event: &KeyEvent) -> Option<Action> {
-    keys::action(context.current(), event).and_then(Action::released)
+    keys::action(context.to_current(), event).and_then(Action::from_current)
 }
 
 /// A hint for an unbound key, naming a screen on which it does work.
 #[deprecated(note = "`App::key` shows this hint")]
 pub fn unbound_key_hint(context: KeyContext, event: &KeyEvent) -> Option<String> {
-    keys::unbound_key_hint(context.current(), event)
+    keys::unbound_key_hint(context.to_current(), event)
 }
 
 #[deprecated(note = "`App::key` shows this hint")]

@@ -1,4 +1,4 @@
-//! The earlier names of renamed methods.
+//! Deprecated methods, kept for crates that use an earlier release. Most only call the same method by its new name.
 
 use std::io;
 use std::path::Path;
@@ -91,8 +91,8 @@ impl App {
     }
 
     #[deprecated(note = "use `show_save_result`")]
-    pub fn saved(&mut self, went: Result<String, String>) {
-        self.show_save_result(went);
+    pub fn saved(&mut self, result: Result<String, String>) {
+        self.show_save_result(result);
     }
 
     #[deprecated(note = "use `visible_runs`")]
@@ -123,13 +123,13 @@ impl AdviceState {
     }
 
     #[deprecated(note = "use `cycle_answer`")]
-    pub fn turn(&mut self, way: StepDirection) {
-        self.cycle_answer(way);
+    pub fn turn(&mut self, direction: StepDirection) {
+        self.cycle_answer(direction);
     }
 
     #[deprecated(note = "use `cycle_contract`")]
-    pub fn turn_contract(&mut self, way: StepDirection) {
-        self.cycle_contract(way);
+    pub fn turn_contract(&mut self, direction: StepDirection) {
+        self.cycle_contract(direction);
     }
 }
 
@@ -140,8 +140,8 @@ impl Action {
     }
 
     #[deprecated(note = "use `move_selection`")]
-    pub fn moves(self, place: &mut usize, all: usize) -> bool {
-        self.move_selection(place, all)
+    pub fn moves(self, index: &mut usize, len: usize) -> bool {
+        self.move_selection(index, len)
     }
 }
 
@@ -182,18 +182,22 @@ impl Challenges {
         self.open.as_ref()?.placing.as_ref()
     }
 
+    /// Opens or closes the picker. It stays closed in a `Mend` challenge, in which the player fixes the agent instead.
     #[deprecated(note = "a challenge is played as a game, and has no fault picker")]
     pub fn toggle_fault_picker(&mut self, trace: &Trace) {
         let injects_faults = self.chosen().kind != Kind::Mend;
-        if let Some(open) = &mut self.open {
-            let opens = open.placing.is_none() && injects_faults;
-            open.placing = opens.then(|| WhatIf::of_all(trace, MessageId::from_index(0)));
+        let Some(challenge) = &mut self.open else { return };
+        let picker = &mut challenge.placing;
+        if picker.is_none() && injects_faults {
+            *picker = Some(WhatIf::of_all(trace, MessageId::from_index(0)));
+        } else {
+            *picker = None;
         }
     }
 
     #[deprecated(note = "use `record_grade`")]
-    pub fn take(&mut self, judged: Option<Grade>) -> bool {
-        self.record_grade(judged)
+    pub fn take(&mut self, grade: Option<Grade>) -> bool {
+        self.record_grade(grade)
     }
 
     #[deprecated(note = "a challenge is played as a game, and has no fault picker")]
@@ -221,8 +225,8 @@ impl Challenges {
 
 impl Compare {
     #[deprecated(note = "use `neighbour`")]
-    pub fn turned(&self, grid: &Grid, way: StepDirection) -> Cell {
-        self.neighbour(grid, way)
+    pub fn turned(&self, grid: &Grid, direction: StepDirection) -> Cell {
+        self.neighbour(grid, direction)
     }
 }
 
@@ -311,9 +315,9 @@ impl Tab {
     pub const ALL: [Self; 4] = [Self::Search, Self::Map, Self::Policies, Self::Odds];
 
     #[deprecated(note = "it includes tabs that the screen no longer has")]
-    pub fn turn(self, way: StepDirection) -> Self {
+    pub fn turn(self, direction: StepDirection) -> Self {
         #[expect(deprecated, reason = "this is deprecated too")]
         let all = Self::ALL;
-        all[wrapping_step(self as usize, all.len(), way)]
+        all[wrapping_step(self as usize, all.len(), direction)]
     }
 }

@@ -3,6 +3,12 @@
 //! Such a line takes two rows, which must hold the same text, and only the left half of their cells is visible. So a
 //! headline of up to 58 characters fits in 120 columns. Views always lay a headline out in normal size, and only mark
 //! its cells. Nothing else moves when it is enlarged.
+//!
+//! ```text
+//! before                  after, for the terminal to stretch
+//! |                |      |  Hello         |
+//! |   Hello        |      |  Hello         |
+//! ```
 
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::{Position, Rect};
@@ -27,31 +33,33 @@ pub(crate) fn take_marked(buffer: &mut Buffer) -> Option<Rect> {
     headline
 }
 
-/// Moves a headline to the left half of two rows, and returns the upper one.
+/// Moves a headline to the left half of two rows, and returns the `y` of the upper row.
 ///
 /// Changes nothing if the headline has several lines, is too long, or would displace anything else.
 pub(crate) fn enlarge(buffer: &mut Buffer, headline: Rect, background: Style) -> Option<u16> {
-    let words = only_line(buffer, headline)?;
-    let visible = buffer.area.width / 2;
+    let words = single_row_of_words(buffer, headline)?;
+    let visible_columns = buffer.area.width / 2;
     // One cell of the headline's background stays on each side of the words.
-    let last_start = visible.checked_sub(words.width + 2)?;
+    let last_start = visible_columns.checked_sub(words.width + 2)?;
+    // The terminal doubles every distance, so halving `x` keeps the headline in its place.
     let start = headline.x.div_ceil(2).min(last_start);
 
+    // The second row is the one above the words, or else the one below. Both rows must hold nothing but the headline.
     let mut blank = Cell::EMPTY;
     blank.set_style(background);
-    let is_free = |y: u16| {
+    let is_row_free = |y: u16| {
         let mut row = (0..buffer.area.width).map(|x| Position::new(x, y));
         row.all(|position| headline.contains(position) || buffer.cell(position) == Some(&blank))
     };
-    let upper = [words.y.checked_sub(1)?, words.y].into_iter().find(|y| is_free(*y) && is_free(y + 1))?;
+    let upper = [words.y.checked_sub(1)?, words.y].into_iter().find(|y| is_row_free(*y) && is_row_free(y + 1))?;
 
     let margin = buffer[headline.as_position()].clone();
     let mut line = vec![blank.clone(); start.into()];
     line.push(margin.clone());
     line.extend(words.positions().map(|position| buffer[position].clone()));
     line.push(margin);
-    line.resize(visible.into(), blank.clone());
-    // Cells that stay as a cleared screen has them are never written. A write beyond the visible half would wrap.
+    line.resize(visible_columns.into(), blank.clone());
+    // A write beyond the visible half would wrap. `Cell::EMPTY` matches a cleared screen, so it is never written.
     line.resize(buffer.area.width.into(), Cell::EMPTY);
 
     for position in headline.positions() {
@@ -66,7 +74,7 @@ pub(crate) fn enlarge(buffer: &mut Buffer, headline: Rect, background: Style) ->
 }
 
 /// The area of the headline's words, if they are all in one row.
-fn only_line(buffer: &Buffer, headline: Rect) -> Option<Rect> {
+fn single_row_of_words(buffer: &Buffer, headline: Rect) -> Option<Rect> {
     let letters = headline.positions().filter(|position| buffer[*position].symbol() != " ");
     let areas = letters.map(|at| Rect::new(at.x, at.y, capped_u16(width(buffer[at].symbol())), 1));
     areas.reduce(Rect::union).filter(|words| words.height == 1)

@@ -1,4 +1,6 @@
-//! Fast writes to the frame buffer.
+//! Fast writes to ratatui's frame buffer.
+//!
+//! A *wide* character, such as `日`, is stored in one cell and also covers the next.
 
 use std::num::NonZeroU16;
 
@@ -9,18 +11,24 @@ use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
 use retryscope_core::model::text::{plain_width, width};
 
+const ELLIPSIS: &str = "\u{2026}";
+const ELLIPSIS_AND_SPACE: &str = "\u{2026} ";
+
 /// Writes a line into the first row of an area, with an ellipsis if it is too long.
 pub(crate) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
     let row = row.intersection(frame.area());
-    let mut x = row.x;
     if row.is_empty() {
         return;
     }
+
+    let mut x = row.x;
     for span in line {
-        let room = row.right() - x;
+        let max_columns = row.right() - x;
         let style = line.style.patch(span.style);
-        x += put(frame, (x, row.y), &span.content, room.into(), style);
-        if x + 1 >= row.right() && width(span.content.trim_end()) > room.into() {
+        x += put(frame, (x, row.y), &span.content, max_columns.into(), style);
+        // One column can stay unused, if the next character is wide.
+        let is_row_full = x + 1 >= row.right();
+        if is_row_full && width(span.content.trim_end()) > max_columns.into() {
             return end_with_ellipsis(frame, row, style);
         }
     }
@@ -29,10 +37,11 @@ pub(crate) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
 /// Replaces the last character of a row, which can be a wide one.
 pub(super) fn end_with_ellipsis(frame: &mut Frame<'_>, row: Rect, style: Style) {
     let last = row.right() - 1;
-    if last > row.x && width(frame.buffer_mut()[(last - 1, row.y)].symbol()) > 1 {
-        put(frame, (last - 1, row.y), "\u{2026} ", 2, style);
+    let ends_with_wide_character = last > row.x && width(frame.buffer_mut()[(last - 1, row.y)].symbol()) > 1;
+    if ends_with_wide_character {
+        put(frame, (last - 1, row.y), ELLIPSIS_AND_SPACE, 2, style);
     } else {
-        put(frame, (last, row.y), "\u{2026}", 1, style);
+        put(frame, (last, row.y), ELLIPSIS, 1, style);
     }
 }
 
@@ -42,33 +51,41 @@ pub(crate) const fn replacing(style: Style) -> Style {
     Style { sub_modifier, ..style }
 }
 
-/// Writes at most `room` columns of text and returns how many it used.
+/// Writes at most `max_columns` columns of text and returns how many it used.
 ///
 /// Grapheme segmentation would dominate a frame's cost, so text with one column per character takes a fast path.
-pub(crate) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str, room: usize, style: Style) -> u16 {
+pub(crate) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str, max_columns: usize, style: Style) -> u16 {
     let buffer = frame.buffer_mut();
     let style = replacing(style);
     let Some(columns) = plain_width(text) else {
-        let taken = buffer.set_stringn(x, y, text, room, style).0.saturating_sub(x);
-        for cell in cells(buffer, Rect::new(x, y, taken, 1)) {
-            // Style the cell under a wide character too, so that it is cleared when a narrow one replaces it.
-            cell.set_style(style).set_diff_option(CellDiffOption::None);
-        }
-        return taken;
+        return put_graphemes(buffer, (x, y), text, max_columns, style);
     };
-    let room = buffer.area.right().saturating_sub(x).min(u16::try_from(room).unwrap_or(u16::MAX));
-    let taken = room.min(u16::try_from(columns).unwrap_or(u16::MAX));
-    for (cell, char) in cells(buffer, Rect::new(x, y, taken, 1)).iter_mut().zip(text.chars()) {
+
+    let max_columns = buffer.area.right().saturating_sub(x).min(u16::try_from(max_columns).unwrap_or(u16::MAX));
+    let used_columns = max_columns.min(u16::try_from(columns).unwrap_or(u16::MAX));
+    for (cell, char) in cells(buffer, Rect::new(x, y, used_columns, 1)).iter_mut().zip(text.chars()) {
         // Writing a space over a space is the most common case.
         if char != ' ' || cell.symbol() != " " {
             cell.set_char(char);
         }
         cell.set_style(style).set_diff_option(diff_option(char.is_ascii()));
     }
-    taken
+    used_columns
 }
 
-/// Declares a symbol one column wide, which saves a width lookup per cell when frames are diffed.
+/// The slow path of [`put`], for text that may have wide or combining characters.
+fn put_graphemes(buffer: &mut Buffer, (x, y): (u16, u16), text: &str, max_columns: usize, style: Style) -> u16 {
+    let (end_x, _) = buffer.set_stringn(x, y, text, max_columns, style);
+    let used_columns = end_x.saturating_sub(x);
+    for cell in cells(buffer, Rect::new(x, y, used_columns, 1)) {
+        // Style the cell under a wide character too, so that it is cleared when a narrow one replaces it.
+        cell.set_style(style).set_diff_option(CellDiffOption::None);
+    }
+    used_columns
+}
+
+/// The diff option for a symbol that is one column wide. ratatui needs each symbol's width when it compares two frames.
+/// Declaring the width of a non-ASCII symbol saves that lookup.
 pub(crate) const fn diff_option(is_ascii: bool) -> CellDiffOption {
     if is_ascii { CellDiffOption::None } else { CellDiffOption::ForcedWidth(NonZeroU16::MIN) }
 }

@@ -31,8 +31,8 @@ impl LineBuilder {
     }
 
     /// Appends text in an explicit style.
-    pub(crate) fn styled_text(mut self, symbol: impl Into<Cow<'static, str>>, style: Style) -> Self {
-        self.spans.push(Span::styled(symbol, style));
+    pub(crate) fn styled_text(mut self, text: impl Into<Cow<'static, str>>, style: Style) -> Self {
+        self.spans.push(Span::styled(text, style));
         self
     }
 
@@ -66,17 +66,17 @@ impl LineBuilder {
         self.text(role, text)
     }
 
-    /// Appends a progress bar that is `part` thousandths full.
-    pub(crate) fn bar(self, role: StyleRole, columns: usize, part: u64, full: Glyph, rest: Glyph) -> Self {
-        let filled = usize::try_from(part.min(1_000) * columns as u64 / 1_000).unwrap_or(columns);
+    /// Appends a progress bar that is `permille` thousandths full.
+    pub(crate) fn bar(self, role: StyleRole, columns: usize, permille: u64, full: Glyph, empty: Glyph) -> Self {
+        let filled = usize::try_from(permille.min(1_000) * columns as u64 / 1_000).unwrap_or(columns);
         let full = self.appearance.glyph(full).repeat(filled);
-        let rest = self.appearance.glyph(rest).repeat(columns - filled);
-        self.text(role, full).text(StyleRole::Dim, rest)
+        let empty = self.appearance.glyph(empty).repeat(columns - filled);
+        self.text(role, full).text(StyleRole::Dim, empty)
     }
 
     /// Starts a list row, with a marker if it is selected.
-    pub(crate) fn list_row(appearance: Appearance, is_chosen: bool) -> Self {
-        Self::new(appearance).text(StyleRole::Key, if is_chosen { appearance.glyph(Glyph::Chosen) } else { " " })
+    pub(crate) fn list_row(appearance: Appearance, is_selected: bool) -> Self {
+        Self::new(appearance).text(StyleRole::Key, if is_selected { appearance.glyph(Glyph::Chosen) } else { " " })
     }
 
     pub(crate) fn line(self) -> Line<'static> {

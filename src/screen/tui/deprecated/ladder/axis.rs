@@ -1,7 +1,17 @@
-//! The time axis. It is to scale, except for long gaps between events, which are folded.
+//! A horizontal time axis. It is to scale, except for long gaps between events, which are folded.
 //!
-//! A *fold* is such a gap, drawn narrower than the scale would make it, so that a wait of an hour leaves room for
-//! messages that take a second. Its `saved` is the width that it gives up, by which everything after it moves left.
+//! A *fold* is such a gap, drawn narrower than the scale would make it. With events at 0, 2, 4, 3,600 and 3,602 s:
+//!
+//! ```text
+//! 0       2       4             3600    3602
+//! |-------|-------|/   fold    /|-------|  tail
+//! ```
+//!
+//! The width that a fold gives up is *saved*, and everything after the fold moves left by that much. The *tail* is the
+//! space after the last event.
+//!
+//! Positions come in terminal columns, and in *dots*, of which a Braille character has two side by side. Offsets and
+//! widths are in finer units, [`UNITS_PER_COLUMN`] to a column.
 
 use std::ops::Range;
 
@@ -11,7 +21,7 @@ use retryscope_core::trace::{IdlePeriods, Trace};
 use super::folds::{self, Fold, MESSAGE_COLUMNS};
 use super::intervals::Intervals;
 pub use super::intervals::WHOLE_MIN;
-use super::scale::{COLUMN, Scale, label_distance, share};
+use super::scale::{Scale, UNITS_PER_COLUMN, label_distance, mul_div};
 
 /// Maps times to horizontal positions. A dot is half a column.
 ///
@@ -27,12 +37,13 @@ pub struct Axis {
     pub columns: u16,
 }
 
-const DOT: u64 = COLUMN / 2;
-/// The room after the last event: at least for a marker, and ideally for the reported status.
+const DOTS_PER_COLUMN: u64 = 2;
+const UNITS_PER_DOT: u64 = UNITS_PER_COLUMN / DOTS_PER_COLUMN;
+/// The columns of the tail: at least enough for a marker, and at most enough for the agent's reported status.
 const TAIL_MIN: u64 = 3;
 const TAIL_MAX: u64 = 12;
-/// How many items per position a sample keeps.
-const SAMPLES_PER_POSITION: usize = 4;
+/// How many items [`Axis::thinned`] keeps in each bucket.
+const ITEMS_PER_BUCKET: usize = 4;
 
 impl Axis {
     /// An axis of the given width for a run of which only the idle periods are known. It has at most one fold.
@@ -40,37 +51,40 @@ impl Axis {
         Self::at_least(idle, SimDuration::ZERO, columns)
     }
 
-    /// Like [`Self::new`], covering at least the duration `least`.
-    pub fn at_least(idle: &IdlePeriods, least: SimDuration, columns: u16) -> Self {
-        Self::of(&Intervals::of_idle_periods(idle, end(idle, least)), columns)
+    /// Like [`Self::new`], covering at least `min_duration`.
+    pub fn at_least(idle: &IdlePeriods, min_duration: SimDuration, columns: u16) -> Self {
+        Self::fitting(&Intervals::of_idle_periods(idle, axis_end(idle, min_duration)), columns)
     }
 
-    /// An axis for runs that share a clock, covering at least the duration `least`. `idle` must describe the same runs.
-    pub fn of_runs(runs: &[&Trace], idle: &IdlePeriods, least: SimDuration, columns: u16) -> Self {
-        Self::of(&Intervals::of_runs(runs, idle, end(idle, least)), columns)
+    /// An axis for runs that share a clock, covering at least `min_duration`. `idle` must describe the same runs.
+    pub fn of_runs(runs: &[&Trace], idle: &IdlePeriods, min_duration: SimDuration, columns: u16) -> Self {
+        Self::fitting(&Intervals::of_runs(runs, idle, axis_end(idle, min_duration)), columns)
     }
 
-    fn of(intervals: &Intervals, columns: u16) -> Self {
+    fn fitting(intervals: &Intervals, columns: u16) -> Self {
         let end = intervals.end;
-        let whole = end.since(Time::ZERO);
-        let all = u64::from(columns);
-        let tail = if intervals.ends_with_report { (all / 5).clamp(TAIL_MIN, TAIL_MAX) } else { TAIL_MIN };
-        if let Some((scale, folds)) = folds::fit(intervals, all.saturating_sub(tail)) {
+        let total_columns = u64::from(columns);
+        let tail = if intervals.ends_with_report { (total_columns / 5).clamp(TAIL_MIN, TAIL_MAX) } else { TAIL_MIN };
+        if let Some((scale, folds)) = folds::fit(intervals, total_columns.saturating_sub(tail)) {
             return Self { scale, folds, label_step: scale.label_step(end), end, columns };
         }
-        let spare = all.saturating_sub(whole.as_ms() * MESSAGE_COLUMNS / intervals.typical.as_ms());
-        let scale = Scale::fitting(whole, all.saturating_sub(spare.clamp(tail, TAIL_MAX)));
+
+        // Nothing is folded. The tail may grow into the columns that the messages do not need for their labels.
+        let duration = end.since(Time::ZERO);
+        let needed_columns = duration.as_ms() * MESSAGE_COLUMNS / intervals.typical_gap.as_ms();
+        let grown_tail = total_columns.saturating_sub(needed_columns).clamp(tail, TAIL_MAX);
+        let scale = Scale::fitting(duration, total_columns.saturating_sub(grown_tail));
         Self { scale, folds: Vec::new(), label_step: scale.step, end, columns }
     }
 
-    /// The distance of an instant from the start of the run, in units of [`COLUMN`].
+    /// The distance of an instant from the start of the run.
     fn offset(&self, at: Time) -> u64 {
         let at = at.min(self.end);
         let full_scale = |at: Time| self.scale.width(at.since(Time::ZERO));
         let mut saved = 0;
         for fold in self.folds.iter().take_while(|fold| fold.gap.from < at) {
             if at < fold.gap.until {
-                let inside = share(fold.width, at.since(fold.gap.from).as_ms(), fold.gap.duration().as_ms());
+                let inside = mul_div(fold.width, at.since(fold.gap.from).as_ms(), fold.gap.duration().as_ms());
                 return full_scale(fold.gap.from) - saved + inside;
             }
             saved += fold.saved;
@@ -79,43 +93,49 @@ impl Axis {
     }
 
     pub fn dot(&self, at: Time) -> u64 {
-        let last = (2 * u64::from(self.columns)).saturating_sub(1);
-        (self.offset(at) / DOT).min(last)
+        let last = (DOTS_PER_COLUMN * u64::from(self.columns)).saturating_sub(1);
+        (self.offset(at) / UNITS_PER_DOT).min(last)
     }
 
     pub fn column(&self, at: Time) -> u16 {
-        u16::try_from(self.dot(at) / 2).unwrap_or(u16::MAX)
+        u16::try_from(self.dot(at) / DOTS_PER_COLUMN).unwrap_or(u16::MAX)
     }
 
     /// The earliest time at a dot.
     pub fn time(&self, dot: u64) -> Time {
-        let offset = dot.min(2 * u64::from(self.columns)) * DOT;
+        let offset = dot.min(DOTS_PER_COLUMN * u64::from(self.columns)) * UNITS_PER_DOT;
         let mut saved = 0;
         for fold in &self.folds {
             let start = self.scale.width(fold.gap.from.since(Time::ZERO)) - saved;
             let Some(inside) = offset.checked_sub(start) else { break };
             if inside < fold.width {
-                return fold.gap.from + SimDuration::ms(share(fold.gap.duration().as_ms(), inside, fold.width));
+                return fold.gap.from + SimDuration::ms(mul_div(fold.gap.duration().as_ms(), inside, fold.width));
             }
             saved += fold.saved;
         }
         (Time::ZERO + self.scale.duration(offset + saved)).min(self.end)
     }
 
-    /// Samples the indices of `len` items in time order, so that rendering cost depends on the width and not on the
-    /// run. It keeps the first item and the last few in every `dots` dots. `until` counts the items up to a time.
-    pub fn thinned(&self, len: usize, dots: usize, until: impl Fn(Time) -> usize) -> Vec<usize> {
-        let width = 2 * usize::from(self.columns);
-        if len <= width {
+    /// Picks which of `len` items in time order to draw, so that the cost depends on the width and not on the run.
+    ///
+    /// The axis is divided into buckets of `bucket_dots`. The result has the indices of the very first item and of the
+    /// last few in each bucket. `count_until` must return the number of items up to and including a time.
+    pub fn thinned(&self, len: usize, bucket_dots: usize, count_until: impl Fn(Time) -> usize) -> Vec<usize> {
+        let total_dots = 2 * usize::from(self.columns);
+        if len <= total_dots {
             return (0..len).collect();
         }
+
+        let bucket_ends = (bucket_dots..total_dots).step_by(bucket_dots).map(|boundary| {
+            let last_instant = self.time(boundary as u64).back(SimDuration::ms(1));
+            count_until(last_instant).min(len)
+        });
         let mut indices = vec![0];
-        let mut first = 1;
-        let ends =
-            (dots..width).step_by(dots).map(|dot| until(self.time(dot as u64).back(SimDuration::ms(1))).min(len));
-        for end in ends.chain([len]) {
-            indices.extend(first.max(end.saturating_sub(SAMPLES_PER_POSITION))..end);
-            first = first.max(end);
+        let mut bucket_start = 1;
+        for bucket_end in bucket_ends.chain([len]) {
+            let first_kept = bucket_end.saturating_sub(ITEMS_PER_BUCKET).max(bucket_start);
+            indices.extend(first_kept..bucket_end);
+            bucket_start = bucket_start.max(bucket_end);
         }
         indices
     }
@@ -125,19 +145,19 @@ impl Axis {
         self.folds.iter().map(|fold| (self.column(fold.gap.from)..self.column(fold.gap.until), fold.gap.duration()))
     }
 
-    /// Round times to label, with their columns.
+    /// The times to label, with their columns: the multiples of the label step that lie outside the folds. A time is
+    /// skipped if its label would be too close to the previous label.
     pub fn marks(&self) -> Vec<(u16, Time)> {
         let step = self.label_step.as_ms().max(1);
-        let starts = std::iter::once(Time::ZERO).chain(self.folds.iter().map(|fold| fold.gap.until));
-        let ends = self.folds.iter().map(|fold| fold.gap.from).chain([self.end]);
+        let unfolded_starts = std::iter::once(Time::ZERO).chain(self.folds.iter().map(|fold| fold.gap.until));
+        let unfolded_ends = self.folds.iter().map(|fold| fold.gap.from).chain([self.end]);
         let mut marks: Vec<(u16, Time)> = Vec::new();
-        for (from, until) in starts.zip(ends) {
-            let rounds = from.as_ms().div_ceil(step)..=until.as_ms() / step;
-            for at in rounds.take(usize::from(self.columns)).map(|round| Time::from_ms(round * step)) {
+        for (from, until) in unfolded_starts.zip(unfolded_ends) {
+            let multiples = from.as_ms().div_ceil(step)..=until.as_ms() / step;
+            for at in multiples.take(usize::from(self.columns)).map(|multiple| Time::from_ms(multiple * step)) {
                 let column = self.column(at);
-                let is_apart =
-                    |last: &(u16, Time)| u64::from(column - last.0) >= label_distance(self.label_step, until);
-                if marks.last().is_none_or(is_apart) {
+                let min_distance = label_distance(self.label_step, until);
+                if marks.last().is_none_or(|(previous, _)| u64::from(column - previous) >= min_distance) {
                     marks.push((column, at));
                 }
             }
@@ -146,9 +166,9 @@ impl Axis {
     }
 }
 
-/// The end of an axis that covers a run and at least the duration `least`.
-fn end(idle: &IdlePeriods, least: SimDuration) -> Time {
-    match idle.last().max(Time::ZERO + least) {
+/// The end of an axis that covers a run and at least `min_duration`.
+fn axis_end(idle: &IdlePeriods, min_duration: SimDuration) -> Time {
+    match idle.last().max(Time::ZERO + min_duration) {
         Time::ZERO => Time::ZERO + WHOLE_MIN,
         end => end,
     }

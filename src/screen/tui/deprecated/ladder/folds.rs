@@ -1,20 +1,23 @@
-//! Chooses the gaps to compress and their widths, so that a longer interval is never narrower than a shorter one.
+//! Chooses which gaps of a horizontal time axis to compress, and by how much.
+//!
+//! A *fold* is a long gap between two events, drawn narrower than the scale would make it. Folding must keep the run's
+//! intervals *in order*: a longer interval is never narrower than a shorter one. For example, if an attempt of 30 s
+//! takes 20 columns, a folded wait of 90 s needs at least 20 too.
 //!
 //! Scales are tried from the largest down. At each, the folds start as narrow as their labels allow and are widened
 //! until the intervals are in order. The first scale at which they fit wins. An axis without folds is always in order.
 //!
-//! A *fold* is a compressed gap between two events. For example, a folded wait of 90 s that is narrower than an attempt
-//! of 30 s is *out of order*.
+//! Every width is in fractions of a column, [`UNITS_PER_COLUMN`] to one.
 
-use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::model::SimDuration;
 
 use super::intervals::{Interval, Intervals};
-use super::scale::{COLUMN, Scale, share};
+use super::scale::{Scale, UNITS_PER_COLUMN, mul_div};
 use crate::widgets::lines::approximately;
 
 /// The width that lets a typical message carry its label.
 pub(super) const MESSAGE_COLUMNS: u64 = 12;
-/// The columns of a fold besides its duration: an effect's id at its start, the two fold symbols and the gaps.
+/// The columns that a fold needs besides its label, such as `90 s`: an effect's ID, two fold symbols and spaces.
 const PADDING_COLUMNS: u64 = 9;
 /// The share of the axis that is kept for making long folds visibly wider than short ones, in percent.
 const RESERVE_PERCENT: u64 = 20;
@@ -23,7 +26,6 @@ const PASSES_MAX: usize = 12;
 /// Differences in width up to this are rounding errors.
 const ROUNDING: u64 = 4;
 
-/// A compressed gap. Widths are in units of [`COLUMN`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Fold {
     pub(super) gap: Interval,
@@ -33,6 +35,12 @@ pub(super) struct Fold {
 }
 
 impl Fold {
+    /// Compresses a gap to `width`. `None` if the gap is already narrower than that at full scale.
+    fn new(gap: Interval, width: u64, scale: Scale) -> Option<Self> {
+        let saved = scale.width(gap.duration()).checked_sub(width)?;
+        Some(Self { gap, width, saved })
+    }
+
     /// Widens the fold by up to `wanted`, but not beyond full scale. Returns how much it grew.
     fn widen(&mut self, wanted: u64) -> u64 {
         let added = wanted.min(self.saved);
@@ -47,37 +55,43 @@ pub(super) fn fit(intervals: &Intervals, columns: u64) -> Option<(Scale, Vec<Fol
     if intervals.foldable.is_empty() {
         return None;
     }
-    let room = columns * COLUMN;
-    let whole = Interval { from: Time::ZERO, until: intervals.end };
-    let narrowest: Vec<u64> = intervals
+    let axis_width = columns * UNITS_PER_COLUMN;
+    let min_widths: Vec<u64> = intervals
         .foldable
         .iter()
-        .map(|gap| (approximately(gap.duration()).len() as u64 + PADDING_COLUMNS) * COLUMN)
+        .map(|gap| (approximately(gap.duration()).len() as u64 + PADDING_COLUMNS) * UNITS_PER_COLUMN)
         .collect();
-    let mut worthwhile = scales(intervals.typical).take_while(|scale| scale.width(whole.duration()) > room * 3 / 2);
-    worthwhile.find_map(|scale| {
-        let fold = |(gap, width): (&Interval, &u64)| {
-            Some(Fold { gap: *gap, width: *width, saved: scale.width(gap.duration()).checked_sub(*width)? })
-        };
-        let mut folds: Vec<Fold> = intervals.foldable.iter().zip(&narrowest).filter_map(fold).collect();
-        for _ in 0..PASSES_MAX {
-            let used = width(whole, scale, &folds);
-            if used > room * (100 - RESERVE_PERCENT) / 100 {
-                return None;
-            }
-            if !widen_out_of_order(&intervals.drawn, scale, &mut folds) {
-                spread(room - used, &mut folds);
-                folds.retain(|fold| fold.saved > 0);
-                return Some((scale, folds));
-            }
-        }
-        None
-    })
+
+    // Folding is worthwhile only at a scale at which the unfolded run is over 1.5 times as wide as the axis.
+    shrinking_scales(intervals.typical_gap)
+        .take_while(|scale| scale.width(intervals.whole_run().duration()) > axis_width * 3 / 2)
+        .find_map(|scale| Some((scale, folds_at_scale(intervals, &min_widths, scale, axis_width)?)))
 }
 
-/// Ever smaller scales, starting with one at which a typical message can carry its label.
-fn scales(typical: SimDuration) -> impl Iterator<Item = Scale> {
-    std::iter::successors(Some(Scale { step: typical, columns: MESSAGE_COLUMNS }), |Scale { step, columns }| {
+/// The folds that keep the intervals in order, if they fit. `min_widths` has an entry for each foldable gap.
+fn folds_at_scale(intervals: &Intervals, min_widths: &[u64], scale: Scale, axis_width: u64) -> Option<Vec<Fold>> {
+    let gaps = intervals.foldable.iter().zip(min_widths);
+    let mut folds: Vec<Fold> = gaps.filter_map(|(gap, width)| Fold::new(*gap, *width, scale)).collect();
+
+    for _ in 0..PASSES_MAX {
+        let used_width = folded_width(intervals.whole_run(), scale, &folds);
+        if used_width > axis_width * (100 - RESERVE_PERCENT) / 100 {
+            return None;
+        }
+        let was_out_of_order = widen_out_of_order(&intervals.drawn, scale, &mut folds);
+        if !was_out_of_order {
+            share_spare_width(axis_width - used_width, &mut folds);
+            folds.retain(|fold| fold.saved > 0);
+            return Some(folds);
+        }
+    }
+    None
+}
+
+/// Ever smaller scales, starting with one at which a typical message can carry its label. For a typical gap of 1 s,
+/// they give 12, 11, and so on down to 2 columns to 1 s, then 3 and 2 columns to 2 s, then 3 and 2 columns to 4 s.
+fn shrinking_scales(typical_gap: SimDuration) -> impl Iterator<Item = Scale> {
+    std::iter::successors(Some(Scale { step: typical_gap, columns: MESSAGE_COLUMNS }), |Scale { step, columns }| {
         Some(match columns {
             ..=2 => Scale { step: SimDuration::ms(step.as_ms() * 2), columns: 3 },
             _ => Scale { step: *step, columns: columns - 1 },
@@ -85,7 +99,7 @@ fn scales(typical: SimDuration) -> impl Iterator<Item = Scale> {
     })
 }
 
-fn width(interval: Interval, scale: Scale, folds: &[Fold]) -> u64 {
+fn folded_width(interval: Interval, scale: Scale, folds: &[Fold]) -> u64 {
     let saved: u64 = folds.iter().filter(|fold| interval.contains(fold.gap)).map(|fold| fold.saved).sum();
     scale.width(interval.duration()).saturating_sub(saved)
 }
@@ -95,26 +109,26 @@ fn widen_out_of_order(shortest_first: &[Interval], scale: Scale, folds: &mut [Fo
     let mut has_widened = false;
     let mut widest_so_far = 0;
     for interval in shortest_first {
-        let own = width(*interval, scale, folds);
-        if own + ROUNDING < widest_so_far {
+        let width = folded_width(*interval, scale, folds);
+        if width + ROUNDING < widest_so_far {
             has_widened = true;
-            let mut missing = widest_so_far - own;
+            let mut missing = widest_so_far - width;
             let mut inside: Vec<&mut Fold> = folds.iter_mut().filter(|fold| interval.contains(fold.gap)).collect();
             inside.sort_by_key(|fold| std::cmp::Reverse(fold.gap.duration()));
             for fold in inside {
                 missing -= fold.widen(missing);
             }
         }
-        widest_so_far = widest_so_far.max(own);
+        widest_so_far = widest_so_far.max(width);
     }
     has_widened
 }
 
 /// Shares `spare` among the folds, so that each regains the same fraction of the width that it saved. The intervals are
 /// in order now and at full scale, and their widths change linearly in between, so they stay in order.
-fn spread(spare: u64, folds: &mut [Fold]) {
+fn share_spare_width(spare: u64, folds: &mut [Fold]) {
     let saved: u64 = folds.iter().map(|fold| fold.saved).sum();
     for fold in folds {
-        fold.widen(share(spare, fold.saved, saved));
+        fold.widen(mul_div(spare, fold.saved, saved));
     }
 }

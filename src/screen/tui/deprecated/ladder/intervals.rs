@@ -33,10 +33,10 @@ impl Interval {
 pub(super) struct Intervals {
     pub(super) end: Time,
     /// Slightly below the median gap between events, which in most runs is the network latency.
-    pub(super) typical: SimDuration,
+    pub(super) typical_gap: SimDuration,
     /// The long gaps between events, in time order.
     pub(super) foldable: Vec<Interval>,
-    /// Shortest first. None starts or ends inside a foldable gap.
+    /// The intervals whose order by length must be kept, shortest first. None starts or ends inside a foldable gap.
     pub(super) drawn: Vec<Interval>,
     /// Whether a reported status needs room after the last instant.
     pub(super) ends_with_report: bool,
@@ -48,40 +48,44 @@ impl Intervals {
         if runs.iter().map(|run| run.event_count()).sum::<usize>() > EVENTS_MAX {
             return Self::of_idle_periods(idle, end);
         }
+
         let mut drawn = Vec::new();
         for run in runs {
-            collect(run, &mut drawn);
+            append_intervals(run, &mut drawn);
         }
         for interval in &mut drawn {
             *interval = Interval { from: interval.from.min(end), until: interval.until.min(end) };
         }
-        let mut instants: Vec<Time> = drawn.iter().flat_map(|interval| [interval.from, interval.until]).collect();
-        instants.extend([Time::ZERO, end]);
-        instants.sort_unstable();
-        instants.dedup();
-        let gaps: Vec<Interval> = instants.windows(2).map(|pair| Interval { from: pair[0], until: pair[1] }).collect();
+
+        let gaps = gaps_between_endpoints(&drawn, end);
         drawn.retain(|interval| interval.from < interval.until);
         drawn.extend(&gaps);
         drawn.sort_unstable_by_key(|interval| (interval.duration(), interval.from));
         drawn.dedup();
 
-        let typical = typical(&gaps);
-        let is_last_report =
-            |run: &&Trace| run.events_at(end).iter().any(|event| matches!(event.what, EventKind::Reported(_)));
-        let foldable = gaps.into_iter().filter(|gap| is_long(*gap, typical)).collect();
-        Self { end, typical, foldable, drawn, ends_with_report: runs.iter().any(is_last_report) }
+        let typical_gap = typical_duration(&gaps);
+        let mut last_events = runs.iter().flat_map(|run| run.events_at(end));
+        let ends_with_report = last_events.any(|event| matches!(event.what, EventKind::Reported(_)));
+        let foldable = gaps.into_iter().filter(|gap| is_long(*gap, typical_gap)).collect();
+        Self { end, typical_gap, foldable, drawn, ends_with_report }
     }
 
-    /// Without the events, only a gap that is longer than the rest of the run on either side can be folded. Keeping it
-    /// wider than both sides then keeps the order of all intervals.
+    /// The intervals of a run of which only the idle periods, its longest gaps between events, are known.
+    ///
+    /// Only the longest gap can be folded, and only if it is longer than the part of the run on each side of it. Every
+    /// unknown interval on one side is no longer than that side, so the two sides stand in for those intervals.
     pub(super) fn of_idle_periods(idle: &IdlePeriods, end: Time) -> Self {
-        let periods = idle.longest_first().into_iter().chain((idle.last() < end).then(|| (idle.last(), end)));
-        let gaps: Vec<Interval> = periods.map(|(from, until)| Interval { from, until }).collect();
-        let typical = typical(&gaps);
-        let mut intervals = Self { end, typical, foldable: Vec::new(), drawn: Vec::new(), ends_with_report: false };
+        let mut gaps: Vec<_> = idle.longest_first().into_iter().map(|(from, until)| Interval { from, until }).collect();
+        let last_event_at = idle.last();
+        if last_event_at < end {
+            gaps.push(Interval { from: last_event_at, until: end });
+        }
+        let typical_gap = typical_duration(&gaps);
+
+        let mut intervals = Self { end, typical_gap, foldable: Vec::new(), drawn: Vec::new(), ends_with_report: false };
         if let Some(gap) = gaps.into_iter().max_by_key(|gap| gap.duration()) {
             let sides = [Interval { from: Time::ZERO, until: gap.from }, Interval { from: gap.until, until: end }];
-            if is_long(gap, typical) && sides.iter().all(|side| side.duration() < gap.duration()) {
+            if is_long(gap, typical_gap) && sides.iter().all(|side| side.duration() < gap.duration()) {
                 intervals.foldable.push(gap);
                 intervals.drawn.extend(sides.into_iter().chain([gap]));
                 intervals.drawn.sort_unstable_by_key(|interval| interval.duration());
@@ -89,26 +93,32 @@ impl Intervals {
         }
         intervals
     }
+
+    pub(super) const fn whole_run(&self) -> Interval {
+        Interval { from: Time::ZERO, until: self.end }
+    }
 }
 
-/// Appends everything that a run draws. An expiry is an empty interval.
-fn collect(run: &Trace, drawn: &mut Vec<Interval>) {
+/// Appends every interval that is drawn for a run. The expiry of a key or a lock is an interval of zero length.
+fn append_intervals(run: &Trace, drawn: &mut Vec<Interval>) {
     let mut add = |from: Time, until: Time| drawn.push(Interval { from, until: until.max(from) });
-    let mut previous = Time::ZERO;
+    let mut previous_event_at = Time::ZERO;
     for event in run.events() {
-        add(std::mem::replace(&mut previous, event.at), event.at);
-        // An attempt can end before its deadline.
+        add(previous_event_at, event.at);
+        previous_event_at = event.at;
+        // An event such as a pause says when it ends. An attempt can end before its deadline, so it is added below.
         if let Some(until) = event.what.until()
             && !matches!(event.what, EventKind::AttemptStarted { .. })
         {
             add(event.at, until);
         }
     }
-    let last = Snapshot::at(run, run.end());
-    for attempt in last.attempts() {
+
+    let final_state = Snapshot::at(run, run.end());
+    for attempt in final_state.attempts() {
         add(attempt.started_at, attempt.ended.map_or(run.end(), |(at, _)| at));
     }
-    for lookup in last.lookups() {
+    for lookup in final_state.lookups() {
         add(lookup.asked_at, lookup.ended.map_or(run.end(), |(at, _)| at));
     }
     for outage in &run.scenario().fault.plan.outages {
@@ -119,12 +129,22 @@ fn collect(run: &Trace, drawn: &mut Vec<Interval>) {
     }
 }
 
-fn typical(gaps: &[Interval]) -> SimDuration {
-    let mut durations: Vec<SimDuration> = gaps.iter().map(|gap| gap.duration()).collect();
-    durations.sort_unstable_by_key(|duration| std::cmp::Reverse(*duration));
-    durations.get(durations.len() * 11 / 20).copied().unwrap_or(SimDuration::ms(1))
+/// Cuts the time up to `end` wherever an interval starts or ends, and returns the pieces in time order.
+fn gaps_between_endpoints(drawn: &[Interval], end: Time) -> Vec<Interval> {
+    let mut instants: Vec<Time> = drawn.iter().flat_map(|interval| [interval.from, interval.until]).collect();
+    instants.extend([Time::ZERO, end]);
+    instants.sort_unstable();
+    instants.dedup();
+    instants.windows(2).map(|pair| Interval { from: pair[0], until: pair[1] }).collect()
 }
 
-fn is_long(gap: Interval, typical: SimDuration) -> bool {
-    gap.duration().as_ms() >= FOLD_RATIO * typical.as_ms()
+fn typical_duration(gaps: &[Interval]) -> SimDuration {
+    let mut durations: Vec<SimDuration> = gaps.iter().map(|gap| gap.duration()).collect();
+    durations.sort_unstable_by_key(|duration| std::cmp::Reverse(*duration));
+    let just_below_median = durations.len() * 11 / 20;
+    durations.get(just_below_median).copied().unwrap_or(SimDuration::ms(1))
+}
+
+fn is_long(gap: Interval, typical_gap: SimDuration) -> bool {
+    gap.duration().as_ms() >= FOLD_RATIO * typical_gap.as_ms()
 }

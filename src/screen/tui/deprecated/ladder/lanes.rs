@@ -1,6 +1,14 @@
-//! The contents of the timeline's lanes: intervals and marks for the agent and the service.
+//! The contents of a horizontal timeline's rows. No screen uses this module, which remains for API compatibility.
 //!
-//! A *lane* is one row of a horizontal timeline. In a long run, `Axis::thinned` picks a few items for each column.
+//! A *lane* is one row. It has *stretches*, which fill a period with one glyph, and *marks*, which label an instant.
+//! Here attempt 1 times out (`t`), the agent waits, and attempt 2 makes a second charge:
+//!
+//! ```text
+//! agent    1===========t....2======* completed
+//! ledger   ---ch_1=============ch_2===========
+//! ```
+//!
+//! Each lane shows the run up to the time `until`. In a long run, [`Axis::thinned`] picks a few items for each column.
 
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::event::{agent_event, attempt_event, ledger_event, service_event, wire_event};
@@ -10,7 +18,7 @@ use retryscope_core::trace::{Action, ActionSubject, Belief, EventKind, Report, R
 use super::axis::Axis;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::capped_u16;
-use crate::widgets::outcome::{believed, reported};
+use crate::widgets::outcome::reported;
 
 /// A period that is filled with one glyph, such as an attempt or an outage.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,68 +69,40 @@ pub struct Lane {
 
 /// How far a mark may move right: the width of a charge's id and a gap.
 const SHIFT_MAX: u16 = 5;
+/// A longer word, such as `ch_1`, is followed by a blank column. An attempt's number, such as `12`, is not.
+const UNSPACED_WORD_MAX: usize = 2;
+/// [`Axis::thinned`] measures in dots, which are half columns.
+const DOTS_PER_COLUMN: usize = 2;
 
 impl Lane {
-    fn stretch(&mut self, from: Time, until: Time, glyph: Glyph, role: StyleRole) {
+    /// Adds the visible part of a stretch.
+    fn add_stretch(&mut self, from: Time, until: Time, glyph: Glyph, role: StyleRole) {
         if from <= self.until {
             self.stretches.push(Stretch { from, until: Some(until.min(self.until)), glyph, role });
-        }
-    }
-
-    /// Places marks, shifting them to avoid overlaps. A word that would be cut is dropped whole.
-    fn mark(&mut self, axis: &Axis, mut marks: Vec<Mark>) {
-        marks.sort_by_key(|mark| (mark.at, mark.glyph != Some(Glyph::TimedOut)));
-        let mut free = 0;
-        for mark in &mut marks {
-            // Keep the mark inside the right edge.
-            let last = axis.columns.saturating_sub(mark.columns());
-            let column = axis.column(mark.at).min(last);
-            mark.column = if column < free && free <= last.min(column + SHIFT_MAX) { free } else { column };
-            free = mark.end() + u16::from(mark.word.len() > 2);
-        }
-        // In a crowded lane, keep the first mark and leave a gap between the remaining words.
-        let first = marks.first().cloned();
-        let mut next = u16::MAX;
-        let mut gap = 0;
-        for mut mark in marks.into_iter().rev() {
-            if !mark.word.is_empty() && mark.end() + gap > next {
-                gap = 1;
-                mark.word.clear();
-            }
-            if mark.columns() > 0 {
-                next = next.min(mark.column);
-                self.marks.push(mark);
-            }
-        }
-        self.marks.reverse();
-        if gap > 0
-            && let Some(first) = first
-        {
-            self.marks.retain(|mark| mark.column >= first.end() + u16::from(!mark.word.is_empty()));
-            self.marks.insert(0, first);
         }
     }
 }
 
 /// An agent's attempts, backoffs, lookups, crashes and report.
 pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
-    let world = Snapshot::at(trace, until);
+    let snapshot = Snapshot::at(trace, until);
     let mut lane = Lane { until, ..Lane::default() };
     let mut marks = Vec::new();
     let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
     let actions = trace.agent_actions(agent, until);
     let shown: Vec<Action> = axis
-        .thinned(actions.len(), 2, |at| trace.agent_actions(agent, at).len())
+        .thinned(actions.len(), DOTS_PER_COLUMN, |at| trace.agent_actions(agent, at).len())
         .into_iter()
         .map(|n| actions[n])
         .collect();
+
     for event in shown.iter().filter_map(|action| action.event(trace)) {
         let mut mark = |glyph, role| marks.push(Mark::symbol(event.at, glyph, role));
         match event.what {
-            EventKind::Paused { until } => lane.stretch(event.at, until, Glyph::Dot, StyleRole::Dim),
+            EventKind::Paused { until } => lane.add_stretch(event.at, until, Glyph::Dot, StyleRole::Dim),
             EventKind::HarnessCrashed { until } => {
                 mark(Glyph::Crashed, StyleRole::Bad);
-                lane.stretch(event.at, until, Glyph::Down, StyleRole::Lost);
+                lane.add_stretch(event.at, until, Glyph::Down, StyleRole::Lost);
             }
             EventKind::HarnessResumed { .. } => mark(Glyph::Resumed, StyleRole::Title),
             EventKind::Resending { .. } => mark(Glyph::More, StyleRole::Late),
@@ -131,14 +111,15 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
             attempt_event!() | wire_event!() | ledger_event!() | service_event!() | EventKind::Ended { .. } => {}
         }
     }
+
     for action in &shown {
         let ActionSubject::Attempt(index) = action.done else { continue };
-        let attempt = world.attempt(index);
+        let attempt = snapshot.attempt(index);
         let end = attempt.ended.map(|(at, _)| at).or(attempt.times_out_at).unwrap_or(until);
-        lane.stretch(attempt.started_at, end, Glyph::Holding, role);
+        lane.add_stretch(attempt.started_at, end, Glyph::Holding, role);
         marks.push(Mark::word(attempt.started_at, attempt.number.to_string(), StyleRole::Title));
-        let Some((at, how)) = attempt.ended else { continue };
-        marks.extend(match how {
+        let Some((at, ending)) = attempt.ended else { continue };
+        marks.extend(match ending {
             AttemptEnd::TimedOut => Some(Mark::symbol(at, Glyph::TimedOut, StyleRole::Unknown)),
             AttemptEnd::Answered(Response::Refused(_)) => Some(Mark::symbol(at, Glyph::Trouble, StyleRole::Bad)),
             AttemptEnd::Answered(Response::Error { .. } | Response::Broken { .. }) => {
@@ -147,11 +128,12 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
             AttemptEnd::Answered(_) | AttemptEnd::Abandoned => None,
         });
     }
+
     for action in &shown {
         let ActionSubject::Lookup(index) = action.done else { continue };
-        let lookup = world.lookup(index);
+        let lookup = snapshot.lookup(index);
         let end = lookup.ended.map_or(until, |(at, _)| at);
-        lane.stretch(lookup.asked_at, end, Glyph::Holding, StyleRole::Lookup);
+        lane.add_stretch(lookup.asked_at, end, Glyph::Holding, StyleRole::Lookup);
         marks.push(Mark::symbol(lookup.asked_at, Glyph::Lookup, StyleRole::Lookup));
         marks.extend(match lookup.ended {
             Some((at, LookupEnd::TimedOut)) => Some(Mark::symbol(at, Glyph::TimedOut, StyleRole::Unknown)),
@@ -159,7 +141,8 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
             _ => None,
         });
     }
-    if let Some((at, report)) = world.report_of(agent) {
+
+    if let Some((at, report)) = snapshot.report_of(agent) {
         let (role, glyph) = reported(report);
         let status = match report {
             Report::Completed => " completed",
@@ -168,46 +151,30 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         };
         marks.push(Mark { word: status.to_owned(), ..Mark::symbol(at, glyph, role) });
     }
-    lane.mark(axis, marks);
+    lane.marks = place_marks(axis, marks);
     lane
 }
 
 /// The service's commits, replays, refusals, errors, reads, processing times and outages.
 pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
-    let mut lane = Lane { until, ..Lane::default() };
+    let mut lane = Lane { until, stretches: ledger_stretches(trace, axis, until), marks: Vec::new() };
     let mut marks = Vec::new();
-    let empty = if trace.knows_ledger() { Glyph::Horizontal } else { Glyph::Unsure };
-    lane.stretches.push(Stretch {
-        from: Time::ZERO,
-        until: last_interval_end(trace, until),
-        glyph: empty,
-        role: StyleRole::Dim,
-    });
-    let statuses = trace.ledger_statuses(until);
-    for index in axis.thinned(statuses.len(), 2, |at| trace.ledger_statuses(at).len()) {
-        let (from, status) = statuses[index];
-        if status.empty {
-            continue;
-        }
-        let glyph = Glyph::Holding;
-        let role = if status.duplicate { StyleRole::Lost } else { StyleRole::Response };
-        let over = statuses.get(index + 1).map_or_else(|| last_interval_end(trace, until), |next| Some(next.0));
-        lane.stretches.push(Stretch { from, until: over, glyph, role });
-    }
+
     let actions = trace.service_actions(until);
-    for index in axis.thinned(actions.len(), 2, |at| trace.service_actions(at).len()) {
+    for index in axis.thinned(actions.len(), DOTS_PER_COLUMN, |at| trace.service_actions(at).len()) {
         let Some(event) = actions[index].event(trace) else { continue };
         let word = |word: String, role| Mark::word(event.at, word, role);
         let symbol = |glyph, role| Mark::symbol(event.at, glyph, role);
         marks.push(match event.what {
             EventKind::Began { until, .. } => {
-                lane.stretch(event.at, until, Glyph::Working, StyleRole::Response);
+                lane.add_stretch(event.at, until, Glyph::Working, StyleRole::Response);
                 continue;
             }
-            EventKind::Held { until: over, .. } => {
-                lane.stretch(event.at, over.unwrap_or(until), Glyph::Working, StyleRole::Late);
+            EventKind::Held { until: held_until, .. } => {
+                lane.add_stretch(event.at, held_until.unwrap_or(until), Glyph::Working, StyleRole::Late);
                 continue;
             }
+            // The effect existed before the run started.
             EventKind::Stood { charge } => word(trace.effect_id(charge), StyleRole::Dim),
             EventKind::Committed { charge, .. } => {
                 let is_first = trace.ledger().get(charge.index()).is_none_or(|entry| entry.nth == 1);
@@ -225,14 +192,34 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
             attempt_event!() | agent_event!() | wire_event!() | EventKind::Ended { .. } => continue,
         });
     }
+
     for outage in &trace.scenario().fault.plan.outages {
-        lane.stretch(Time::ZERO + outage.from, Time::ZERO + outage.until, Glyph::Down, StyleRole::Lost);
+        lane.add_stretch(Time::ZERO + outage.from, Time::ZERO + outage.until, Glyph::Down, StyleRole::Lost);
     }
     let expiries = trace.expiries(until);
-    let indices = axis.thinned(expiries.len(), 2, |at| trace.expiries(at).len()).into_iter();
-    marks.extend(indices.map(|n| Mark::symbol(expiries[n].0, Glyph::Expired, StyleRole::Late)));
-    lane.mark(axis, marks);
+    let indices = axis.thinned(expiries.len(), DOTS_PER_COLUMN, |at| trace.expiries(at).len()).into_iter();
+    marks.extend(indices.map(|index| expiries[index]).map(|(at, _)| Mark::symbol(at, Glyph::Expired, StyleRole::Late)));
+    lane.marks = place_marks(axis, marks);
     lane
+}
+
+/// A thin line for the whole run, and on top of it a heavy line for each period in which the ledger has an effect.
+fn ledger_stretches(trace: &Trace, axis: &Axis, until: Time) -> Vec<Stretch> {
+    let lane_end = last_stretch_end(trace, until);
+    let baseline = if trace.knows_ledger() { Glyph::Horizontal } else { Glyph::Unsure };
+    let mut stretches = vec![Stretch { from: Time::ZERO, until: lane_end, glyph: baseline, role: StyleRole::Dim }];
+
+    let statuses = trace.ledger_statuses(until);
+    for index in axis.thinned(statuses.len(), DOTS_PER_COLUMN, |at| trace.ledger_statuses(at).len()) {
+        let (from, status) = statuses[index];
+        if status.empty {
+            continue;
+        }
+        let role = if status.duplicate { StyleRole::Lost } else { StyleRole::Response };
+        let next_change = statuses.get(index + 1).map(|(at, _)| *at);
+        stretches.push(Stretch { from, until: next_change.or(lane_end), glyph: Glyph::Holding, role });
+    }
+    stretches
 }
 
 /// What an agent believes about its operation over time, such as that it is done.
@@ -240,34 +227,95 @@ pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     let beliefs = trace.beliefs(agent, until);
     let effect = trace.task_of(agent).effect();
     let mut lane = Lane { until, ..Lane::default() };
-    for index in axis.thinned(beliefs.len(), 2, |at| trace.beliefs(agent, at).len()) {
-        let (from, (belief, wrong)) = beliefs[index];
-        let (role, symbol, word) = believed(belief, wrong);
-        let more = match belief {
+    for index in axis.thinned(beliefs.len(), DOTS_PER_COLUMN, |at| trace.beliefs(agent, at).len()) {
+        let (from, (belief, is_wrong)) = beliefs[index];
+        let (role, glyph) = if is_wrong { (StyleRole::Bad, Glyph::Failed) } else { belief_style(belief) };
+        let next_change = beliefs.get(index + 1).map(|(at, _)| *at);
+        let stretch_end = next_change.or_else(|| last_stretch_end(trace, until));
+        lane.stretches.push(Stretch { from, until: stretch_end, glyph: Glyph::Dot, role });
+
+        let word = if is_wrong { "wrong" } else { belief.word() };
+        let detail = match belief {
             Belief::Done | Belief::Several => format!(": {}", trace.believed_done(agent, belief)),
-            Belief::Refused if wrong => format!(": no {}", effect.noun),
+            Belief::Refused if is_wrong => format!(": no {}", effect.noun),
             Belief::Waiting | Belief::Unknown | Belief::Refused => String::new(),
         };
-        let next = beliefs.get(index + 1).map(|next| next.0);
-        let until = next.or_else(|| last_interval_end(trace, until));
-        lane.stretches.push(Stretch { from, until, glyph: Glyph::Dot, role });
-        // Fall back to the glyph if the word does not fit before the next one.
+        let labels = [format!("{word}{detail}"), word.to_owned()];
+
+        // A label needs a blank column before the next label. After the last label, that column may be off the axis.
         let column = axis.column(from);
-        let room = next.map_or(axis.columns + 1, |next| axis.column(next)).saturating_sub(column);
-        let words = [format!("{word}{more}"), word.to_owned()];
-        let word = words.into_iter().find(|word| word.len() < room.into());
-        let mark = word.map_or_else(
-            || Mark::symbol(from, symbol.unwrap_or(Glyph::Dot), role),
-            |word| Mark::word(from, word, role),
-        );
+        let next_column = next_change.map_or(axis.columns + 1, |at| axis.column(at));
+        let free_columns = usize::from(next_column.saturating_sub(column));
+        let mark = match labels.into_iter().find(|label| label.len() < free_columns) {
+            Some(label) => Mark::word(from, label, role),
+            None => Mark::symbol(from, glyph, role),
+        };
         lane.marks.push(Mark { column, ..mark });
     }
     lane
 }
 
-/// The end of the last interval, which is open-ended once the run is over.
-fn last_interval_end(trace: &Trace, until: Time) -> Option<Time> {
-    Some(until).filter(|until| *until < trace.end() || !trace.has_ended())
+/// The style of a belief that the ledger does not contradict.
+const fn belief_style(belief: Belief) -> (StyleRole, Glyph) {
+    match belief {
+        Belief::Waiting => (StyleRole::Dim, Glyph::Dot),
+        Belief::Unknown => (StyleRole::Unknown, Glyph::Unsure),
+        Belief::Done | Belief::Several => (StyleRole::Good, Glyph::Done),
+        Belief::Refused => (StyleRole::Bad, Glyph::Trouble),
+    }
+}
+
+/// The end of a lane's last stretch. Once the run is over, it is `None`, which extends to the end of the axis.
+fn last_stretch_end(trace: &Trace, until: Time) -> Option<Time> {
+    let is_over = until >= trace.end() && trace.has_ended();
+    if is_over { None } else { Some(until) }
+}
+
+/// Gives each mark its column. A mark that would overlap the previous mark moves right, by at most [`SHIFT_MAX`].
+fn place_marks(axis: &Axis, mut marks: Vec<Mark>) -> Vec<Mark> {
+    // A timeout comes before any other mark of the same instant, such as the number of the retry that it causes.
+    marks.sort_by_key(|mark| (mark.at, mark.glyph != Some(Glyph::TimedOut)));
+
+    let mut first_free = 0;
+    for mark in &mut marks {
+        let rightmost_start = axis.columns.saturating_sub(mark.columns());
+        let wanted = axis.column(mark.at).min(rightmost_start);
+        let overlaps = wanted < first_free;
+        let shifts = overlaps && first_free <= rightmost_start.min(wanted + SHIFT_MAX);
+        mark.column = if shifts { first_free } else { wanted };
+        first_free = if mark.word.len() > UNSPACED_WORD_MAX { mark.end() + 1 } else { mark.end() };
+    }
+    drop_overlapping_words(marks)
+}
+
+/// Removes each word that runs into a later mark, working from right to left. The mark's glyph stays, if it has one.
+///
+/// Once a word is removed, the lane is *crowded*, and each word further left also needs a blank column after it.
+fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
+    let Some(first) = marks.first().cloned() else { return marks };
+
+    let mut kept = Vec::new();
+    let mut leftmost_taken = u16::MAX;
+    let mut is_crowded = false;
+    for mut mark in marks.into_iter().rev() {
+        let gap = u16::from(is_crowded);
+        if !mark.word.is_empty() && mark.end() + gap > leftmost_taken {
+            is_crowded = true;
+            mark.word.clear();
+        }
+        if mark.columns() > 0 {
+            leftmost_taken = leftmost_taken.min(mark.column);
+            kept.push(mark);
+        }
+    }
+    kept.reverse();
+
+    // The first mark, such as attempt 1, always stays whole. A glyph may touch it, but a word may not.
+    if is_crowded {
+        kept.retain(|mark| if mark.word.is_empty() { mark.column >= first.end() } else { mark.column > first.end() });
+        kept.insert(0, first);
+    }
+    kept
 }
 
 #[cfg(test)]

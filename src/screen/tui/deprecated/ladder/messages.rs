@@ -6,16 +6,21 @@ use retryscope_core::trace::{Message, MessageId, Notice, Payload, Response, Trac
 use super::axis::Axis;
 use crate::theme::StyleRole;
 
-/// The style of a message. Lost and delayed messages stand out, whatever they carry.
+/// The style of a message. A lost message stands out, and so does a delayed request or response.
 pub fn role(trace: &Trace, message: &Message) -> StyleRole {
-    let latency = trace.scenario().network.latency;
-    let is_late = message.arrives_at().is_some_and(|at| at - message.sent_at > latency) && !trace.is_on_time(message);
+    // In a recorded run, only one end of a message may have been observed.
+    if trace.is_unseen(message.id) {
+        return StyleRole::Dim;
+    }
+    let Some(arrives_at) = message.arrives_at() else { return StyleRole::Lost };
+
+    // `is_on_time` tolerates a small delay in a recorded run. It is also false for a simulated message that is early.
+    let is_late = arrives_at - message.sent_at > trace.scenario().network.latency && !trace.is_on_time(message);
+    let is_from_first_agent = message.agent.index() == 0;
     match message.payload {
-        _ if trace.is_unseen(message.id) => StyleRole::Dim,
-        _ if message.arrives_at().is_none() => StyleRole::Lost,
         Payload::Request { copy_of: None, .. } | Payload::Response { .. } if is_late => StyleRole::Late,
-        Payload::Request { .. } if message.agent.index() > 0 => StyleRole::Other,
-        Payload::Request { .. } => StyleRole::Request,
+        Payload::Request { .. } if is_from_first_agent => StyleRole::Request,
+        Payload::Request { .. } => StyleRole::Other,
         Payload::Response { answer: Response::Success { .. }, .. } => StyleRole::Response,
         Payload::Response { .. } => StyleRole::Bad,
         Payload::Notice { notice: Notice::Progress, .. } => StyleRole::Dim,
@@ -24,14 +29,17 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
     }
 }
 
-/// The messages sent by `until`, in order. A long run is sampled, with a separate sample of lost and delayed messages.
+/// The messages sent by `until`, in order. A long run keeps only a few for each dot (half a column) of the axis. Lost
+/// and delayed messages are then also sampled separately, so that the ordinary messages do not crowd them out.
 pub(super) fn visible_messages<'a>(trace: &'a Trace, axis: &Axis, until: Time) -> impl Iterator<Item = &'a Message> {
-    let sent = trace.sent_until(until);
-    let mut indices = axis.thinned(sent, 1, |at| trace.sent_until(at));
-    if indices.len() < sent {
+    const BUCKET_DOTS: usize = 1;
+    let sent_count = trace.sent_until(until);
+    let mut indices = axis.thinned(sent_count, BUCKET_DOTS, |at| trace.sent_until(at));
+    if indices.len() < sent_count {
         let faulty = trace.irregular_messages();
-        let faulty_until = |at| faulty.partition_point(|id| trace.message(*id).sent_at <= at);
-        indices.extend(axis.thinned(faulty_until(until), 1, faulty_until).into_iter().map(|n| faulty[n].index()));
+        let count_faulty_until = |at| faulty.partition_point(|id| trace.message(*id).sent_at <= at);
+        let sample = axis.thinned(count_faulty_until(until), BUCKET_DOTS, count_faulty_until);
+        indices.extend(sample.into_iter().map(|position| faulty[position].index()));
         indices.sort_unstable();
         indices.dedup();
     }

@@ -1,11 +1,14 @@
-//! The scale of the time axis: how wide a duration is outside the folds, the long gaps that are drawn compressed.
+//! The scale of a horizontal time axis, such as 8 columns for every 10 s.
+//!
+//! A *width* is measured in thousandths of a column, so at that scale 5 s have a width of 4,000. A *round step* is a
+//! duration such as 1 s or 10 s, whose multiples make good labels.
 
 use retryscope_core::model::{SimDuration, Time};
 
 use crate::runs::clock::ROUND;
 
 /// The units of width in one column. They are small enough for rounding errors to stay invisible.
-pub(super) const COLUMN: u64 = 1_000;
+pub(super) const UNITS_PER_COLUMN: u64 = 1_000;
 
 /// A duration and its width in whole columns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,8 +18,8 @@ pub(super) struct Scale {
 }
 
 impl Scale {
-    /// A scale that fits `whole` into `columns`. Its step is the shortest round one whose labels fit, so that they are
-    /// evenly spaced.
+    /// A scale that fits the duration `whole` into `columns`. Its step is the shortest round step that is wide enough
+    /// for a label. A step takes a whole number of columns, so the labels are evenly spaced.
     pub(super) fn fitting(whole: SimDuration, columns: u64) -> Self {
         let columns_of = |step: SimDuration| (columns * step.as_ms()).checked_div(whole.as_ms()).unwrap_or(columns);
         let mut scales = round_steps(whole).map(|step| Self { step, columns: columns_of(step) });
@@ -28,33 +31,37 @@ impl Scale {
     /// The shortest round step whose labels fit at this scale, on an axis that ends at `end`.
     pub(super) fn label_step(self, end: Time) -> SimDuration {
         let whole = end.since(Time::ZERO);
-        round_steps(whole).find(|step| self.width(*step) >= label_distance(*step, end) * COLUMN).unwrap_or(whole)
+        round_steps(whole)
+            .find(|step| self.width(*step) >= label_distance(*step, end) * UNITS_PER_COLUMN)
+            .unwrap_or(whole)
     }
 
-    /// In units of [`COLUMN`].
     pub(super) fn width(self, duration: SimDuration) -> u64 {
-        share(self.columns * COLUMN, duration.as_ms(), self.step.as_ms())
+        mul_div(self.columns * UNITS_PER_COLUMN, duration.as_ms(), self.step.as_ms())
     }
 
     pub(super) fn duration(self, width: u64) -> SimDuration {
-        SimDuration::ms(share(self.step.as_ms(), width, self.columns * COLUMN))
+        SimDuration::ms(mul_div(self.step.as_ms(), width, self.columns * UNITS_PER_COLUMN))
     }
 }
 
 /// `amount × part / whole`, without overflow in between. 0 if `whole` is 0.
-pub(super) fn share(amount: u64, part: u64, whole: u64) -> u64 {
-    let share = (u128::from(amount) * u128::from(part)).checked_div(whole.into()).unwrap_or(0);
-    u64::try_from(share).unwrap_or(u64::MAX)
+pub(super) fn mul_div(amount: u64, part: u64, whole: u64) -> u64 {
+    let result = (u128::from(amount) * u128::from(part)).checked_div(whole.into()).unwrap_or(0);
+    u64::try_from(result).unwrap_or(u64::MAX)
 }
 
-/// Only a very short run is labelled in fractions of a second.
+/// The round steps, shortest first. Only a run of under 3 s is labelled in fractions of a second.
 fn round_steps(whole: SimDuration) -> impl Iterator<Item = SimDuration> {
-    let shortest = if whole >= SimDuration::secs(3) { 1_000 } else { 0 };
-    ROUND.into_iter().filter(move |step| *step >= shortest).map(SimDuration::ms)
+    let shortest_ms = if whole >= SimDuration::secs(3) { 1_000 } else { 0 };
+    ROUND.into_iter().filter(move |step| *step >= shortest_ms).map(SimDuration::ms)
 }
 
 /// The minimum distance between labels, in columns: a tick, a time and a gap.
 pub(super) const fn label_distance(step: SimDuration, until: Time) -> u64 {
-    let clock = if until.as_ms() < 3_600_000 { 8 } else { 10 };
-    if step.as_ms() < 1_000 { clock + 4 } else { clock }
+    const HOUR_MS: u64 = 3_600_000;
+    const BASE_COLUMNS: u64 = 8;
+    let hour_columns = if until.as_ms() >= HOUR_MS { 2 } else { 0 };
+    let fraction_columns = if step.as_ms() < 1_000 { 4 } else { 0 };
+    BASE_COLUMNS + hour_columns + fraction_columns
 }
