@@ -1,23 +1,33 @@
 //! The grid of runs: every strategy under every fault.
 //!
-//! Strategies are the columns, and faults are the rows. The standard grid has four of each, which gives the 16 runs. If
-//! the user's *own* scenario has another strategy or fault, that adds a column or a row. Every cell's outcome is
-//! computed at once, and its full trace only when it is shown.
+//! Strategies are the columns, and faults are the rows. The standard grid has four of each, which gives the 16 runs. A
+//! grid is built *around* the user's *own* scenario: every cell takes that scenario's task, contract and network. If
+//! the scenario has a custom strategy or fault, the grid gets another column or row.
 //!
-//! A `RunSpec` is the complete input of a run. Its *plain* part is the `Scenario`, without the circumstances and
-//! without a hashed or pinned key, which that type cannot hold. The public fields have only plain parts, so private
-//! fields beside them keep the rest.
+//! ```text
+//!             naive retry   …   pinned key   mine      `strategies`
+//! none             1                1          1
+//! lost-ack         2                1         [2]      `chosen`: the own scenario, "mine" under lost-ack
+//! …
+//! ```
+//!
+//! Every cell's outcome is computed at once, and its full trace only when it is shown.
+//!
+//! A *spec* (`RunSpec`) is the complete input of a run: a `Scenario`, called its `plain` part, plus the circumstances
+//! and a hashed or pinned key. `spec.with(|parts| …)` returns a changed copy. The grid's public fields hold only plain
+//! parts, and its private fields hold the remainder. The module `specs` puts the two together for each cell.
 
 mod circumstances;
 mod columns;
+mod specs;
 
 use std::sync::{Arc, OnceLock};
 
 use circumstances::Circumstances;
-use columns::Column;
+use columns::{Column, ColumnKey};
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::names;
-use retryscope_core::internal::spec::{HasSpec as _, KeySource, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time, number};
 use retryscope_core::sim::Simulator;
@@ -25,6 +35,7 @@ use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
 
 use super::clock;
 
+/// A position in the grid, as indices into [`Grid::strategies`] and [`Grid::faults`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
     pub strategy: usize,
@@ -36,7 +47,9 @@ pub struct Cell {
 pub struct Sets {
     pub strategies: Vec<Strategy>,
     pub faults: Vec<Fault>,
+    /// Whether all other preset strategies follow `strategies`.
     pub every_strategy: bool,
+    /// Whether all other preset faults follow `faults`.
     pub every_fault: bool,
 }
 
@@ -63,24 +76,25 @@ pub struct Grid {
     pub faults: Vec<Fault>,
     /// The cell of the current run.
     pub chosen: Cell,
-    /// The cursor of the summary.
+    /// The cell under the cursor on the Summary screen, which may differ from the current run.
     pub choice: Cell,
     /// A run that was recorded from a real client. It belongs to no cell.
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
-    /// How each of `strategies` makes its key. `None` is the pinned key, which is set up for each run.
-    keys: Vec<Option<KeySource>>,
-    /// The run from which the grid was made, for the keys of its other agents.
-    origin: RunSpec,
+    /// How each of `strategies` makes its key.
+    keys: Vec<ColumnKey>,
+    /// The spec of `base`. If a run has several agents, each cell takes the keys of the other agents from here.
+    base_spec: RunSpec,
     /// The complete inputs of the two scenarios in `own`.
     own_runs: [RunSpec; 2],
     circumstances: Circumstances,
+    /// One entry for each cell, row by row. `None` if the run exceeds the event limit.
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// The outcomes of a hashed and of a pinned key after a reworded retry, simulated on first use.
     reworded_retry: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
-    /// Full traces, simulated on first use.
-    runs: Vec<OnceLock<Option<Arc<Trace>>>>,
+    /// The full traces in the same order as `outcomes`, simulated on first use.
+    traces: Vec<OnceLock<Option<Arc<Trace>>>>,
     /// The requested time and the actual one. Switching at 90 s to a run that ends at 34 s gives 90 s and 34 s, so that
     /// switching back restores the clock.
     pub clock: [Time; 2],
@@ -92,8 +106,9 @@ impl Grid {
         Self::around_spec(&RunSpec::of(own))
     }
 
+    /// Like [`Self::new`], for a spec.
     pub(crate) fn around_spec(own: &RunSpec) -> Self {
-        Self::of(own, Sets::default(), [own.clone(), own.clone()], Circumstances::of(own))
+        Self::build(own, Sets::default(), [own.clone(), own.clone()], Circumstances::of(own))
     }
 
     /// The standard grid around an edited scenario.
@@ -101,8 +116,10 @@ impl Grid {
         self.with_edit(&RunSpec::of(edited))
     }
 
+    /// Like [`Self::edited`], for a spec.
     pub(crate) fn with_edit(&self, edited: &RunSpec) -> Self {
-        // An edit that keeps its name, as in a challenge, replaces the original, because nobody could tell them apart.
+        // In a challenge, an edited strategy or fault keeps its name. It then replaces the original, because the user
+        // could not tell two columns or rows with the same name apart.
         let [opened, _] = self.own_specs();
         let opened = opened.with(|opened| {
             if opened.plain.strategy.name == edited.plain().strategy.name {
@@ -112,40 +129,44 @@ impl Grid {
                 opened.plain.fault = edited.plain().fault.clone();
             }
         });
-        Self::of(edited, Sets::default(), [opened, edited.clone()], Circumstances::sharing(edited))
+        Self::build(edited, Sets::default(), [opened, edited.clone()], Circumstances::sharing(edited))
     }
 
     /// Makes a reloaded file the scenario as opened.
     pub(crate) fn reopen(&mut self, opened: RunSpec) {
-        self.own[0] = opened.plain().clone();
-        self.own_runs[0] = opened;
+        let [opened_scenario, _edited] = &mut self.own;
+        let [opened_spec, _edited] = &mut self.own_runs;
+        *opened_scenario = opened.plain().clone();
+        *opened_spec = opened;
     }
 
     /// The standard grid around an existing run. The other strategies take its timeout.
     pub fn around(run: Trace) -> Self {
         let own = run.spec();
-        let mut grid = Self::of(own, Sets::default(), [own.clone(), own.clone()], Circumstances::with_timeout_of(own));
+        let mut grid =
+            Self::build(own, Sets::default(), [own.clone(), own.clone()], Circumstances::with_timeout_of(own));
         if run.observed().is_some() {
             grid.seen = Some(Arc::new(run));
             grid.shows_seen = true;
         } else {
             let index = grid.index(grid.chosen);
-            grid.runs[index] = Some(Arc::new(run)).into();
+            grid.traces[index] = Some(Arc::new(run)).into();
         }
         grid
     }
 
     /// Builds the grid with `base` selected, and computes every cell's outcome.
-    fn of(base: &RunSpec, sets: Sets, own_runs: [RunSpec; 2], circumstances: Circumstances) -> Self {
-        let own_columns = [&own_runs[0], &own_runs[1], base].map(Column::of_run);
+    fn build(base: &RunSpec, sets: Sets, own_runs: [RunSpec; 2], circumstances: Circumstances) -> Self {
+        let [opened, edited] = &own_runs;
+        let own_columns = [opened, edited, base].map(Column::of_run);
         let columns = columns::list(&sets, &own_columns, circumstances.has_rewording(), circumstances.timeout);
         let (mut strategies, keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
 
         let own = own_runs.each_ref().map(|run| run.plain().clone());
         let mut faults = sets.faults.clone();
-        let more = if sets.every_fault { Fault::known() } else { &[] };
-        for fault in more.iter().chain(own.iter().map(|own| &own.fault)) {
+        let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
+        for fault in extra_presets.iter().chain(own.iter().map(|own| &own.fault)) {
             find_or_push(&mut faults, fault);
         }
 
@@ -153,12 +174,13 @@ impl Grid {
             strategy: find_or_push(&mut strategies, &base.plain().strategy),
             fault: find_or_push(&mut faults, &base.plain().fault),
         };
-        let all = strategies.len() * faults.len();
+        let cell_count = strategies.len() * faults.len();
         let mut grid = Self {
             base: base.plain().clone(),
             keys,
-            // `drift`, the arguments that a retry changes, may be large, and each cell would copy it.
-            origin: base.with(|parts| parts.plain.strategy.drift = None),
+            // Each cell copies this spec and then replaces its strategy. Dropping the strategy's `drift` (the arguments
+            // that a retry changes, which may be large) makes those copies cheap.
+            base_spec: base.with(|parts| parts.plain.strategy.drift = None),
             own_runs,
             sets,
             own,
@@ -171,7 +193,7 @@ impl Grid {
             circumstances,
             outcomes: Vec::new(),
             reworded_retry: OnceLock::new(),
-            runs: vec![OnceLock::new(); all],
+            traces: vec![OnceLock::new(); cell_count],
             clock: [Time::ZERO; 2],
         };
         let mut simulator = Simulator::default();
@@ -179,7 +201,7 @@ impl Grid {
         grid
     }
 
-    /// The number of runs, naming any custom strategy or fault.
+    /// For example "the 16 runs" or, with a custom strategy, "the 16 runs, plus 4 with mine".
     pub fn title(&self) -> String {
         let sets = &self.sets;
         let all = self.outcomes.len();
@@ -195,14 +217,9 @@ impl Grid {
 
     /// This grid with another contract or other sets. The selection is kept if possible.
     pub fn with(&self, contract: Contract, sets: Sets) -> Self {
-        let base = self.plain(self.chosen).with(|parts| parts.plain.contract = contract);
-        let grid = Self::of(&base, sets, self.own_specs(), self.circumstances.clone());
-        let strategy = &self.strategies[self.choice.strategy];
-        let fault = &self.faults[self.choice.fault];
-        let choice = Cell {
-            strategy: grid.column_of(strategy).unwrap_or(grid.chosen.strategy),
-            fault: grid.faults.iter().position(|other| other == fault).unwrap_or(grid.chosen.fault),
-        };
+        let base = self.spec_without_circumstances(self.chosen).with(|parts| parts.plain.contract = contract);
+        let grid = Self::build(&base, sets, self.own_specs(), self.circumstances.clone());
+        let choice = self.matching_cell_in(&grid, self.choice);
         Self { choice, shows_seen: self.shows_seen, ..grid }
     }
 
@@ -221,7 +238,7 @@ impl Grid {
     /// A cell's trace. `None` if it exceeds the event limit.
     pub fn run(&self, cell: Cell) -> Option<&Arc<Trace>> {
         let simulated = || self.spec(cell).simulate().ok().map(Arc::new);
-        self.runs[self.index(cell)].get_or_init(simulated).as_ref()
+        self.traces[self.index(cell)].get_or_init(simulated).as_ref()
     }
 
     /// The current run.
@@ -246,14 +263,18 @@ impl Grid {
         actual
     }
 
-    /// The cell of `other` with the current strategy and fault, as far as it has them.
+    /// The cell of `other` with the current strategy and fault. For a missing one, `other`'s selection is used.
     pub(crate) fn chosen_cell_in(&self, other: &Self) -> Cell {
-        let strategy = other.column_of(&self.strategies[self.chosen.strategy]);
-        let fault = other.faults.iter().position(|fault| *fault == self.faults[self.chosen.fault]);
+        self.matching_cell_in(other, self.chosen)
+    }
+
+    fn matching_cell_in(&self, other: &Self, cell: Cell) -> Cell {
+        let strategy = other.column_of(&self.strategies[cell.strategy]);
+        let fault = other.faults.iter().position(|fault| *fault == self.faults[cell.fault]);
         Cell { strategy: strategy.unwrap_or(other.chosen.strategy), fault: fault.unwrap_or(other.chosen.fault) }
     }
 
-    /// The column with this strategy. Failing that, `pinned-key` and `pinned-intent-key` match each other.
+    /// The column with this strategy. If there is none, `pinned-key` also matches its older name, `pinned-intent-key`.
     fn column_of(&self, strategy: &Strategy) -> Option<usize> {
         let exact = self.strategies.iter().position(|other| other == strategy);
         exact.or_else(|| self.strategies.iter().position(|other| Policy::is_same_column(other, strategy)))
@@ -275,109 +296,65 @@ impl Grid {
         cell.fault * self.strategies.len() + cell.strategy
     }
 
-    /// The settings of a cell's run. Simulating them again can give another run; use [`Self::run`].
+    /// The settings of a cell's run. A `Scenario` cannot hold every key and circumstance, so simulating it can give a
+    /// different run. Use [`Self::run`] for the cell's trace.
     pub fn scenario(&self, cell: Cell) -> Scenario {
         Scenario::clone(self.spec(cell).settings())
     }
 
     /// The outcomes of a hashed and of a pinned key, if a response is lost and the model rewords its retry.
     pub(crate) fn reworded_retry(&self) -> Option<&[(Tally, OutcomeKind); 2]> {
-        let simulate = || {
-            let reworded = self.plain(self.chosen).under(Fault::preset("lost-ack")?).with(|parts| {
-                parts.add(CircumstanceKind::Rewording.usual(&parts.plain));
-            });
-            let runs = [
-                reworded.with(|parts| parts.set_policy(Policy::hashed())),
-                reworded.with_column(&Policy::recipe().strategy),
-            ];
-            let [hashed, pinned] = runs.map(|run| run.outcome_with(&mut Simulator::default()).ok());
-            Some([hashed?, pinned?])
-        };
-        self.reworded_retry.get_or_init(simulate).as_ref()
+        self.reworded_retry.get_or_init(|| self.simulate_reworded_retry()).as_ref()
     }
 
-    /// The status that every agent reports in every run, if there is one.
+    fn simulate_reworded_retry(&self) -> Option<[(Tally, OutcomeKind); 2]> {
+        let lost_response = self.spec_without_circumstances(self.chosen).under(Fault::preset("lost-ack")?);
+        let reworded = lost_response.with(|parts| parts.add(CircumstanceKind::Rewording.usual(&parts.plain)));
+        let hashed = reworded.with(|parts| parts.set_policy(Policy::hashed()));
+        let pinned = reworded.with_column(&Policy::recipe().strategy);
+
+        let [hashed, pinned] = [hashed, pinned].map(|run| run.outcome_with(&mut Simulator::default()).ok());
+        Some([hashed?, pinned?])
+    }
+
+    /// The status that the agent reports in every run, such as "completed" in the 16 runs. `None` if the reports
+    /// differ, if one is missing, or if there are several agents.
     pub(crate) fn common_report(&self) -> Option<Report> {
-        let mut reports = self.outcomes.iter().map(|outcome| outcome.as_ref()?.0.reports[0]);
-        let first = reports.next()??;
-        let is_alone = self.open().agents().len() == 1;
-        (is_alone && reports.all(|report| report == Some(first))).then_some(first)
+        let mut reports = self.outcomes.iter().map(|outcome| {
+            let (tally, _) = outcome.as_ref()?;
+            let [first_agents_report, ..] = tally.reports;
+            first_agents_report
+        });
+        let first = reports.next().flatten()?;
+        let has_one_agent = self.open().agents().len() == 1;
+        (has_one_agent && reports.all(|report| report == Some(first))).then_some(first)
     }
 
-    /// A cell's run, in the circumstances that are in force.
-    pub(crate) fn spec(&self, cell: Cell) -> RunSpec {
-        self.in_circumstances(&self.plain(cell), cell, &self.circumstances)
-    }
-
-    fn in_circumstances(&self, plain: &RunSpec, cell: Cell, circumstances: &Circumstances) -> RunSpec {
-        if circumstances.is_empty() {
-            return plain.clone();
-        }
-        plain.with(|parts| {
-            circumstances.add_to(parts);
-            // This column has the pinned key, which is set up again now that the run has its circumstances.
-            if self.keys.get(cell.strategy) == Some(&None) {
-                parts.pin_key();
-            }
-        })
-    }
-
-    /// A cell's run without the circumstances.
-    fn plain(&self, cell: Cell) -> RunSpec {
-        self.origin.with(|parts| {
-            // The base's own strategy may be large, so it is not copied.
-            let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
-            parts.plain = Scenario {
-                strategy: self.strategies[cell.strategy].clone(),
-                fault: self.faults[cell.fault].clone(),
-                name: name.clone(),
-                task: task.clone(),
-                contract: contract.clone(),
-                network: *network,
-                horizon: *horizon,
-                seed: *seed,
-                others: others.clone(),
-                about: about.clone(),
-                expect: expect.clone(),
-            };
-            parts.circumstances.clear();
-            match self.keys.get(cell.strategy) {
-                Some(None) => parts.pin_key(),
-                // The public field `strategies` may have been changed, and then states its own key.
-                Some(Some(key)) if key.to_key_policy() == parts.plain.strategy.key => parts.set_key(key.clone()),
-                Some(Some(_)) | None => parts.set_policy(Policy::of(parts.plain.strategy.clone())),
-            }
-        })
-    }
-
-    /// A column's strategy, and the source of its key.
-    pub(crate) fn policy(&self, strategy: usize) -> Policy {
-        self.plain(Cell { strategy, ..self.chosen }).policy()
-    }
-
-    /// The runs of `own`, which is public and may have been changed.
-    fn own_specs(&self) -> [RunSpec; 2] {
-        [0, 1].map(|index| self.own_runs[index].with(|parts| parts.plain = self.own[index].clone()))
-    }
-
-    /// Whether these are the runs of the standard grid around `own`, whichever of them is selected.
+    /// Whether this grid has the same runs as the standard grid around `run`. The selection may differ.
     pub(crate) fn has_runs_around(&self, run: &RunSpec) -> bool {
-        let own = run.plain();
-        let standard = columns::list(&self.sets, &[Column::of_run(run)], self.has_rewording(), None);
-        let base = Scenario { strategy: own.strategy.clone(), fault: own.fault.clone(), ..self.base.clone() };
-        let is_listed = |other: &Scenario| {
-            (other.strategy == own.strategy || self.sets.strategies.contains(&other.strategy))
-                && (other.fault == own.fault || self.sets.faults.contains(&other.fault))
-        };
-        self.seen.is_none()
-            && self.circumstances() == run.circumstances()
-            && standard.iter().map(|column| &column.key).eq(&self.keys)
-            && standard.iter().zip(&self.strategies).all(|(column, shown)| column.strategy.timeout == shown.timeout)
-            && self.sets == Sets::default()
-            && base == *own
-            && self.strategies.contains(&own.strategy)
-            && self.faults.contains(&own.fault)
-            && self.own.iter().all(is_listed)
+        if self.seen.is_some() || self.circumstances() != run.circumstances() || self.sets != Sets::default() {
+            return false;
+        }
+
+        let expected_columns = columns::list(&self.sets, &[Column::of_run(run)], self.has_rewording(), None);
+        let has_same_keys = expected_columns.iter().map(|column| &column.key).eq(&self.keys);
+        let expected_timeouts = expected_columns.iter().map(|column| column.strategy.timeout);
+        let has_same_timeouts =
+            expected_timeouts.zip(&self.strategies).all(|(timeout, shown)| timeout == shown.timeout);
+        if !has_same_keys || !has_same_timeouts {
+            return false;
+        }
+
+        let Scenario { strategy, fault, .. } = run.plain();
+        let has_same_base =
+            *run.plain() == Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
+        let has_cell_for_run = self.strategies.contains(strategy) && self.faults.contains(fault);
+        let has_extra_cells = self.own.iter().any(|own| {
+            let adds_column = own.strategy != *strategy && !self.sets.strategies.contains(&own.strategy);
+            let adds_row = own.fault != *fault && !self.sets.faults.contains(&own.fault);
+            adds_column || adds_row
+        });
+        has_same_base && has_cell_for_run && !has_extra_cells
     }
 
     pub fn has_own_contract(&self) -> bool {
@@ -387,7 +364,8 @@ impl Grid {
     /// The selectable contracts: the original, the edited one, then the presets.
     pub fn contracts(&self) -> Vec<Contract> {
         let [opened, edited] = &self.own;
-        own_first(&opened.contract, own_first(&edited.contract, named_contracts(&edited.contract)))
+        let presets = named_contracts(&edited.contract);
+        own_first(&opened.contract, own_first(&edited.contract, presets))
     }
 
     /// The index of the current contract in [`Self::contracts`].

@@ -1,4 +1,4 @@
-//! The state of the connection to a running lab.
+//! The state of the connection to a running lab, the server that injects faults into a real client's calls.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ pub struct Live {
     pub(crate) now: Time,
     /// Whether the clock follows live traffic.
     pub(crate) follows: bool,
-    /// The index of the last armed fault preset, and when it was armed.
+    /// The index of the fault preset that the user last *armed* (scheduled for the client's next call), and when.
     pub(crate) armed: Option<(usize, Time)>,
 }
 

@@ -1,7 +1,11 @@
-//! The state of the What if screen: the audience's questions, and the faults that could affect one message.
+//! The part of the What if screen in which the user picks one message of a run, and a fault for that message.
 //!
 //! An *alternative* is one way to deliver the selected message, such as losing or delaying it. The *present*
-//! alternative is the one that the run already has.
+//! alternative is the one that the run already has. For example, if response 1 was lost, the user can pick its normal
+//! delivery instead, and sees both runs side by side.
+//!
+//! The screen uses [`WhatIf::new`]. [`WhatIf::of_all`] serves the deprecated fault picker of a challenge, which also
+//! lists the present alternative, and compares no runs.
 
 use std::sync::Arc;
 
@@ -18,12 +22,14 @@ use crate::keys::{Action, Direction};
 pub struct WhatIf {
     /// The clock before the screen was opened.
     pub asked_at: Time,
-    /// The time up to which the messages were sent.
+    /// The end of the period that `messages` covers, which is the end of the run.
     pub opened_at: Time,
     pub messages: Vec<Message>,
+    /// The index of the selected message.
     pub message: usize,
     /// The selected message's alternatives, or the reason why it has none.
     pub alternatives: Result<Vec<Alternative>, AlternativesError>,
+    /// The index of the selected alternative.
     pub alternative: usize,
     /// The original run and the changed one. `None` after [`WhatIf::of_all`].
     pub runs: Option<Runs>,
@@ -36,18 +42,29 @@ impl WhatIf {
     /// first.
     pub fn new(trace: &Arc<Trace>, asked_at: Time) -> Option<Self> {
         let messages: Vec<Message> = trace.messages().copied().collect();
-        let world = Snapshot::at(trace, asked_at);
-        let in_flight = if world.ended { None } else { world.wire.first().map(|sent| sent.message.id) };
-        let faulty = trace.irregular_messages().first().copied();
-        let selected = in_flight.or(faulty).or(messages.first().map(|message| message.id))?;
-        let mut what_if = Self { asked_at, ..Self::of(trace, trace.end(), messages, selected.index()) };
-        what_if.rank(trace);
+        let snapshot = Snapshot::at(trace, asked_at);
+        let in_flight = if snapshot.ended { None } else { snapshot.wire.first().map(|sent| sent.message.id) };
+        let first_faulty = trace.irregular_messages().first().copied();
+        let selected = in_flight.or(first_faulty).or(messages.first().map(|message| message.id))?;
+
+        let mut what_if = Self { asked_at, ..Self::with_selection(trace, messages, selected.index()) };
+        what_if.list_changes_by_impact(trace);
         what_if.show(trace);
         Some(what_if)
     }
 
+    /// Lists all messages except copies, and selects `chosen` or the last one before it.
+    pub fn of_all(trace: &Trace, chosen: MessageId) -> Self {
+        let is_copy = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+        let messages: Vec<Message> = trace.messages().filter(|message| !is_copy(message)).copied().collect();
+        let index = messages.partition_point(|message| message.id <= chosen).saturating_sub(1);
+        let mut what_if = Self::with_selection(trace, messages, index);
+        what_if.select_first_where(Alternative::is_present);
+        what_if
+    }
+
     /// Drops the delivery that the run already has, and puts those that change its outcome first.
-    fn rank(&mut self, trace: &Trace) {
+    fn list_changes_by_impact(&mut self, trace: &Trace) {
         if let Ok(alternatives) = &mut self.alternatives {
             alternatives.retain(|alternative| !alternative.is_present());
             alternatives.sort_by_key(|alternative| !changes_outcome(trace, alternative));
@@ -55,10 +72,10 @@ impl WhatIf {
         self.alternative = 0;
     }
 
-    fn of(trace: &Trace, opened_at: Time, messages: Vec<Message>, message: usize) -> Self {
+    fn with_selection(trace: &Trace, messages: Vec<Message>, message: usize) -> Self {
         let mut what_if = Self {
-            asked_at: opened_at,
-            opened_at,
+            asked_at: trace.end(),
+            opened_at: trace.end(),
             messages,
             message,
             alternatives: Ok(Vec::new()),
@@ -69,20 +86,13 @@ impl WhatIf {
         what_if
     }
 
-    /// Lists all messages except copies, and selects `chosen` or the last one before it.
-    pub fn of_all(trace: &Trace, chosen: MessageId) -> Self {
-        let is_copy = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
-        let messages: Vec<Message> = trace.messages().filter(|message| !is_copy(message)).copied().collect();
-        let index = messages.partition_point(|message| message.id <= chosen).saturating_sub(1);
-        let mut what_if = Self::of(trace, trace.end(), messages, index);
-        what_if.choose_first(true);
-        what_if
-    }
-
     /// Selects the message's actual delivery if `is_present`, and otherwise the first different one.
     pub fn choose_first(&mut self, is_present: bool) {
-        let found = self.alternatives.iter().flatten().position(|one| one.is_present() == is_present);
-        self.alternative = found.unwrap_or(0);
+        self.select_first_where(|alternative| alternative.is_present() == is_present);
+    }
+
+    fn select_first_where(&mut self, is_wanted: impl Fn(&Alternative) -> bool) {
+        self.alternative = self.alternatives.iter().flatten().position(is_wanted).unwrap_or(0);
     }
 
     /// The selected message.
@@ -90,23 +100,24 @@ impl WhatIf {
         self.messages.get(self.message)
     }
 
+    /// The selected alternative.
     pub fn chosen(&self) -> Option<&Alternative> {
         self.alternatives.as_ref().ok()?.get(self.alternative)
     }
 
+    /// The number of alternatives.
     pub fn listed(&self) -> usize {
         self.alternatives.as_ref().map_or(0, Vec::len)
     }
 
     /// Compares the selected alternative with the original run.
     pub fn show(&mut self, present: &Arc<Trace>) {
-        let changed = self.chosen().and_then(|chosen| chosen.run.as_ref());
-        let changed = changed.map(|run| Row::of("what if", "the changed run", run));
-        let row = usize::from(changed.is_some());
-        self.runs = Some(Runs::new(
-            [Row::of("original", "the original run", present)].into_iter().chain(changed).collect(),
-            row,
-        ));
+        let mut rows = vec![Row::of("original", "the original run", present)];
+        if let Some(changed) = self.chosen().and_then(|chosen| chosen.run.as_ref()) {
+            rows.push(Row::of("what if", "the changed run", changed));
+        }
+        let selected_row = rows.len() - 1;
+        self.runs = Some(Runs::new(rows, selected_row));
     }
 
     /// Moves the selection. Returns whether the action was handled.
@@ -130,16 +141,21 @@ impl WhatIf {
     /// Selects a message and its first alternative that differs from the original.
     fn choose_message(&mut self, trace: &Trace, message: usize) {
         self.message = message;
-        self.alternatives = self.in_flight().map_or(Ok(Vec::new()), |message| alternatives(trace, message.id));
-        self.choose_first(false);
-        // A list from `of_all` keeps the present delivery.
-        if self.runs.is_some() {
-            self.rank(trace);
+        self.alternatives = match self.messages.get(message) {
+            Some(message) => alternatives(trace, message.id),
+            None => Ok(Vec::new()),
+        };
+        self.select_first_where(|alternative| !alternative.is_present());
+
+        // If the original run is on screen for comparison, the list does not need the present alternative.
+        let shows_original_run = self.runs.is_some();
+        if shows_original_run {
+            self.list_changes_by_impact(trace);
         }
     }
 }
 
-/// Whether an alternative ends with another count or another report than the run.
+/// Whether an alternative ends with a different number of effects, or a different report, than the run.
 pub(crate) fn changes_outcome(trace: &Trace, alternative: &Alternative) -> bool {
     let scenario = trace.scenario();
     let outcome = |tally: Tally| (tally.charged_each(scenario), tally.said(scenario));

@@ -9,7 +9,7 @@ pub struct Pace {
     pub(super) lead_in: Duration,
     /// The crossing of a message with the network's usual latency.
     pub(super) message: Duration,
-    /// A wait, however long it is.
+    /// The most that a wait may take. A longer one, such as a timeout of 30 s, is fast-forwarded to fit.
     pub(super) wait: Duration,
     /// The hold at a turning point, such as a timeout, a retry, a report or a person's decision.
     pub(super) turning_point: Duration,
@@ -24,9 +24,9 @@ pub struct Pace {
     pub(super) comparison: Duration,
     /// The hold at the end.
     pub(super) lead_out: Duration,
-    /// A run that would take less moves more slowly, down to half its speed.
+    /// The target for a short run. Such a run is slowed down towards this time, but to no less than half its speed.
     pub(super) shortest: Duration,
-    /// A run that would take more is shortened, first in its holds.
+    /// The limit for a whole run. To fit, a longer run first gets shorter holds, and then moves faster.
     pub(super) longest: Duration,
     pub(super) picture: Picture,
 }
@@ -34,7 +34,7 @@ pub struct Pace {
 /// What moves on the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Picture {
-    /// Arrows. Even a late message leaves and lands at a message's pace.
+    /// Arrows. A late message leaves and arrives at normal speed, and only the time between is fast-forwarded.
     Diagram,
     /// Text that is typed, also during holds.
     Chat,
@@ -103,15 +103,15 @@ impl Pace {
         ..Self::WITHOUT_HOLDS
     };
 
-    /// This pace with more time before anything moves.
-    pub(crate) fn delayed_by(self, delay: Duration) -> Self {
-        Self { lead_in: self.lead_in + delay, shortest: self.shortest + delay, ..self }
-    }
-
     /// The run of a fix, which plays again after each change of a setting.
     pub(crate) const FIX: Self =
         Self { message: ms(400), wait: ms(600), turning_point: ms(200), longest: ms(3_000), ..Self::WITHOUT_HOLDS };
 
     /// A move in a game, up to the next choice.
     pub const MOVE: Self = Self { message: ms(300), wait: ms(450), longest: ms(900), ..Self::WITHOUT_HOLDS };
+
+    /// This pace with more time before anything moves.
+    pub(crate) fn delayed_by(self, delay: Duration) -> Self {
+        Self { lead_in: self.lead_in + delay, shortest: self.shortest + delay, ..self }
+    }
 }

@@ -10,6 +10,8 @@
 //! | 4.2 to 5.0 s | 00:02 to 00:04 | the response leaves, and is lost |
 //! | 5.0 to 7.4 s | 00:04 to 00:30 | the wait for the timeout, hurried |
 //!
+//! In a *hold*, the simulated clock stands still. A *hurried* wait is fast-forwarded. A *tick* is one simulated second.
+//!
 //! Building a schedule takes time in proportion to the events in its span. Every query is a binary search.
 
 mod captions;
@@ -34,7 +36,8 @@ pub const FRAME: Duration = Duration::from_millis(33);
 pub struct Span {
     pub start: Time,
     pub end: Time,
-    /// Whether only events that the agent sees set the rhythm, which would otherwise give away a hidden pane.
+    /// Whether playback ignores the events that the agent cannot see. If a page hides the ledger, a hold at a charge
+    /// would give that charge away.
     pub is_agent_only: bool,
     /// A stop outside the span is ignored.
     pub stop: Option<Stop>,
@@ -68,7 +71,9 @@ pub struct Position {
     pub caption: Option<Time>,
     /// The stop's [`Stop::event_limit`], while the run is at that stop.
     pub event_limit: Option<usize>,
+    /// The playing time so far.
     pub played: Duration,
+    /// The playing time that remains.
     pub left: Duration,
 }
 
@@ -87,8 +92,8 @@ impl Schedule {
         let stop = span.stop.filter(|stop| (start..=span.end).contains(&stop.at));
         let span = Span { start, stop, ..span };
 
-        let segments = segments::of(runs, &pace, span);
-        let captions = captions::of(&segments, pace.caption);
+        let segments = segments::divide_span(runs, &pace, span);
+        let captions = captions::schedule(&segments, pace.caption);
         let stop_time = segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.start);
         Self { span, picture: pace.picture, segments, captions, stop_time }
     }
@@ -110,21 +115,31 @@ impl Schedule {
     /// The position after playing for this long. It stays at the end once the duration has passed.
     pub fn position(&self, played: Duration) -> Position {
         let played = played.min(self.duration());
-        let segment = self.segment_at(played);
-        let motion = segment.map_or(self.span.end, |segment| segment.time_at(played));
-        let has_passed_stop = self.stop_time.is_none_or(|stop_time| played > stop_time);
-        let stop = self.span.stop.filter(|stop| stop.at == motion && !has_passed_stop);
-        let caption = self.captions[..self.captions_until(played)].last();
+        let left = self.duration().saturating_sub(played);
+        let Some(segment) = self.segment_at(played) else {
+            let end = self.span.end;
+            let event_limit = self.event_limit(played, end);
+            return Position { at: end, motion: end, is_hurried: false, caption: None, event_limit, played, left };
+        };
 
+        let motion = segment.time_at(played);
+        let latest_caption = self.captions[..self.started_caption_count(played)].last();
         Position {
-            at: segment.map_or(motion, |segment| tick_at_or_before(motion).max(segment.instant)),
+            at: tick_at_or_before(motion).max(segment.latest_instant),
             motion,
-            is_hurried: segment.is_some_and(|segment| segment.kind == SegmentKind::Hurried),
-            caption: segment.and(caption).map(|caption| caption.instant),
-            event_limit: stop.and_then(|stop| stop.event_limit),
+            is_hurried: segment.kind == SegmentKind::Hurried,
+            caption: latest_caption.map(|caption| caption.instant),
+            event_limit: self.event_limit(played, motion),
             played,
-            left: self.duration().saturating_sub(played),
+            left,
         }
+    }
+
+    /// The stop's event limit, if playback has reached the stop's simulated time and has not yet gone on.
+    fn event_limit(&self, played: Duration, simulated: Time) -> Option<usize> {
+        let stop = self.span.stop?;
+        let is_at_stop = stop.at == simulated && played <= self.stop_time?;
+        if is_at_stop { stop.event_limit } else { None }
     }
 
     /// The first playing time at which the run has reached `time`.
@@ -136,10 +151,15 @@ impl Schedule {
     /// The playing time until the picture next changes. `None` at the end.
     pub fn next_change(&self, played: Duration) -> Option<Duration> {
         let segment = self.segment_at(played)?;
+        // A chat goes on typing while the simulated clock stands still.
         let is_still = segment.from == segment.to && self.picture != Picture::Chat;
         let next_frame = if is_still { segment.end() } else { segment.end().min(played + FRAME) };
-        let next_caption = self.captions.get(self.captions_until(played));
-        Some(next_caption.map_or(next_frame, |caption| caption.start.min(next_frame)).saturating_sub(played))
+        let next_caption = self.captions.get(self.started_caption_count(played));
+        let change_at = match next_caption {
+            Some(caption) => caption.start.min(next_frame),
+            None => next_frame,
+        };
+        Some(change_at.saturating_sub(played))
     }
 
     /// The playing times at which a segment or a caption starts, in no particular order.
@@ -147,7 +167,7 @@ impl Schedule {
         self.segments.iter().map(|segment| segment.start).chain(self.captions.iter().map(|caption| caption.start))
     }
 
-    /// Whether two positions give the same picture.
+    /// Whether two positions give the same picture. Only the typing of a chat depends on the playing time itself.
     pub fn looks_the_same(&self, one: Position, other: Position) -> bool {
         match self.picture {
             Picture::Chat => one == other,
@@ -159,7 +179,7 @@ impl Schedule {
         self.segments.get(self.segments.partition_point(|segment| segment.end() <= played))
     }
 
-    fn captions_until(&self, played: Duration) -> usize {
+    fn started_caption_count(&self, played: Duration) -> usize {
         self.captions.partition_point(|caption| caption.start <= played)
     }
 }

@@ -13,8 +13,9 @@ pub struct Runs {
     pub rows: Vec<Row>,
     /// The index of the selected row.
     pub row: usize,
-    /// The earliest divergence from the first run, with the other run's index in [`Self::traces`].
+    /// Where the runs part: the earliest divergence from the first run, and the other run's index in [`Self::traces`].
     pub parts: Option<(usize, Divergence)>,
+    /// The periods in which nothing happens in any of the runs.
     pub idle: IdlePeriods,
 }
 
@@ -33,11 +34,11 @@ pub struct Row {
 
 impl Runs {
     pub fn new(rows: Vec<Row>, row: usize) -> Self {
-        let traces = || rows.iter().filter_map(|row| row.trace.as_deref());
-        let compare = || (first_divergence(traces()), IdlePeriods::of_all(traces().map(Trace::events)));
-        // A trace builds its index on first use. The first frame would do that for one run after the other.
-        let index = || rows.par_iter().filter_map(|row| row.trace.as_deref()).for_each(|trace| _ = trace.idle());
-        let ((), (parts, idle)) = rayon::join(index, compare);
+        let traces = rows.iter().filter_map(|row| row.trace.as_deref());
+        let ((), (parts, idle)) = rayon::join(
+            || build_trace_indices(&rows),
+            || (first_divergence(traces.clone()), IdlePeriods::of_all(traces.map(Trace::events))),
+        );
         Self { rows, row, parts, idle }
     }
 
@@ -45,6 +46,12 @@ impl Runs {
     pub fn traces(&self) -> impl Iterator<Item = &Trace> {
         self.rows.iter().filter_map(|row| row.trace.as_deref())
     }
+}
+
+/// Makes all traces build their indices now, in parallel. A trace does that on its first query, such as `idle`, so the
+/// first frame would otherwise build them one after the other.
+fn build_trace_indices(rows: &[Row]) {
+    rows.par_iter().filter_map(|row| row.trace.as_deref()).for_each(|trace| _ = trace.idle());
 }
 
 impl Row {

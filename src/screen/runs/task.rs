@@ -1,6 +1,8 @@
 //! Cancellable background tasks, so that input never waits for a computation.
 //!
-//! A worker publishes complete snapshots of its result, and only the latest is kept.
+//! A screen owns a [`Task`]. Starting the task hands a [`Job`] to the [`Spawner`], which runs it on another thread, the
+//! *worker*. The worker gives snapshots of its result to a [`Publisher`], and the app polls the task for the latest
+//! snapshot. To cancel, the task sets the publisher's `stop` flag, which the worker checks.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,6 +12,8 @@ use std::time::Duration;
 use parking_lot::{Condvar, Mutex};
 
 pub const POLL_EVERY: Duration = Duration::from_millis(20);
+/// The animated ellipsis gains a dot every half second.
+const POLLS_PER_DOT: usize = 25;
 
 /// Runs a job in the background, or drops it if it cannot. The host of the app supplies it, so that no screen starts
 /// a thread.
@@ -36,7 +40,8 @@ impl fmt::Debug for Spawner {
 
 /// The work of a [`Task`]. Dropping it ends the task without a result.
 pub struct Job {
-    /// Jobs with the same subject share one result, so the first one does the work of all.
+    /// Identifies the result that the job computes. If two players submit the same fix, their jobs have the same
+    /// subject, and the second job reuses the result of the first.
     pub subject: Option<usize>,
     work: Box<dyn FnOnce() + Send>,
     is_cancelled: Box<dyn Fn() -> bool + Send>,
@@ -63,41 +68,19 @@ pub struct Task<T> {
     state: State<T>,
     /// Polls since the start; drives the activity indicator.
     polls: usize,
-    /// The latest worker. It may run briefly after cancellation.
+    /// Tells when the latest worker has ended. A worker may run on briefly after it is cancelled.
     worker: Option<Arc<Completion>>,
 }
 
 #[derive(Debug)]
 enum State<T> {
-    /// Starts when it is next shown.
+    /// The task should start when its screen is next shown.
     Due,
     /// Holds the state shared with the worker.
     Running(Arc<Publisher<T>>),
+    /// The user has cancelled the task, so it does not restart by itself.
     Stopped,
     Done,
-}
-
-/// The end of a worker.
-#[derive(Debug, Default)]
-struct Completion {
-    is_done: Mutex<bool>,
-    changed: Condvar,
-}
-
-impl Completion {
-    fn wait(&self) {
-        self.changed.wait_while(&mut self.is_done.lock(), |is_done| !*is_done);
-    }
-}
-
-/// Reports the end of a worker, also if its job panics or never runs.
-struct CompleteOnDrop(Arc<Completion>);
-
-impl Drop for CompleteOnDrop {
-    fn drop(&mut self) {
-        *self.0.is_done.lock() = true;
-        self.0.changed.notify_all();
-    }
 }
 
 /// The operations of a [`Task`] that do not depend on its result type.
@@ -111,7 +94,7 @@ pub trait AnyTask {
     /// Cancels the task until the user restarts it, keeping its result. Returns whether it was running.
     fn stop(&mut self) -> bool;
     fn is_running(&self) -> bool;
-    /// The progress as text.
+    /// The progress as text, such as "40 %, Esc stops".
     fn says(&self) -> String;
 }
 
@@ -122,7 +105,8 @@ impl<T> Default for Task<T> {
 }
 
 impl<T: Send + 'static> Task<T> {
-    /// Replaces any running job. If the spawner cannot run it, the task ends at once.
+    /// Starts `job` in place of any running one. `initial` is the result until the job publishes its own. If the
+    /// spawner cannot run the job, the task ends at once.
     pub(crate) fn start_with(
         &mut self,
         spawner: &Spawner,
@@ -130,24 +114,33 @@ impl<T: Send + 'static> Task<T> {
         job: impl FnOnce(&Publisher<T>) + Send + 'static,
     ) {
         self.cancel(State::Due);
-        let work = Arc::new(Publisher { published: Mutex::default(), stop: AtomicBool::default() });
-        let publisher = Arc::clone(&work);
+        let previous_worker = self.worker.take();
         let worker = Arc::new(Completion::default());
-        let completes = CompleteOnDrop(Arc::clone(&worker));
-        let before = self.worker.take();
-        let watched = Arc::clone(&work);
-        let run = Box::new(move || {
-            let _completes = completes;
-            // Wait for the cancelled worker, so that two never run at once.
-            if let Some(worker) = before {
-                worker.wait();
-            }
-            if !publisher.is_stopped() {
-                job(&publisher);
-            }
-        });
-        (spawner.0)(Job { subject: None, work: run, is_cancelled: Box::new(move || watched.is_stopped()) });
-        *self = Self { latest: initial, progress: (0, 1), state: State::Running(work), polls: 0, worker: Some(worker) };
+        let publisher = Arc::new(Publisher { published: Mutex::default(), stop: AtomicBool::default() });
+
+        let work = {
+            let publisher = Arc::clone(&publisher);
+            let completion_guard = CompleteOnDrop(Arc::clone(&worker));
+            Box::new(move || {
+                let _completion_guard = completion_guard;
+                // Wait for the cancelled worker, so that two never run at once.
+                if let Some(previous_worker) = previous_worker {
+                    previous_worker.wait();
+                }
+                if !publisher.is_stopped() {
+                    job(&publisher);
+                }
+            })
+        };
+        let is_cancelled = {
+            let publisher = Arc::clone(&publisher);
+            Box::new(move || publisher.is_stopped())
+        };
+        let Spawner(spawn) = spawner;
+        spawn(Job { subject: None, work, is_cancelled });
+
+        let state = State::Running(publisher);
+        *self = Self { latest: initial, progress: (0, 1), state, polls: 0, worker: Some(worker) };
     }
 }
 
@@ -169,24 +162,27 @@ impl<T> Task<T> {
 
     /// An animated ellipsis, for work that cannot measure its progress.
     pub fn dots(&self) -> &'static str {
-        &"..."[..=self.polls / 25 % 3]
+        const FRAMES: [&str; 3] = [".", "..", "..."];
+        FRAMES[self.polls / POLLS_PER_DOT % FRAMES.len()]
     }
 
     /// Marks the task for a restart.
     pub fn renew(&mut self) {
         self.cancel(State::Due);
+        // `cancel` leaves a stopped or finished task as it is.
         self.state = State::Due;
     }
 
     /// Whether the latest result is complete.
     pub const fn is_whole(&self) -> bool {
-        self.progress.0 == self.progress.1
+        let (completed, total) = self.progress;
+        completed == total
     }
 
     /// Cancels a running worker and enters state `then`. Returns whether one was running.
     fn cancel(&mut self, then: State<T>) -> bool {
-        let State::Running(work) = &self.state else { return false };
-        work.stop.store(true, Ordering::Relaxed);
+        let State::Running(publisher) = &self.state else { return false };
+        publisher.stop.store(true, Ordering::Relaxed);
         self.state = then;
         true
     }
@@ -200,11 +196,11 @@ impl<T> Drop for Task<T> {
 
 impl<T: Send + 'static> AnyTask for Task<T> {
     fn poll(&mut self) {
-        let State::Running(work) = &self.state else { return };
+        let State::Running(publisher) = &self.state else { return };
         self.polls += 1;
         // Check this before reading, so that the final result cannot be missed.
         let is_over = self.worker.as_ref().is_none_or(|worker| *worker.is_done.lock());
-        if let Some((latest, progress)) = work.published.lock().take() {
+        if let Some((latest, progress)) = publisher.published.lock().take() {
             self.latest = Some(latest);
             self.progress = progress;
         }
@@ -215,7 +211,9 @@ impl<T: Send + 'static> AnyTask for Task<T> {
 
     fn finish(&mut self) {
         if self.is_running() {
-            self.worker.iter().for_each(|worker| worker.wait());
+            if let Some(worker) = &self.worker {
+                worker.wait();
+            }
             self.poll();
         }
     }
@@ -235,7 +233,8 @@ impl<T: Send + 'static> AnyTask for Task<T> {
     }
 
     fn says(&self) -> String {
-        let percent = (self.progress.0 * 100).checked_div(self.progress.1).unwrap_or(0);
+        let (completed, total) = self.progress;
+        let percent = (completed * 100).checked_div(total).unwrap_or(0);
         match self.state {
             State::Running(_) => format!("{percent} %, Esc stops"),
             State::Stopped if !self.is_whole() => format!("stopped at {percent} %"),
@@ -247,6 +246,7 @@ impl<T: Send + 'static> AnyTask for Task<T> {
 /// The worker's side of a [`Task`].
 #[derive(Debug)]
 pub struct Publisher<T> {
+    /// The result and progress that the task has not yet fetched.
     published: Mutex<Option<(T, (usize, usize))>>,
     /// The cancellation flag, for functions that poll it directly.
     pub stop: AtomicBool,
@@ -262,6 +262,29 @@ impl<T> Publisher<T> {
     /// Whether the task was cancelled.
     pub fn is_stopped(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
+    }
+}
+
+/// A signal that a worker has ended.
+#[derive(Debug, Default)]
+struct Completion {
+    is_done: Mutex<bool>,
+    changed: Condvar,
+}
+
+impl Completion {
+    fn wait(&self) {
+        self.changed.wait_while(&mut self.is_done.lock(), |is_done| !*is_done);
+    }
+}
+
+/// Reports the end of a worker, also if its job panics or never runs.
+struct CompleteOnDrop(Arc<Completion>);
+
+impl Drop for CompleteOnDrop {
+    fn drop(&mut self) {
+        *self.0.is_done.lock() = true;
+        self.0.changed.notify_all();
     }
 }
 

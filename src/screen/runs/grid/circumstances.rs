@@ -1,10 +1,13 @@
-//! The circumstances of a grid, which every one of its runs meets.
+//! The circumstances of a grid, which apply to every one of its runs.
 //!
-//! A grid keeps its strategies, faults and contract *plain* (without circumstances), and adds the circumstances to
-//! each run. So "naive retry" is still the first column after "the agent restarts", and the pinned key
-//! restarts too.
+//! A grid stores them apart from its strategies, and adds them to each run. So after "the agent restarts", the columns
+//! keep their names, and the agent restarts in all of them. A circumstance has one of two sources:
 //!
-//! A *question* is a change that the user has picked on the What if screen.
+//! - A *listed* one is in the list of circumstances of the user's run, or was picked on the What if screen.
+//! - A *stated* one is a setting of the user's strategy: a crash, or a reworded retry. For a fair comparison, the grid
+//!   makes the same thing happen to the other strategies.
+//!
+//! A `RunSpec` is the complete input of a run, `Parts` is its editable form, and `plain` is the scenario inside both.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, found_in};
@@ -15,18 +18,16 @@ use super::{Cell, Grid, Sets};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Circumstances {
-    /// Those of the run from which the grid was made, and then those of the questions that were asked about it.
     listed: Vec<Circumstance>,
-    /// Those that a scenario writes as settings of its strategy: a `crash`, or a reworded retry. That strategy has them
-    /// already, so only the other strategies need them added.
     stated: Vec<Circumstance>,
-    /// Whether a question was asked.
-    has_question: bool,
-    /// The timeout of the user's own strategy, which the presets take. A lesson's comparisons have none.
+    /// Whether the user has picked a change on the What if screen. That may be a fault, which `listed` does not show.
+    has_what_if_change: bool,
+    /// The timeout of the user's strategy, which the preset strategies take too. With `None`, they keep their own.
     pub(super) timeout: Option<SimDuration>,
 }
 
 impl Circumstances {
+    /// Only the listed circumstances of `spec`.
     pub(super) fn of(spec: &RunSpec) -> Self {
         Self { listed: spec.circumstances().to_vec(), ..Self::default() }
     }
@@ -36,37 +37,49 @@ impl Circumstances {
         Self { timeout: Some(spec.plain().strategy.timeout), ..Self::of(spec) }
     }
 
-    /// Like [`Self::with_timeout_of`], and a restart or a rewording in the strategy happens to the other strategies
-    /// too.
+    /// Like [`Self::with_timeout_of`], with the stated circumstances too.
     pub(super) fn sharing(spec: &RunSpec) -> Self {
         Self { stated: found_in(spec.plain()), ..Self::with_timeout_of(spec) }
     }
 
-    /// In the order in which they were added.
+    /// The circumstances in force: the stated ones, and then the listed ones.
     pub(super) fn all(&self) -> impl Iterator<Item = &Circumstance> {
-        let is_listed = |stated: &Circumstance| self.listed.iter().any(|listed| listed.kind() == stated.kind());
-        // A stated rewording changes only retries, but a shared one would also change the first call after a new start.
+        self.stated.iter().filter(|stated| self.should_share(stated)).chain(&self.listed)
+    }
+
+    /// Whether a stated circumstance should happen to the other strategies too.
+    fn should_share(&self, stated: &Circumstance) -> bool {
+        let is_overridden = self.listed.iter().any(|listed| listed.kind() == stated.kind());
+        if is_overridden {
+            return false;
+        }
+
+        // As a strategy's setting, a rewording changes only retries. As a circumstance, it also changes the first call
+        // after a new start, such as a restart. The other strategies would then face a harder test than the user's.
         let has_new_start = self.stated.iter().chain(&self.listed).any(starts_anew);
-        let is_unfair = move |stated: &Circumstance| has_new_start && matches!(stated, Circumstance::Rewording(_));
-        self.stated.iter().filter(move |stated| !is_listed(stated) && !is_unfair(stated)).chain(&self.listed)
+        let is_unfair = has_new_start && matches!(stated, Circumstance::Rewording(_));
+        !is_unfair
     }
 
     /// Whether they leave every run as it is.
     pub(super) fn is_empty(&self) -> bool {
-        !self.has_question && self.all().next().is_none()
+        !self.has_what_if_change && self.all().next().is_none()
     }
 
     pub(super) fn has_rewording(&self) -> bool {
         self.all().any(|circumstance| matches!(circumstance, Circumstance::Rewording(_)))
     }
 
-    /// Gives a run these circumstances, except those that its strategy already has as a setting.
+    /// Gives a run these circumstances. A stated one is left out if the run's strategy already has it as a setting.
     pub(super) fn add_to(&self, parts: &mut Parts) {
-        let own = if self.stated.is_empty() { Vec::new() } else { found_in(&parts.plain) };
-        let is_own = |one: &&Circumstance| !self.listed.contains(one) && own.iter().any(|own| is_same_event(own, one));
-        parts.circumstances = self.all().filter(|circumstance| !is_own(circumstance)).cloned().collect();
-        if self.has_question {
-            // The expectation describes the run before the question.
+        let in_strategy = if self.stated.is_empty() { Vec::new() } else { found_in(&parts.plain) };
+        let needed = self.all().filter(|circumstance| {
+            self.listed.contains(circumstance) || !in_strategy.iter().any(|own| is_same_event(own, circumstance))
+        });
+        parts.circumstances = needed.cloned().collect();
+
+        if self.has_what_if_change {
+            // A file's `expect` says how the original run ends, which may no longer be true.
             parts.plain.expect = None;
         }
     }
@@ -77,7 +90,8 @@ const fn starts_anew(circumstance: &Circumstance) -> bool {
     matches!(circumstance, Circumstance::Restart { .. } | Circumstance::SecondWorker(_) | Circumstance::TurnRepeats(_))
 }
 
-/// A strategy that states the same crash has its own way to resume from it.
+/// Whether both describe the same event. Two crashes need only the same timing, because each strategy has its own way
+/// to resume.
 fn is_same_event(own: &Circumstance, shared: &Circumstance) -> bool {
     match (own, shared) {
         (Circumstance::Restart { crash: own, .. }, Circumstance::Restart { crash: shared, .. }) => {
@@ -90,18 +104,21 @@ fn is_same_event(own: &Circumstance, shared: &Circumstance) -> bool {
 impl Grid {
     /// The standard grid around `own`. A restart or a rewording in its strategy happens to the other strategies too.
     pub(crate) fn sharing(own: &RunSpec) -> Self {
-        Self::of(own, Sets::default(), [own.clone(), own.clone()], Circumstances::sharing(own))
+        Self::build(own, Sets::default(), [own.clone(), own.clone()], Circumstances::sharing(own))
     }
 
-    /// This grid with the restart or the rewording of its current strategy in force for all, if it states one.
+    /// This grid with the current strategy's stated circumstances applied to all strategies. `None` if there is nothing
+    /// to change.
     pub(crate) fn with_stated_circumstances(&self) -> Option<Self> {
-        let own = self.plain(self.chosen);
+        let own = self.spec_without_circumstances(self.chosen);
         let stated = found_in(own.plain());
-        if self.seen.is_some() || !self.circumstances.stated.is_empty() || stated.is_empty() {
+        let has_recorded_run = self.seen.is_some();
+        let is_already_shared = !self.circumstances.stated.is_empty();
+        if has_recorded_run || is_already_shared || stated.is_empty() {
             return None;
         }
         let circumstances = Circumstances { stated, ..self.circumstances.clone() };
-        Some(Self::of(&own, self.sets.clone(), self.own_specs(), circumstances))
+        Some(Self::build(&own, self.sets.clone(), self.own_specs(), circumstances))
     }
 
     /// The circumstances in force, in the order in which they were added.
@@ -117,35 +134,37 @@ impl Grid {
         self.circumstances.has_rewording()
     }
 
-    /// The current run without its circumstances, and the circumstances, after a change.
-    fn changed(&self, change: &RunChange) -> (RunSpec, Circumstances) {
-        let plain = self.plain(self.chosen);
-        let mut circumstances = Circumstances { has_question: true, ..self.circumstances.clone() };
+    /// Applies a What if change. A fault changes the current run's spec, and a circumstance changes the grid's list.
+    /// The two are returned apart, so the spec has no circumstances yet.
+    fn inputs_after(&self, change: &RunChange) -> (RunSpec, Circumstances) {
+        let spec = self.spec_without_circumstances(self.chosen);
+        let mut circumstances = Circumstances { has_what_if_change: true, ..self.circumstances.clone() };
         match change {
-            RunChange::Fault(fault) => (plain.under(fault.clone()), circumstances),
+            RunChange::Fault(fault) => (spec.under(fault.clone()), circumstances),
             RunChange::Circumstance(added) => {
                 circumstances.listed.retain(|listed| listed.kind() != added.kind());
                 circumstances.listed.push(added.clone());
-                (plain, circumstances)
+                (spec, circumstances)
             }
         }
     }
 
     /// The current run after a change. This simulates none of the other runs.
     pub(crate) fn run_after(&self, change: &RunChange) -> RunSpec {
-        let (plain, circumstances) = self.changed(change);
-        self.in_circumstances(&plain, self.chosen, &circumstances)
+        let (spec, circumstances) = self.inputs_after(change);
+        self.in_circumstances(&spec, self.chosen, &circumstances)
     }
 
     /// This grid after a change to its current run.
     pub(crate) fn after(&self, change: &RunChange) -> Self {
-        let (plain, circumstances) = self.changed(change);
+        let (spec, circumstances) = self.inputs_after(change);
         let mut own = self.own_specs();
         if let RunChange::Fault(fault) = change {
-            let [_, edited] = &mut own;
+            // The fault of the user's edited scenario always has a row, so storing the new fault there keeps its row.
+            let [_opened, edited] = &mut own;
             *edited = edited.under(fault.clone());
         }
-        Self::of(&plain, self.sets.clone(), own, circumstances)
+        Self::build(&spec, self.sets.clone(), own, circumstances)
     }
 
     /// The cell that has exactly this run.
@@ -154,6 +173,7 @@ impl Grid {
         self.cells().filter(|cell| self.faults[cell.fault] == *fault).find(|cell| self.spec(*cell) == *spec)
     }
 
+    /// The spec of the current run.
     pub(crate) fn open_spec(&self) -> &RunSpec {
         self.open().spec()
     }

@@ -2,6 +2,9 @@
 //!
 //! A *turning point* is an event that gets a caption, such as a timeout. A caption's `instant` is the simulated time
 //! that it describes, and its `start` is how far into the playback it appears.
+//!
+//! For example, turning points play at 0, 0.4 and 0.8 s. The first caption stays until 1 s. By then the second is out
+//! of date, so the third follows directly.
 
 use std::time::Duration;
 
@@ -19,7 +22,7 @@ pub(super) struct Caption {
 }
 
 /// The captions of the turning points, in order. There are none if the pace has no time for `reading`.
-pub(super) fn of(segments: &[Segment], reading: Duration) -> Vec<Caption> {
+pub(super) fn schedule(segments: &[Segment], reading: Duration) -> Vec<Caption> {
     if reading.is_zero() {
         return Vec::new();
     }
@@ -31,8 +34,9 @@ pub(super) fn of(segments: &[Segment], reading: Duration) -> Vec<Caption> {
         let earliest = captions.last().map_or(Duration::ZERO, |previous| previous.start + READING_MIN);
         let start = segment.start.max(earliest);
         let is_outdated = turning_points.peek().is_some_and(|next| next.start <= start);
-        if !is_outdated && start + READING_MIN <= duration {
-            captions.push(Caption { start, instant: segment.instant });
+        let has_time_to_be_read = start + READING_MIN <= duration;
+        if !is_outdated && has_time_to_be_read {
+            captions.push(Caption { start, instant: segment.latest_instant });
         }
     }
     captions

@@ -2,6 +2,9 @@
 //!
 //! An *instant* merges all events with the same simulated time. A *hold* is how long playback pauses there. The *span*
 //! is the part of the runs that plays, and its *stop* is where a lesson page waits for the speaker.
+//!
+//! The `…_event!` macros are patterns: `any_event!(A | B)` matches those kinds of event, whatever their fields, and the
+//! others match a whole group of kinds.
 
 use std::time::Duration;
 
@@ -17,7 +20,8 @@ use crate::runs::pace::Pace;
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct Instant {
     pub(super) at: Time,
-    /// The longest hold that one of its events asks for. `None` if it has no event, like a start in mid-wait.
+    /// The longest hold that one of its events asks for. `None` if nothing happens here, as when the span starts in the
+    /// middle of a wait.
     pub(super) hold: Option<Duration>,
     /// Whether it gets a caption during playback.
     pub(super) is_turning_point: bool,
@@ -25,6 +29,31 @@ pub(super) struct Instant {
     pub(super) has_arrival: bool,
     /// Whether a request with a key reaches the service.
     pub(super) has_arrival_of_key: bool,
+}
+
+/// The instants of a span in time order, including its start, its stop and its end.
+pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> {
+    let mut instants = vec![Instant::empty(span.start), Instant::empty(span.end)];
+    instants.extend(span.stop.map(|stop| Instant::empty(stop.at)));
+
+    for run in runs {
+        let events = run.during(span.start, span.end).iter();
+        let visible = events.filter(|event| !span.is_agent_only || is_seen_by_agent(run, event));
+        instants.extend(visible.map(|event| Instant::of_event(run, event, pace)));
+
+        // A *step* is an action of the harness or of a person. It can happen at a time that has no event.
+        for step in steps::all(run).iter().filter(|step| (span.start..=span.end).contains(&step.at)) {
+            let is_decision = matches!(step.what, StepKind::PersonDecides { .. });
+            let hold = if is_decision { pace.turning_point } else { Duration::ZERO };
+            let is_turning_point = is_decision || matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
+            instants.push(Instant { hold: Some(hold), is_turning_point, ..Instant::empty(step.at) });
+        }
+    }
+
+    // The stable sort only has to merge a few lists that are in order already.
+    instants.sort_by_key(|instant| instant.at);
+    let groups = instants.chunk_by(|one, other| one.at == other.at);
+    groups.filter_map(|group| group.iter().copied().reduce(Instant::merged)).collect()
 }
 
 impl Instant {
@@ -51,8 +80,7 @@ impl Instant {
             at: event.at,
             hold: Some(hold),
             is_turning_point: is_turning_point(event),
-            has_arrival_of_key: matches!(event.what, EventKind::Arrived(id)
-                if matches!(run.message(id).payload, Payload::Request { key: Some(_), .. })),
+            has_arrival_of_key: is_arrival_of_key(run, event),
             has_departure: matches!(event.what, EventKind::Sent(_)),
             has_arrival: matches!(event.what, any_event!(Arrived | ArrivedToNobody)),
         }
@@ -70,35 +98,18 @@ impl Instant {
     }
 }
 
-/// The instants of a span in time order, including its start, its stop and its end.
-pub(super) fn of(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> {
-    let mut instants = vec![Instant::empty(span.start), Instant::empty(span.end)];
-    instants.extend(span.stop.map(|stop| Instant::empty(stop.at)));
-
-    for run in runs {
-        let events = run.during(span.start, span.end).iter();
-        let visible = events.filter(|event| !span.is_agent_only || is_seen_by_agent(run, event));
-        instants.extend(visible.map(|event| Instant::of_event(run, event, pace)));
-
-        // A harness or a person can act at a time that has no event.
-        for step in steps::all(run).iter().filter(|step| (span.start..=span.end).contains(&step.at)) {
-            let is_decision = matches!(step.what, StepKind::PersonDecides { .. });
-            let hold = if is_decision { pace.turning_point } else { Duration::ZERO };
-            let is_turning_point = is_decision || matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
-            instants.push(Instant { hold: Some(hold), is_turning_point, ..Instant::empty(step.at) });
-        }
-    }
-
-    // The stable sort only has to merge a few lists that are in order already.
-    instants.sort_by_key(|instant| instant.at);
-    let groups = instants.chunk_by(|one, other| one.at == other.at);
-    groups.filter_map(|group| group.iter().copied().reduce(Instant::merged)).collect()
+fn is_arrival_of_key(run: &Trace, event: &Event) -> bool {
+    let EventKind::Arrived(id) = event.what else { return false };
+    matches!(run.message(id).payload, Payload::Request { key: Some(_), .. })
 }
 
-/// Whether the story changes course. A message that merely leaves or arrives does not.
+/// Whether an event deserves a caption. Sending a message does only if the message is lost, or is a lookup.
 fn is_turning_point(event: &Event) -> bool {
     match event.what {
-        EventKind::Sent(message) => message.arrives_at().is_none() || matches!(message.payload, Payload::Lookup { .. }),
+        EventKind::Sent(message) => {
+            let is_lost = message.arrives_at().is_none();
+            is_lost || matches!(message.payload, Payload::Lookup { .. })
+        }
         any_event!(Arrived | ArrivedToNobody | Ended | Paused | Read | Stood) => false,
         attempt_event!()
         | any_event!(NothingToRead | Remembered | Resending | HarnessCrashed | HarnessResumed)
@@ -108,11 +119,13 @@ fn is_turning_point(event: &Event) -> bool {
     }
 }
 
+/// An *outbound* message goes from the agent to the service, so the agent sees it leave but does not see it arrive.
 fn is_seen_by_agent(run: &Trace, event: &Event) -> bool {
     match event.what {
         attempt_event!() | agent_event!() => true,
         EventKind::Sent(message) => {
-            message.is_outbound() && !matches!(message.payload, Payload::Request { copy_of: Some(_), .. })
+            let is_copied_by_network = matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+            message.is_outbound() && !is_copied_by_network
         }
         EventKind::Arrived(id) => !run.message(id).is_outbound(),
         any_event!(ArrivedToNobody | Ended) | ledger_event!() | service_event!() => false,

@@ -18,7 +18,7 @@ use crate::runs::pace::{Pace, Picture};
 
 /// A faster network is paced as if it had this latency, so that a pause of a few milliseconds is not a wait.
 const LATENCY_MIN: SimDuration = SimDuration::ms(100);
-/// A stop needs a length, so that even one at the very end comes before the finished page.
+/// Without a length, a stop at the very end of the span could not be told from the end of playback.
 const STOP_LENGTH: Duration = Duration::from_millis(1);
 /// The speed at both ends of a hurried wait, relative to its average speed.
 const EDGE_SPEED: f64 = 0.35;
@@ -27,7 +27,7 @@ const EDGE_SPEED: f64 = 0.35;
 pub(super) struct Segment {
     pub(super) kind: SegmentKind,
     /// The latest instant before or at the segment's start.
-    pub(super) instant: Time,
+    pub(super) latest_instant: Time,
     pub(super) from: Time,
     pub(super) to: Time,
     pub(super) start: Duration,
@@ -36,21 +36,143 @@ pub(super) struct Segment {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SegmentKind {
-    /// The lead-in or the lead-out, which is never shortened.
+    /// The hold before or after the whole span (the lead-in or lead-out). It is never shortened.
     Lead,
     Stop,
     /// The hold at an event. Its length may be zero.
     Hold,
     /// The hold in which a turning point's caption is read.
     Caption,
-    /// Time passes at a message's pace.
+    /// A movement at normal speed, at which one network latency takes the playing time `Pace::message`.
     Steady,
+    /// A wait that is fast-forwarded.
     Hurried,
+}
+
+/// The segments of a span, in order and without gaps.
+pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segment> {
+    if span.start == span.end && span.stop.is_none() {
+        return Vec::new();
+    }
+    let latency = runs.iter().map(|run| run.scenario().network.latency).fold(LATENCY_MIN, Ord::max);
+    let instants = instants::in_span(runs, pace, span);
+
+    let mut segments = vec![Segment::still(SegmentKind::Lead, span.start, pace.lead_in)];
+    for (index, instant) in instants.iter().enumerate() {
+        let stop = span.stop.filter(|stop| stop.at == instant.at);
+        if stop.is_some() {
+            segments.push(Segment::still(SegmentKind::Stop, instant.at, STOP_LENGTH));
+        }
+        let Some(next) = instants.get(index + 1) else { break };
+
+        if let Some(hold) = instant.hold {
+            // The viewer needs no hold for events that were on screen during the stop or the lead-in. A stop with an
+            // event limit has shown only some of this instant's events.
+            let is_already_seen = match stop {
+                Some(stop) => stop.event_limit.is_none(),
+                None => index == 0,
+            };
+            let hold = if is_already_seen { Duration::ZERO } else { hold };
+            segments.push(if instant.is_turning_point {
+                Segment::still(SegmentKind::Caption, instant.at, hold.max(pace.caption))
+            } else {
+                Segment::still(SegmentKind::Hold, instant.at, hold)
+            });
+        }
+
+        // After the stop, a request with a key pauses before it arrives, so that the audience can compare keys. That
+        // is needless if the stop is between events, because the request was then already on screen, in flight.
+        let mut movements = movements(instant, next, pace, latency);
+        let is_stop_at_event = stop.is_some() && instant.hold.is_some();
+        if is_stop_at_event && next.has_arrival_of_key {
+            hold_before_arrival(&mut movements, pace.comparison);
+        }
+        segments.extend(movements);
+    }
+    segments.push(Segment::still(SegmentKind::Lead, span.end, pace.lead_out));
+
+    fit_to_pace(&mut segments, pace);
+    segments
+}
+
+/// The movements from one instant to the next. A short gap is one steady movement, and a long gap has three parts.
+///
+/// For example, with a latency of 2 s, a request that takes 90 s leaves steadily until 00:02, is hurried until 01:28,
+/// and arrives steadily. The first or last part is empty if no arrow leaves or arrives.
+fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
+    let steady = |from: Time, to: Time| {
+        let length = scaled(pace.message, to.since(from).as_ms().into(), latency.as_ms().into());
+        Segment { from, to, ..Segment::still(SegmentKind::Steady, instant.at, length) }
+    };
+    let has_arrows = pace.picture == Picture::Diagram;
+    let wait_from = if has_arrows && instant.has_departure { instant.at + latency } else { instant.at };
+    let wait_to = if has_arrows && next.has_arrival { next.at.back(latency) } else { next.at };
+
+    let wait = steady(wait_from, wait_to.max(wait_from));
+    if wait.length <= pace.wait {
+        return vec![steady(instant.at, next.at)];
+    }
+    let hurried = Segment { kind: SegmentKind::Hurried, length: pace.wait, ..wait };
+    vec![steady(instant.at, wait_from), hurried, steady(wait_to, next.at)]
+}
+
+/// Interrupts the last movement after three quarters of its way, with a hold of `length`.
+fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
+    if length.is_zero() {
+        return;
+    }
+    let Some(last) = movements.pop_if(|last| last.from < last.to) else { return };
+
+    let near_end = last.from + SimDuration::ms(last.to.since(last.from).as_ms() * 3 / 4);
+    movements.extend([
+        Segment { to: near_end, length: last.length * 3 / 4, ..last },
+        Segment { latest_instant: last.latest_instant, ..Segment::still(SegmentKind::Hold, near_end, length) },
+        Segment { from: near_end, length: last.length / 4, ..last },
+    ]);
+}
+
+/// Scales the segments to the limits of the pace, and gives each its start.
+fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
+    let length_of = |kinds: &[SegmentKind]| -> Duration {
+        segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
+    };
+    let fixed = length_of(&[SegmentKind::Lead, SegmentKind::Stop]);
+    let holding = length_of(&[SegmentKind::Hold, SegmentKind::Caption]);
+    let moving = length_of(&[SegmentKind::Steady, SegmentKind::Hurried]);
+
+    // If the run is too long, its holds shrink first. They may keep a fifth of the time, so that it still has a rhythm.
+    let available = pace.longest.saturating_sub(fixed);
+    let holding_max = available.saturating_sub(moving).max(available / 5);
+    let fitted_holding = holding.min(holding_max);
+
+    // A short run is slowed towards the pace's shortest time, but to no less than half its speed.
+    let stretched = pace.shortest.saturating_sub(fixed + holding).clamp(moving, moving * 2);
+    let fitted_moving = stretched.min(available.saturating_sub(fitted_holding));
+
+    let mut start = Duration::ZERO;
+    for segment in segments {
+        segment.start = start;
+        segment.length = match segment.kind {
+            SegmentKind::Lead | SegmentKind::Stop => segment.length,
+            SegmentKind::Hold | SegmentKind::Caption => {
+                scaled(segment.length, fitted_holding.as_nanos(), holding.as_nanos())
+            }
+            SegmentKind::Steady | SegmentKind::Hurried => {
+                scaled(segment.length, fitted_moving.as_nanos(), moving.as_nanos())
+            }
+        };
+        start = segment.end();
+    }
+}
+
+fn scaled(length: Duration, numerator: u128, denominator: u128) -> Duration {
+    let nanoseconds = (length.as_nanos() * numerator).checked_div(denominator).unwrap_or(0);
+    Duration::from_nanos(u64::try_from(nanoseconds).unwrap_or(u64::MAX))
 }
 
 impl Segment {
     const fn still(kind: SegmentKind, at: Time, length: Duration) -> Self {
-        Self { kind, instant: at, from: at, to: at, start: Duration::ZERO, length }
+        Self { kind, latest_instant: at, from: at, to: at, start: Duration::ZERO, length }
     }
 
     pub(super) fn end(&self) -> Duration {
@@ -91,110 +213,4 @@ impl Segment {
 fn eased(linear: f64) -> f64 {
     let smoothstep = linear * linear * (3.0 - 2.0 * linear);
     EDGE_SPEED * linear + (1.0 - EDGE_SPEED) * smoothstep
-}
-
-/// The segments of a span, in order and without gaps.
-pub(super) fn of(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segment> {
-    if span.start == span.end && span.stop.is_none() {
-        return Vec::new();
-    }
-    let latency = runs.iter().map(|run| run.scenario().network.latency).fold(LATENCY_MIN, Ord::max);
-    let instants = instants::of(runs, pace, span);
-
-    let mut segments = vec![Segment::still(SegmentKind::Lead, span.start, pace.lead_in)];
-    for (index, instant) in instants.iter().enumerate() {
-        let stop = span.stop.filter(|stop| stop.at == instant.at);
-        if stop.is_some() {
-            segments.push(Segment::still(SegmentKind::Stop, instant.at, STOP_LENGTH));
-        }
-        let Some(next) = instants.get(index + 1) else { break };
-
-        let mut movements = movements(instant, next, pace, latency);
-        if let Some(hold) = instant.hold {
-            // The viewer has had time for the first picture, and for a stop that showed its whole instant.
-            let is_seen = stop.map_or(index == 0, |stop| stop.event_limit.is_none());
-            let hold = if is_seen { Duration::ZERO } else { hold };
-            segments.push(if instant.is_turning_point {
-                Segment::still(SegmentKind::Caption, instant.at, hold.max(pace.caption))
-            } else {
-                Segment::still(SegmentKind::Hold, instant.at, hold)
-            });
-        }
-        // A stop in mid-flight has shown the key already.
-        if stop.is_some() && instant.hold.is_some() && next.has_arrival_of_key {
-            hold_before_arrival(&mut movements, pace.comparison);
-        }
-        segments.extend(movements);
-    }
-    segments.push(Segment::still(SegmentKind::Lead, span.end, pace.lead_out));
-
-    fit(&mut segments, pace);
-    segments
-}
-
-/// The way from one instant to the next: a message's departure, a wait and a message's arrival, if there is time for
-/// them.
-fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
-    let steady = |from: Time, to: Time| {
-        let length = scaled(pace.message, to.since(from).as_ms().into(), latency.as_ms().into());
-        Segment { from, to, ..Segment::still(SegmentKind::Steady, instant.at, length) }
-    };
-    let has_arrows = pace.picture == Picture::Diagram;
-    let wait_from = if has_arrows && instant.has_departure { instant.at + latency } else { instant.at };
-    let wait_to = if has_arrows && next.has_arrival { next.at.back(latency) } else { next.at };
-
-    let wait = steady(wait_from, wait_to.max(wait_from));
-    if wait.length <= pace.wait {
-        return vec![steady(instant.at, next.at)];
-    }
-    let hurried = Segment { kind: SegmentKind::Hurried, length: pace.wait, ..wait };
-    vec![steady(instant.at, wait_from), hurried, steady(wait_to, next.at)]
-}
-
-/// Stops the last movement a little before its end, for `length`.
-fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
-    let Some(last) = movements.pop_if(|last| last.from < last.to && !length.is_zero()) else { return };
-    let near_end = last.from + SimDuration::ms(last.to.since(last.from).as_ms() * 3 / 4);
-    movements.extend([
-        Segment { to: near_end, length: last.length * 3 / 4, ..last },
-        Segment { instant: last.instant, ..Segment::still(SegmentKind::Hold, near_end, length) },
-        Segment { from: near_end, length: last.length / 4, ..last },
-    ]);
-}
-
-/// Scales the segments to the limits of the pace, and gives each its start.
-fn fit(segments: &mut [Segment], pace: &Pace) {
-    let total = |kinds: &[SegmentKind]| -> Duration {
-        segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
-    };
-    let fixed = total(&[SegmentKind::Lead, SegmentKind::Stop]);
-    let holding = total(&[SegmentKind::Hold, SegmentKind::Caption]);
-    let moving = total(&[SegmentKind::Steady, SegmentKind::Hurried]);
-
-    // Holds give way first, but keep a fifth of the time, so that a long run still has a rhythm.
-    let available = pace.longest.saturating_sub(fixed);
-    let fitted_holding = holding.min(available.saturating_sub(moving).max(available / 5));
-    // A short run is slowed towards the pace's shortest time, but to no less than half its speed.
-    let stretched = pace.shortest.saturating_sub(fixed + holding).clamp(moving, moving * 2);
-    let fitted_moving = stretched.min(available.saturating_sub(fitted_holding));
-
-    let mut start = Duration::ZERO;
-    for segment in segments {
-        segment.start = start;
-        segment.length = match segment.kind {
-            SegmentKind::Lead | SegmentKind::Stop => segment.length,
-            SegmentKind::Hold | SegmentKind::Caption => {
-                scaled(segment.length, fitted_holding.as_nanos(), holding.as_nanos())
-            }
-            SegmentKind::Steady | SegmentKind::Hurried => {
-                scaled(segment.length, fitted_moving.as_nanos(), moving.as_nanos())
-            }
-        };
-        start = segment.end();
-    }
-}
-
-fn scaled(length: Duration, numerator: u128, denominator: u128) -> Duration {
-    let nanoseconds = (length.as_nanos() * numerator).checked_div(denominator).unwrap_or(0);
-    Duration::from_nanos(u64::try_from(nanoseconds).unwrap_or(u64::MAX))
 }

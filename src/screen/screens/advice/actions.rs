@@ -1,4 +1,6 @@
-//! Actions on the Advice screen.
+//! Actions on the Advice screen: a questionnaire about the user's client and service, followed by pages of advice.
+//!
+//! The user picks each answer from a list. Only the *retention*, how long the service keeps a key, can also be typed.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::layout::Size;
@@ -29,19 +31,21 @@ pub(crate) fn type_key(advising: &mut AdviceState, key: &KeyEvent) -> bool {
 }
 
 pub(crate) fn act(advising: &mut AdviceState, action: Action, screen: Option<Size>) -> Reply {
-    let is_asking = advising.page() == Page::Questions;
+    let shows_questions = advising.page() == Page::Questions;
     match action {
         Action::Open if advising.typed().is_some() => advising.apply_typed(),
         Action::Open => advance(advising, screen),
         Action::Tab(_) => advising.start_typing(),
-        Action::Move(Direction::Left | Direction::Up) if !is_asking => advising.go_back(),
-        Action::Move(_) if !is_asking => advance(advising, screen),
+        Action::Move(Direction::Left | Direction::Up) if !shows_questions => advising.go_back(),
+        Action::Move(Direction::Right | Direction::Down) if !shows_questions => advance(advising, screen),
         Action::Move(direction @ (Direction::Left | Direction::Right)) => advising.cycle_answer(direction.way()),
-        Action::Value { row, index } if is_asking && row == advising.cursor => advising.choose_answer(index),
+        Action::Value { row, index } if shows_questions && row == advising.cursor => advising.choose_answer(index),
         Action::Contract(way) => advising.cycle_contract(way),
-        Action::Check if is_asking => advising.show_advice(),
+        // The first press of `=` shows the advice, and the second applies its fix to the answers.
+        Action::Check if shows_questions => advising.show_advice(),
         Action::Check => advising.apply_fix(),
         Action::Export => {
+            // If the search is still running, the request stays pending, and the app saves once the advice is ready.
             advising.save();
             if advising.take_save() {
                 return Reply::Save(SaveRequest::Advice);
@@ -60,8 +64,8 @@ pub(crate) fn act(advising: &mut AdviceState, action: Action, screen: Option<Siz
 
 /// Shows the rest of the details if they do not fit, and otherwise the next question or page.
 fn advance(advising: &mut AdviceState, screen: Option<Size>) {
-    match screen.and_then(|screen| view::continuation(advising, screen)) {
-        Some(sentence) => advising.continuations.push(sentence),
+    match screen.and_then(|screen| view::first_sentence_of_next_screen(advising, screen)) {
+        Some(sentence) => advising.details_screen_starts.push(sentence),
         None => advising.advance(),
     }
 }

@@ -3,6 +3,10 @@
 //! The user's answers are stored as a `RunSpec`: a scenario (its `plain` part), plus the circumstances and the pinned
 //! or hashed key that a `Scenario` cannot hold. For example, the answer "24 hours" sets the contract's key retention.
 //! After each change, a background search looks for a *counterexample*: faults under which that client goes wrong.
+//! When the user asks for the advice, the search also looks for a *fix*: the changes that make the client safe. The
+//! user can apply that fix to the answers as a *preview*, or save it as a checklist.
+//!
+//! An `Advice` holds the results of the search. A `SpecAdvice` adds the `RunSpec` that those results are about.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -33,6 +37,7 @@ pub(crate) enum Page {
     Advice,
     /// All assumptions and changes, with the evidence.
     Details,
+    /// The code that pins a key.
     Recipe,
 }
 
@@ -49,11 +54,12 @@ enum RetentionAnswer {
 pub struct AdviceState {
     /// The questions that the answers so far have left relevant.
     pub questions: Vec<Question>,
+    /// The index of the current question.
     pub cursor: usize,
-    /// The open run that prefilled the answers.
-    run: RunSpec,
+    /// The run that this questionnaire belongs to, without its fault. At first, this run prefills the answers.
+    source_run: RunSpec,
     /// The contract that the answers started from.
-    service: Contract,
+    starting_contract: Contract,
     /// The client and the service that the answers describe, under the open run's fault.
     answered: RunSpec,
     /// `answered` without its fault, as the type that the public [`Self::scenario`] returns.
@@ -68,14 +74,14 @@ pub struct AdviceState {
     pub mended: bool,
     /// Whether to save the advice as soon as the search ends.
     pub saves: bool,
-    /// Why an answer was skipped.
+    /// The message that says why an answer was not accepted.
     pub refused: Option<String>,
     /// The advice whose fix was just applied to the answers.
-    applied: Option<SpecAdvice>,
+    previewed_advice: Option<SpecAdvice>,
     page: Page,
-    /// The details may need several screens. On the third, `[5, 9]` says that the second began with the sentence at
-    /// index 5, and this one begins at 9.
-    pub(super) continuations: Vec<usize>,
+    /// The Details page may need several screens. This stack has the index of the first sentence of each screen that
+    /// the user has advanced to: `[]` on the first screen, and for example `[5, 9]` on the third.
+    pub(super) details_screen_starts: Vec<usize>,
     retention: RetentionAnswer,
     /// Whether the user has said anything about their own client. Until then, a verdict would be about a preset.
     knows_client: bool,
@@ -84,7 +90,7 @@ pub struct AdviceState {
 #[derive(Clone, Debug)]
 pub struct Assessment {
     pub advice: Advice,
-    /// The counterexample, or a lost response that a safe policy survives.
+    /// The run to draw: the counterexample or, for a safe client, a lost response that it survives.
     pub shown: Option<Trace>,
 }
 
@@ -107,8 +113,8 @@ impl AdviceState {
             // A strategy that matches no preset is the user's own, so it already describes their client.
             knows_client: run.plain().strategy.known_as().is_none(),
             cursor: 0,
-            run: faultless(run),
-            service: run.settings().contract.clone(),
+            source_run: faultless(run),
+            starting_contract: run.settings().contract.clone(),
             // A file's `expect` states how the original run ends, which an answer may change.
             answered: run.with(|parts| parts.plain.expect = None),
             scenario: advise::without_fault(&run.to_scenario()),
@@ -118,9 +124,9 @@ impl AdviceState {
             mended: false,
             saves: false,
             refused: None,
-            applied: None,
+            previewed_advice: None,
             page: Page::Questions,
-            continuations: Vec::new(),
+            details_screen_starts: Vec::new(),
             retention: RetentionAnswer::Assumed,
         }
     }
@@ -134,17 +140,21 @@ impl AdviceState {
         self.simulated_runs = Arc::default();
         let progress = Arc::clone(&self.simulated_runs);
         let answered = self.answered.clone();
-        let known = self.told.latest.take();
-        // A changed answer discards the result. So any result here is about these answers, and is reused.
-        let verdict = known.as_ref().map(|known| self.about_answers(&known.advice));
-        self.told.start_with(spawner, known, move |publisher| {
+
+        // Changing an answer discards the result. So an earlier result is about these same answers, and can be reused.
+        let earlier = self.told.latest.take();
+        let earlier_verdict = earlier.as_ref().map(|assessment| self.about_answers(&assessment.advice));
+
+        self.told.start_with(spawner, earlier, move |publisher| {
+            // A search that would take too long ends without a result, which the screen shows as "Not checked".
             if !SpecAdvice::is_affordable(&answered) {
                 return;
             }
+            let stop = &publisher.stop;
             let verdict =
-                verdict.unwrap_or_else(|| SpecAdvice::judge_with_progress(&answered, &publisher.stop, &progress));
-            let assessment =
-                Assessment::of(if needs_fix { verdict.with_fix(&publisher.stop, &progress) } else { verdict });
+                earlier_verdict.unwrap_or_else(|| SpecAdvice::judge_with_progress(&answered, stop, &progress));
+            let advice = if needs_fix { verdict.with_fix(stop, &progress) } else { verdict };
+            let assessment = Assessment::of(advice);
             if !publisher.is_stopped() {
                 publisher.publish(assessment, (1, 1));
             }
@@ -190,20 +200,21 @@ impl AdviceState {
 
     /// The advice for the checklist. Applying a fix only previews it, so the checklist still lists it as work to do.
     pub fn advice_to_save(&self) -> Option<&Advice> {
-        self.applied.as_ref().map(SpecAdvice::results).or_else(|| self.completed_advice())
+        self.previewed_advice.as_ref().map(SpecAdvice::results).or_else(|| self.completed_advice())
     }
 
     /// [`Self::advice_to_save`], with the pinned key and the circumstances that an `Advice` cannot hold.
     pub(crate) fn whole_advice_to_save(&self) -> Option<SpecAdvice> {
-        self.applied.clone().or_else(|| self.completed_advice().map(|results| self.about_answers(results)))
+        self.previewed_advice.clone().or_else(|| self.completed_advice().map(|results| self.about_answers(results)))
     }
 
     pub(crate) const fn knows_client(&self) -> bool {
         self.knows_client
     }
 
+    /// Whether the answers now include the recommended fix.
     pub(crate) const fn is_preview(&self) -> bool {
-        self.applied.is_some()
+        self.previewed_advice.is_some()
     }
 
     /// Returns `true` once, when a requested save is ready.
@@ -211,12 +222,13 @@ impl AdviceState {
         self.advice_to_save().is_some() && std::mem::take(&mut self.saves)
     }
 
+    /// Whether this questionnaire belongs to `run`, whatever its fault.
     pub fn is_about(&self, run: &Scenario) -> bool {
         self.is_about_run(&RunSpec::of(run.clone()))
     }
 
     pub(crate) fn is_about_run(&self, run: &RunSpec) -> bool {
-        is_same_spec(&self.run, &faultless(run))
+        is_same_spec(&self.source_run, &faultless(run))
     }
 
     /// The run to play: the counterexample if there is one.
@@ -224,12 +236,14 @@ impl AdviceState {
         self.open_run().to_scenario()
     }
 
-    /// [`Self::open`] as a `RunSpec`. It becomes `self.run`, so the answers survive a return from playing it.
+    /// [`Self::open`] as a `RunSpec`. The questionnaire then belongs to this run, so the app keeps the answers when the
+    /// user comes back from watching it.
     pub(crate) fn open_run(&mut self) -> RunSpec {
-        let latest = self.search().latest.as_ref();
-        let proof = latest.map(|latest| self.about_answers(&latest.advice).proof());
-        let run = proof.unwrap_or_else(|| faultless(&self.answered));
-        self.run = faultless(&run);
+        let run = match &self.search().latest {
+            Some(assessment) => self.about_answers(&assessment.advice).proof(),
+            None => faultless(&self.answered),
+        };
+        self.source_run = faultless(&run);
         run
     }
 
@@ -258,7 +272,7 @@ impl AdviceState {
             }
             Page::Advice => {
                 self.page = Page::Details;
-                self.continuations.clear();
+                self.details_screen_starts.clear();
             }
             Page::Details => self.page = Page::Recipe,
             Page::Recipe => {
@@ -273,9 +287,10 @@ impl AdviceState {
         self.refused = None;
     }
 
-    /// Returns to the previous page, if there is one.
+    /// Returns to the previous screen of the details, or else to the previous page.
     pub(crate) fn go_back(&mut self) {
-        if self.page == Page::Details && self.continuations.pop().is_some() {
+        if self.page == Page::Details && !self.details_screen_starts.is_empty() {
+            self.details_screen_starts.pop();
             return;
         }
         self.page = match self.page {
@@ -289,14 +304,18 @@ impl AdviceState {
     pub(crate) fn show_advice(&mut self) {
         self.accept_answer();
         let contract = &self.answered.settings().contract;
-        let relies_on_it = contract.stores_keys() && contract.retention == Retention::Forever;
-        match self.questions.iter().position(|question| question.id == RETENTION) {
-            Some(index) if relies_on_it && self.retention != RetentionAnswer::Given => {
-                self.cursor = index;
-                self.retention = RetentionAnswer::Awaited;
-            }
-            _ => self.request_fix(),
+        let keeps_keys_forever = contract.stores_keys() && contract.retention == Retention::Forever;
+        let needs_confirmation = keeps_keys_forever && self.retention != RetentionAnswer::Given;
+        if needs_confirmation && let Some(index) = self.retention_question_index() {
+            self.cursor = index;
+            self.retention = RetentionAnswer::Awaited;
+        } else {
+            self.request_fix();
         }
+    }
+
+    fn retention_question_index(&self) -> Option<usize> {
+        self.questions.iter().position(|question| question.id == RETENTION)
     }
 
     fn accept_answer(&mut self) {
@@ -314,25 +333,26 @@ impl AdviceState {
     /// Selects the next or previous valid answer to the current question.
     pub fn cycle_answer(&mut self, way: StepDirection) {
         let question = self.question();
-        let next = |index: usize| wrapping_step(index, question.answers.len(), way);
-        let first = given_in(question, &self.answered).map_or(0, next);
-        let order: Vec<usize> =
-            std::iter::successors(Some(first), |index| Some(next(*index))).take(question.answers.len()).collect();
-        self.choose_first_valid(&order);
+        let count = question.answers.len();
+        let current = given_in(question, &self.answered);
+        let first = current.map_or(0, |index| wrapping_step(index, count, way));
+        let candidates = std::iter::successors(Some(first), |index| Some(wrapping_step(*index, count, way)));
+        self.choose_first_valid(candidates.take(count));
     }
 
     /// Selects an answer to the current question, unless it contradicts the others.
     pub(crate) fn choose_answer(&mut self, index: usize) {
-        self.choose_first_valid(&[index]);
+        self.choose_first_valid([index]);
     }
 
-    fn choose_first_valid(&mut self, indices: &[usize]) {
+    /// Tries these answers in order. If some contradict the other answers, the message names the first of them.
+    fn choose_first_valid(&mut self, indices: impl IntoIterator<Item = usize>) {
         let question = self.question();
         let mut refused = None;
-        for answer in indices.iter().filter_map(|index| question.answers.get(*index)) {
+        for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
             let Ok(changed) = answered_spec(&self.answered, &[answer]) else {
-                let say = self.scenario().task.effect().reword(&answer.say);
-                refused.get_or_insert(format!("Skipped \"{say}\", because it contradicts your other answers."));
+                let answer_text = self.scenario().task.effect().reword(&answer.say);
+                refused.get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
                 continue;
             };
             self.knows_client |= self.asks_about_client();
@@ -342,20 +362,26 @@ impl AdviceState {
         self.refused = refused;
     }
 
+    /// Replaces the answers about the service with those of the next or previous preset contract.
     pub fn cycle_contract(&mut self, way: StepDirection) {
-        let all = named_contracts(&self.scenario().contract);
-        let now = all.iter().position(|preset| preset.name == self.scenario().contract.name);
-        let next = now.map_or(0, |now| wrapping_step(now, all.len(), way));
-        // A task that came with the old service changes with it, since not every service takes payments. The user's own
-        // task stays.
-        let has_usual_task = self.answered.is_plain() && self.answered.plain().task == usual_task(&self.service);
-        self.service.clone_from(&all[next]);
-        self.set_answers(&self.answered.flattened().with(|parts| {
-            parts.plain.contract.clone_from(&all[next]);
+        let presets = named_contracts(&self.scenario().contract);
+        let current = presets.iter().position(|preset| preset.name == self.scenario().contract.name);
+        let next_index = current.map_or(0, |index| wrapping_step(index, presets.len(), way));
+        let next = &presets[next_index];
+
+        // Not every service takes payments, so each has a usual task, which changes with it. A custom task stays.
+        let has_usual_task =
+            self.answered.is_plain() && self.answered.plain().task == usual_task(&self.starting_contract);
+        // `flattened` turns circumstances such as `key-expires` into settings, which the new contract then replaces.
+        let answered = self.answered.flattened().with(|parts| {
+            parts.plain.contract.clone_from(next);
             if has_usual_task {
-                parts.plain.task = usual_task(&all[next]);
+                parts.plain.task = usual_task(next);
             }
-        }));
+        });
+
+        self.starting_contract.clone_from(next);
+        self.set_answers(&answered);
         self.retention = RetentionAnswer::Assumed;
     }
 
@@ -367,7 +393,7 @@ impl AdviceState {
     /// Opens the question on key retention, to type any time as its answer.
     pub(crate) fn start_typing(&mut self) {
         self.show_questions();
-        match self.questions.iter().position(|question| question.id == RETENTION) {
+        match self.retention_question_index() {
             Some(index) => {
                 self.cursor = index;
                 self.typed = Some(String::new());
@@ -377,14 +403,18 @@ impl AdviceState {
     }
 
     pub(crate) fn type_character(&mut self, character: char) {
-        if let Some(typed) = self.typed.as_mut().filter(|typed| typed.len() < TYPED_MAX) {
+        if let Some(typed) = &mut self.typed
+            && typed.len() < TYPED_MAX
+        {
             typed.push(character);
         }
         self.refused = None;
     }
 
     pub(crate) fn delete_character(&mut self) {
-        self.typed.as_mut().and_then(String::pop);
+        if let Some(typed) = &mut self.typed {
+            typed.pop();
+        }
         self.refused = None;
     }
 
@@ -410,7 +440,8 @@ impl AdviceState {
             self.page = Page::Advice;
         }
         // Only the first request restarts the search, which then looks for a fix too.
-        if !std::mem::replace(&mut self.mended, true) {
+        if !self.is_fix_requested() {
+            self.mended = true;
             self.told.renew();
         }
     }
@@ -426,32 +457,37 @@ impl AdviceState {
     /// Applies the recommended policy to the answers.
     pub fn apply_fix(&mut self) {
         let Some(advice) = self.whole_advice_to_save().filter(|advice| !advice.results().is_safe()) else { return };
-        let is_reworded = self.answered.rewording().is_some();
+        let answers_have_rewording = self.answered.rewording().is_some();
         // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
         // in the contract. They are not the user's answers, so take them out again.
         self.set_answers(&advice.recommended().with(|parts| {
             parts.plain.contract.clone_from(&self.answered.plain().contract);
-            parts.circumstances.retain(|one| is_reworded || one.kind() != CircumstanceKind::Rewording);
+            if !answers_have_rewording {
+                parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
+            }
         }));
-        self.applied = Some(advice);
+        self.previewed_advice = Some(advice);
     }
 
+    /// Replaces the answers. This returns to the questions, and discards the search, its result and any typed text.
     fn set_answers(&mut self, answered: &RunSpec) {
         // Restore the contract's name if the answers match it again.
         let answered = answered.with(|parts| {
-            if advise::is_same_service(&parts.plain.contract, &self.service) {
-                parts.plain.contract.clone_from(&self.service);
+            if advise::is_same_service(&parts.plain.contract, &self.starting_contract) {
+                parts.plain.contract.clone_from(&self.starting_contract);
             }
         });
-        // The open question stays in the list, even if its own answer has made it pointless.
-        let open = self.question().id.clone();
+
+        // The current question stays in the list, even if its own answer has made it irrelevant.
+        let current_id = self.question().id.clone();
         let mut questions = all_questions();
-        questions.retain(|question| question.id == open || is_relevant(question, answered.settings()));
+        questions.retain(|question| question.id == current_id || is_relevant(question, answered.settings()));
+
         *self = Self {
-            cursor: questions.iter().position(|question| question.id == open).unwrap_or(0),
+            cursor: questions.iter().position(|question| question.id == current_id).unwrap_or(0),
             questions,
-            run: self.run.clone(),
-            service: self.service.clone(),
+            source_run: self.source_run.clone(),
+            starting_contract: self.starting_contract.clone(),
             retention: self.retention,
             knows_client: self.knows_client,
             ..Self::of(&answered)

@@ -5,7 +5,7 @@ mod questions;
 mod recipe;
 mod verdict;
 
-pub(super) use details::continuation;
+pub(super) use details::first_sentence_of_next_screen;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
@@ -36,18 +36,19 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, advising: &AdviceState, in
     };
     let service = format!("service: {}", wording::service(&advising.scenario().contract));
     let body = chrome::page(frame, area, input, &title, &service);
+
     let width = body.width.min(COLUMNS_MAX);
     let body = Rect { x: body.x + (body.width - width) / 2, width, ..body };
     match advising.page() {
         Page::Questions => questions::draw(frame, body, input, advising),
-        Page::Advice => with_advice(frame, body, input, advising, verdict::draw),
-        Page::Details => with_advice(frame, body, input, advising, details::draw),
+        Page::Advice => draw_when_ready(frame, body, input, advising, verdict::draw),
+        Page::Details => draw_when_ready(frame, body, input, advising, details::draw),
         Page::Recipe => recipe::draw(frame, body, appearance, advising),
     }
 }
 
 /// Draws a page that needs the complete advice, or the progress of its search.
-fn with_advice(
+fn draw_when_ready(
     frame: &mut Frame<'_>,
     area: Rect,
     input: &ViewInput<'_>,
@@ -57,13 +58,13 @@ fn with_advice(
     if let Some(results) = advising.completed_advice() {
         return draw_page(frame, area, input, advising, &advising.about_answers(results));
     }
-    let progress = progress(input.appearance, advising, columns_in(area));
-    input.announce_lines(Topic::Prompt, &progress);
-    paragraph(frame, skip_rows(area, 1), &progress);
+    let status = search_status(input.appearance, advising, columns_in(area));
+    input.announce_lines(Topic::Prompt, &status);
+    paragraph(frame, skip_rows(area, 1), &status);
 }
 
-/// A line of a fix. Only a step has a bullet, so that the bullets can be counted.
-fn styled(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Line<'static>> {
+/// Wraps and styles one sentence of a fix. Only a step has a bullet, so "2 changes" is followed by two bullets.
+fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Line<'static>> {
     match sentence {
         FixLine::Heading(heading) => lines::wrapped(appearance, StyleRole::Text, &format!("{heading}:"), columns),
         FixLine::Step(step) => {
@@ -74,26 +75,24 @@ fn styled(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Lin
 }
 
 /// Draws what Enter does in the last row, and returns the area above it.
-fn prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
+fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
     let height = area.height.saturating_sub(1);
-    paragraph(
-        frame,
-        skip_rows(area, height.into()),
-        &lines::wrapped(appearance, StyleRole::Key, text, columns_in(area)),
-    );
+    let last_row = skip_rows(area, height.into());
+    paragraph(frame, last_row, &lines::wrapped(appearance, StyleRole::Key, text, columns_in(area)));
     Rect { height, ..area }
 }
 
 /// Why there is no result to show: the search is still running, or it would take too long.
-fn progress(appearance: Appearance, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
+fn search_status(appearance: Appearance, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let search = advising.search();
     if !search.is_running() && !search.is_due() {
         return lines::wrapped(appearance, StyleRole::Late, &format!("Not checked: {TOO_LONG}."), columns);
     }
-    let then = if advising.saves { ", then saving" } else { "" };
+    let pending_save = if advising.saves { ", then saving" } else { "" };
     let state = match advising.simulated_runs() {
         0 => "waiting to start".to_owned(),
         runs => format!("{} so far", counted(runs, "run")),
     };
-    lines::wrapped(appearance, StyleRole::Text, &format!("Simulating faults{then}: {state}{}", search.dots()), columns)
+    let text = format!("Simulating faults{pending_save}: {state}{}", search.dots());
+    lines::wrapped(appearance, StyleRole::Text, &text, columns)
 }

@@ -1,4 +1,6 @@
 //! Actions in the list of questions from the audience. Its state is the selected row.
+//!
+//! Each question is the title of an *advanced chapter*: an optional chapter after the main talk, which answers it.
 
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
@@ -18,6 +20,7 @@ pub(crate) fn act(selected: &mut usize, action: Action, lesson: &LessonState) ->
         }
         Action::Chapter(_) => Reply::Go(Target::AllAnswers),
         Action::Close | Action::PageBack | Action::Summary | Action::Lesson => Reply::Close,
+        // The app handles these while the list stays open. Any other action that the list cannot use closes it first.
         Action::Help | Action::Theme | Action::Blank | Action::Notes | Action::Big => Reply::Ignored,
         _ => {
             if action.move_selection(selected, chapters.len()) {

@@ -1,4 +1,5 @@
-//! The list of the advanced chapters, which the built-in lesson uses for questions from the audience.
+//! The list of the *advanced chapters*, which are optional and follow the main talk. In the built-in lesson, each
+//! answers a question from the audience.
 //!
 //! ```text
 //!  Questions from the audience
@@ -21,6 +22,8 @@ use crate::widgets::{geometry, headline, list};
 
 /// The width of the list, which holds a title of the usual length.
 const COLUMNS: u16 = 56;
+/// A title, and up to two blank rows below it.
+const ROWS_PER_TITLE_MAX: u16 = 3;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, selected: usize, input: &ViewInput<'_>) {
     let appearance = input.appearance;
@@ -35,19 +38,20 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     heading.fit(body.height.saturating_sub(capped_u16(chapters.len())));
     let body = paragraph(frame, body, &heading.lines().cloned().collect::<Vec<_>>());
 
-    let row = |index: usize, room: usize| {
+    let row = |index: usize, columns: usize| {
         let key = format!(" {}  ", keys::of_question(index));
-        LineBuilder::new(appearance).text(StyleRole::Key, key).cut(StyleRole::Title, &chapters[index].title, room)
+        LineBuilder::new(appearance).text(StyleRole::Key, key).cut(StyleRole::Title, &chapters[index].title, columns)
     };
-    let pitch = (body.height / capped_u16(chapters.len())).min(3);
-    if pitch < 2 {
+    let rows_per_title = (body.height / capped_u16(chapters.len())).min(ROWS_PER_TITLE_MAX);
+    if rows_per_title < 2 {
         list::draw(frame, indented(body), appearance, (selected, chapters.len()), row);
         return;
     }
 
-    // There is room to spread the list out, which makes it easier to read from a distance.
-    for (index, area) in indented(body).rows().step_by(pitch.into()).enumerate().take(chapters.len()) {
+    // There is room to spread the list out, which makes it easier to read from a distance. Each title is drawn as
+    // a list of one row.
+    for (index, area) in indented(body).rows().step_by(rows_per_title.into()).enumerate().take(chapters.len()) {
         let selection = (index == selected).then_some(0);
-        list::draw_optional(frame, area, appearance, (selection, 1), |_, room| row(index, room));
+        list::draw_optional(frame, area, appearance, (selection, 1), |_, columns| row(index, columns));
     }
 }

@@ -3,6 +3,9 @@
 //! An open challenge has one of three views: the *game*, played move by move; *fix-it*, a short list of settings with
 //! which to repair a strategy (`Kind::Mend`); or the *field editor*, which Tab opens in place of either. A grade has a
 //! `score` only if the challenge is solved.
+//!
+//! A game is graded after each move. A *submission* needs a background search instead: it is either a fix, or the
+//! player's claim that no moves can win the game. Enter is `Action::Open`, and `=` is `Action::Check`.
 
 use retryscope_core::challenge::{Grade, Kind};
 use retryscope_core::internal::challenge::Submission;
@@ -38,16 +41,17 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
             Reply::Handled
         }
         Action::Check => submit(challenges, edit, spawner),
-        _ if challenges.game().is_some() => act_in_game(challenges, action),
-        Action::PageForward => Reply::Go(Target::NextChallenge),
-        // Removing the grade closes the banner of the win, so that the player can change the settings again.
-        Action::Start | Action::Move(_) if challenges.shows_solved_fix() => {
-            challenges.clear_feedback();
-            Reply::Handled
+        // A game handles `PageForward` itself.
+        Action::PageForward if challenges.game().is_none() => Reply::Go(Target::NextChallenge),
+        _ => {
+            if challenges.game().is_some() {
+                act_in_game(challenges, action)
+            } else if challenges.shows_fix_it() {
+                act_in_fix_it(challenges, edit, action, spawner)
+            } else {
+                editor::act(edit, action)
+            }
         }
-        Action::Open if challenges.shows_fix_it() => submit(challenges, edit, spawner),
-        _ if challenges.shows_fix_it() => act_in_fix_it(challenges, edit, action),
-        _ => editor::act(edit, action),
     }
 }
 
@@ -76,70 +80,54 @@ pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'stati
     }
 }
 
-/// A grade that a background search has brought.
-pub(crate) struct Graded {
-    pub(crate) grade: Grade,
-    /// Whether the editor now holds the run that breaks the submitted fix.
-    pub(crate) is_edited: bool,
-    /// A wrong run of the fix that the editor cannot hold.
-    pub(crate) failure: Option<Failure>,
-}
-
-/// Applies the result of a background search, for the par or for the grade of a submission. `None` if the search was
-/// for the par, and there is no won game to grade against it.
-pub(crate) fn collect(challenges: &mut Challenges, edit: &mut Edit, finished: Finished) -> Option<Graded> {
-    let Finished::Submission(submission) = finished else {
-        let grade = challenges.grade_of_game().filter(|grade| grade.score.is_some())?;
-        return Some(Graded { grade, is_edited: false, failure: None });
-    };
-
-    let Submission { grade, counterexample, failure } = *submission;
-    if let Some(moves) = &counterexample {
-        edit.show_as(challenges.chosen_spec().under(edit.spec(), moves));
-    }
-    // In a game, a submission is the claim that no moves can win.
-    if let Some(state) = challenges.game_mut()
-        && grade.score.is_some()
-    {
-        state.accept_claim();
-    }
-    // Only the fix-it view has the banner for a win, so switch to it if the fix came from the field editor.
-    if grade.score.is_some() && challenges.chosen().kind == Kind::Mend && !challenges.shows_fix_it() {
-        edit.typed = None;
-        challenges.toggle_field_editor();
-    }
-    Some(Graded { grade, is_edited: counterexample.is_some(), failure })
-}
-
 fn act_in_game(challenges: &mut Challenges, action: Action) -> Reply {
-    match challenges.game_mut().map_or(Reply::Ignored, |state| game::act(state, action)) {
+    let Some(state) = challenges.game_mut() else { return Reply::Ignored };
+    match game::act(state, action) {
         Reply::Edited => grade_game(challenges),
         reply => reply,
     }
 }
 
 fn grade_game(challenges: &mut Challenges) -> Reply {
-    if challenges.grade_game() { Reply::Save(SaveRequest::Progress) } else { Reply::Handled }
+    let needs_saving = challenges.grade_game();
+    if needs_saving { Reply::Save(SaveRequest::Progress) } else { Reply::Handled }
 }
 
 /// Switches between the challenge's own view and the field editor, which takes over the moves of a game.
 fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
-    let moves = challenges.game().filter(|state| state.game().tricks() > 0).map(|state| state.game().scenario());
+    let game_with_tricks = challenges.game().filter(|state| state.game().tricks() > 0);
+    let played_run = game_with_tricks.map(|state| state.game().scenario());
     challenges.toggle_field_editor();
-    if challenges.game().is_some() {
+
+    let is_back_in_game = challenges.game().is_some();
+    if is_back_in_game {
         return grade_game(challenges);
     }
+    // Both views of a fix show the same run, so there is nothing to carry over.
     if challenges.chosen().kind == Kind::Mend {
         return Reply::Handled;
     }
-    if let Some(moves) = moves {
-        edit.replace_spec(moves);
+    if let Some(played_run) = played_run {
+        edit.replace_spec(played_run);
     }
     Reply::Edited
 }
 
-fn act_in_fix_it(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> Reply {
+fn act_in_fix_it(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: &Spawner) -> Reply {
+    match action {
+        // Removing the grade closes the banner of the win, so that the player can change the settings again.
+        Action::Start | Action::Move(_) if challenges.shows_solved_fix() => {
+            challenges.clear_feedback();
+            Reply::Handled
+        }
+        Action::Open => submit(challenges, edit, spawner),
+        _ => act_on_settings(challenges, edit, action),
+    }
+}
+
+fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> Reply {
     let rows = Setting::offered_by(challenges.chosen_spec()).len();
+    // A click on a value also selects its row.
     if let Action::Value { row, .. } | Action::NextValue(row) = action {
         challenges.fix_it_row = row.min(rows - 1);
     }
@@ -160,6 +148,7 @@ fn act_in_fix_it(challenges: &mut Challenges, edit: &mut Edit, action: Action) -
     changed.map_or(Reply::Handled, |changed| change_setting(edit, changed))
 }
 
+/// Takes over the run with the changed setting or, if that run is invalid, shows the reason.
 fn change_setting(edit: &mut Edit, changed: RunSpec) -> Reply {
     let Err(errors) = changed.check() else {
         edit.replace_spec(changed);
@@ -178,4 +167,46 @@ fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner) -> Reply 
     let run = if challenges.game().is_some() { challenges.chosen_spec().start() } else { edit.spec().clone() };
     challenges.submit(run, spawner);
     Reply::Handled
+}
+
+/// The grade from a background search, and the run that the app should show with it.
+pub(crate) struct Graded {
+    pub(crate) grade: Grade,
+    /// Whether the editor now holds the run that breaks the submitted fix.
+    pub(crate) is_edited: bool,
+    /// A run in which the fix fails for a reason other than the challenge's moves, such as a crash. The app shows this
+    /// run without copying it to the editor.
+    pub(crate) failure: Option<Failure>,
+}
+
+/// Applies the result of a background search, for the par or for the grade of a submission. `None` if the search was
+/// for the par, and there is no won game to grade against it.
+pub(crate) fn collect(challenges: &mut Challenges, edit: &mut Edit, finished: Finished) -> Option<Graded> {
+    match finished {
+        // The player may have won before the par was known, so grade that game again.
+        Finished::Par => {
+            let grade = challenges.grade_of_game().filter(|grade| grade.score.is_some())?;
+            Some(Graded { grade, is_edited: false, failure: None })
+        }
+        Finished::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),
+    }
+}
+
+fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Submission) -> Graded {
+    let Submission { grade, counterexample, failure } = submission;
+    let is_solved = grade.score.is_some();
+    if let Some(moves) = &counterexample {
+        let failing_run = challenges.chosen_spec().under(edit.spec(), moves);
+        edit.show_as(failing_run);
+    }
+
+    if is_solved && let Some(state) = challenges.game_mut() {
+        state.accept_claim();
+    }
+    // Only the fix-it view has the banner for a win, so switch to it if the fix came from the field editor.
+    if is_solved && challenges.chosen().kind == Kind::Mend && !challenges.shows_fix_it() {
+        edit.typed = None;
+        challenges.toggle_field_editor();
+    }
+    Graded { grade, is_edited: counterexample.is_some(), failure }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// Where one seat stands. It holds nothing that could identify a person.
+/// The progress of one seat. It holds nothing that could identify a person.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Standing {
     /// The index of the open challenge.
@@ -20,32 +20,33 @@ pub(crate) struct Counts {
 }
 
 pub struct Audience {
+    /// The URL at which players join.
     pub(crate) address: String,
     /// Who can join, in a sentence.
     pub(crate) reach: &'static str,
-    source: Box<dyn Fn() -> Vec<Standing>>,
-    errors: Box<dyn Fn() -> Option<String>>,
+    fetch_standings: Box<dyn Fn() -> Vec<Standing>>,
+    take_error: Box<dyn Fn() -> Option<String>>,
     /// The seats at the latest [`Self::refresh`].
     standings: Vec<Standing>,
 }
 
 impl Audience {
     pub fn new(address: String, reach: &'static str, source: impl Fn() -> Vec<Standing> + 'static) -> Self {
-        Self { address, reach, standings: source(), source: Box::new(source), errors: Box::new(|| None) }
+        Self { address, reach, standings: source(), fetch_standings: Box::new(source), take_error: Box::new(|| None) }
     }
 
     /// `errors` returns the message of the latest panic that has ended a seat, once.
     #[must_use]
     pub fn with_errors(self, errors: impl Fn() -> Option<String> + 'static) -> Self {
-        Self { errors: Box::new(errors), ..self }
+        Self { take_error: Box::new(errors), ..self }
     }
 
     pub(crate) fn take_error(&self) -> Option<String> {
-        (self.errors)()
+        (self.take_error)()
     }
 
     pub(crate) fn refresh(&mut self) {
-        self.standings = (self.source)();
+        self.standings = (self.fetch_standings)();
     }
 
     pub(crate) const fn seats(&self) -> usize {
@@ -53,11 +54,11 @@ impl Audience {
     }
 
     pub(crate) fn counts(&self, challenge: usize) -> Counts {
-        let marks = || self.standings.iter().filter_map(|seat| *seat.marks.get(challenge)?);
+        let solutions = self.standings.iter().filter_map(|seat| seat.marks.get(challenge).copied().flatten());
         Counts {
             playing: self.standings.iter().filter(|seat| seat.open == Some(challenge)).count(),
-            solved: marks().count(),
-            at_par: marks().filter(|is_par| *is_par).count(),
+            solved: solutions.clone().count(),
+            at_par: solutions.filter(|is_at_par| *is_at_par).count(),
         }
     }
 }

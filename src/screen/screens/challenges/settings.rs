@@ -15,21 +15,25 @@ use crate::keys::step::StepDirection;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Setting {
     Key,
+    /// How long the harness assumes that the service keeps a key. It does not resend after that time.
     KeyLifetime,
     Lookup,
     Attempts,
+    /// What the agent reports after its last attempt has failed.
     Exhausted,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Value {
+    /// A key that is neither hashed nor pinned, or no key.
     Key(KeyPolicy),
     HashedKey,
     PinnedKey,
     /// A pinned key with a lifetime of zero.
     SendOnce,
-    /// `None` if the key is not pinned, so the harness has no record that could tell its age.
-    KeyLifetime(Option<SimDuration>),
+    KeyLifetime(SimDuration),
+    /// The placeholder in the lifetime's row while the key is not pinned.
+    LifetimeUnavailable,
     Lookup(Verify),
     Attempts(Attempts),
     Exhausted(OnExhausted),
@@ -61,7 +65,10 @@ impl Setting {
                 KeySource::Hashed | KeySource::HashedWithId => Value::HashedKey,
                 other => Value::Key(other.to_key_policy()),
             },
-            Self::KeyLifetime => Value::KeyLifetime(run.key().pin().map(|pin| pin.key_lifetime)),
+            Self::KeyLifetime => match run.key().pin() {
+                Some(pin) => Value::KeyLifetime(pin.key_lifetime),
+                None => Value::LifetimeUnavailable,
+            },
             Self::Lookup => Value::Lookup(strategy.verify),
             Self::Attempts => Value::Attempts(strategy.max_attempts),
             Self::Exhausted => Value::Exhausted(strategy.on_exhausted),
@@ -83,10 +90,10 @@ impl Setting {
                 }
                 keys
             }
-            Self::KeyLifetime => return lifetimes(challenge, current).into_iter().map(Value::KeyLifetime).collect(),
+            Self::KeyLifetime => return lifetimes(challenge, current),
             Self::Lookup => {
                 let mut lookups = vec![Value::Lookup(Verify::None), Value::Lookup(Verify::LookAlike)];
-                // Any other service answers a lookup by key with an error.
+                // A service that does not support a lookup by key would answer it with an error.
                 if challenge.spec().settings().contract.reads.by_key {
                     lookups.push(Value::Lookup(Verify::ByKey));
                 }
@@ -106,7 +113,11 @@ impl Setting {
     /// The run with the neighbouring value of this setting, which may be invalid. `None` at the end of the list.
     pub(crate) fn step(self, challenge: &ChallengeSpec, run: &RunSpec, way: StepDirection) -> Option<RunSpec> {
         let index = self.index_in(challenge, run)?;
-        self.choose(challenge, run, if way == StepDirection::Forward { index + 1 } else { index.checked_sub(1)? })
+        let neighbour = match way {
+            StepDirection::Forward => index + 1,
+            StepDirection::Back => index.checked_sub(1)?,
+        };
+        self.choose(challenge, run, neighbour)
     }
 
     /// The run with the next valid value of this setting. After the last one comes the first.
@@ -126,12 +137,12 @@ impl Setting {
         let value = *self.values(challenge, run).get(index)?;
         Some(run.with(|parts| {
             if self == Self::Key {
-                // `drift` says how a retry changes the arguments, and whether the key changes with them. Choosing a key
-                // can overwrite the latter: `PerIntent` turns it off. So restore the challenge's own `drift` first, or
-                // the result would depend on which keys the player tried before.
+                // A strategy's `drift` says how a retry changes the arguments, and whether the key changes with them.
+                // Setting a key can modify `drift`. Restore the challenge's original first, so that the result does not
+                // depend on which keys the player tried before.
                 parts.plain.strategy.drift.clone_from(&challenge.spec().plain().strategy.drift);
             }
-            value.set(parts);
+            value.apply_to(parts);
         }))
     }
 }
@@ -142,29 +153,30 @@ fn offers_send_once(challenge: &ChallengeSpec) -> bool {
     challenge.rules().key_lifetimes == [SimDuration::ZERO]
 }
 
-/// The lifetimes of the rules, the default and the current one, from the shortest.
-fn lifetimes(challenge: &ChallengeSpec, current: &RunSpec) -> Vec<Option<SimDuration>> {
-    let Some(pin) = current.key().pin() else { return vec![None] };
+/// The lifetimes that the challenge offers or starts with, the default and the player's current one, shortest first.
+fn lifetimes(challenge: &ChallengeSpec, current: &RunSpec) -> Vec<Value> {
+    let Some(pin) = current.key().pin() else { return vec![Value::LifetimeUnavailable] };
     let mut all = challenge.rules().key_lifetimes.clone();
     all.extend([Pin::KEY_LIFETIME, pin.key_lifetime]);
-    all.extend(challenge.spec().key().pin().map(|first| first.key_lifetime));
+    all.extend(challenge.spec().key().pin().map(|initial| initial.key_lifetime));
     all.sort_unstable();
     all.dedup();
-    all.into_iter().map(Some).collect()
+    all.into_iter().map(Value::KeyLifetime).collect()
 }
 
 impl Value {
-    fn set(self, parts: &mut Parts) {
+    fn apply_to(self, parts: &mut Parts) {
         match self {
             Self::Key(key) => parts.set_key(key.into()),
             Self::HashedKey => parts.set_key(KeySource::Hashed),
             Self::PinnedKey => parts.pin_key(),
             Self::SendOnce => {
                 parts.pin_key();
-                Self::KeyLifetime(Some(SimDuration::ZERO)).set(parts);
+                Self::KeyLifetime(SimDuration::ZERO).apply_to(parts);
             }
-            Self::KeyLifetime(lifetime) => {
-                if let (Some(pin), Some(key_lifetime)) = (parts.key().pin(), lifetime) {
+            Self::LifetimeUnavailable => {}
+            Self::KeyLifetime(key_lifetime) => {
+                if let Some(pin) = parts.key().pin() {
                     parts.set_key(KeySource::Pinned(Pin { key_lifetime, ..pin.clone() }));
                 }
             }
@@ -180,9 +192,9 @@ impl Value {
             Self::HashedKey => "hashed key".to_owned(),
             Self::PinnedKey => "pinned key".to_owned(),
             Self::SendOnce => "save, send once".to_owned(),
-            Self::KeyLifetime(None) => "only for a pinned key".to_owned(),
-            Self::KeyLifetime(Some(SimDuration::ZERO)) => "0: send once".to_owned(),
-            Self::KeyLifetime(Some(lifetime)) => lifetime.human(),
+            Self::LifetimeUnavailable => "only for a pinned key".to_owned(),
+            Self::KeyLifetime(SimDuration::ZERO) => "0: send once".to_owned(),
+            Self::KeyLifetime(lifetime) => lifetime.human(),
             Self::Lookup(verify) => wording::lookup(verify).to_owned(),
             Self::Attempts(attempts) => attempts.to_string(),
             Self::Exhausted(OnExhausted::Failed) => "report failed".to_owned(),
@@ -200,18 +212,18 @@ impl Value {
         }
     }
 
-    /// One sentence, in terms of the built-in task.
+    /// The text below the settings. It speaks of a charge, so the caller adapts it to any other task.
     pub(crate) const fn explanation(self) -> &'static str {
         match self {
             Self::PinnedKey => recipe::SUMMARY,
             Self::SendOnce => "Save the call under its operation ID, and send it once.",
             Self::Key(key) => key.describe(),
             Self::HashedKey => "The harness computes the key from the arguments of each call.",
-            Self::KeyLifetime(None) => "Only a pinned key has a record, which tells the harness how old the key is.",
-            Self::KeyLifetime(Some(SimDuration::ZERO)) => {
+            Self::LifetimeUnavailable => "Only a pinned key has a record, which tells the harness how old the key is.",
+            Self::KeyLifetime(SimDuration::ZERO) => {
                 "The harness assumes that the service takes no keys. It saves the call, and sends it only once."
             }
-            Self::KeyLifetime(Some(_)) => {
+            Self::KeyLifetime(_) => {
                 "The harness resends for this long, and then asks a person. A resend also needs time to arrive."
             }
             Self::Lookup(Verify::None) => "The agent never checks the ledger.",

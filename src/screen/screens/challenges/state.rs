@@ -3,6 +3,8 @@
 //! A `Kind::Mend` challenge ("fix-it") asks the player to repair a strategy by changing its settings. The other kinds
 //! are played as a *game*, move by move. *Own* challenges come from the user's files, and replace the built-in ones.
 //! A challenge's *par* is the fewest tricks that win it. A grade has a `score` only if the challenge is solved.
+//!
+//! The *field editor* is a second view of a game or a fix, in which the player edits the run's fields directly.
 
 pub(crate) mod grading;
 mod results;
@@ -10,7 +12,7 @@ mod results;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use grading::{Grades, Grading};
+use grading::{GradeCache, Grading};
 use retryscope_core::challenge::{Challenge, Grade, Kind};
 use retryscope_core::internal::challenge::{ChallengeSpec, Game, HEADINGS, Trick};
 use retryscope_core::internal::spec::RunSpec;
@@ -43,6 +45,7 @@ pub struct Challenges {
     /// The key under which the progress of each challenge is saved.
     progress_keys: Vec<String>,
     is_own: bool,
+    /// The index of the selected challenge. While `open` is set, this is the open challenge.
     pub choice: usize,
     pub progress: Progress,
     /// Whether progress is saved to disk.
@@ -51,15 +54,15 @@ pub struct Challenges {
     /// The selected row of a fix-it challenge, as an index into its settings.
     pub(crate) fix_it_row: usize,
     /// Whether the field editor replaces the game, or the settings of a fix.
-    shows_all_fields: bool,
+    shows_field_editor: bool,
     /// The game of the open challenge, and of each that was left unsolved, by its index.
     games: BTreeMap<usize, GameState>,
     pub(crate) grading: Grading,
     /// A run in which the submitted fix fails. It is on screen in place of the edited run, until the next edit.
     pub(crate) failure: Option<Failure>,
-    grades: Arc<Grades>,
-    /// A move hides the hint. If that was hint 2, this is 2, so that the next request shows hint 3 and not hint 1.
-    hints_seen: usize,
+    grade_cache: Arc<GradeCache>,
+    /// The number of the hint that a move has hidden, or 0. After hint 2 is hidden, the next request shows hint 3.
+    dismissed_hint: usize,
     /// The edits to each challenge that was left unsolved, by its index.
     drafts: BTreeMap<usize, Edit>,
 }
@@ -69,7 +72,7 @@ pub struct Challenges {
 pub(crate) struct Catalogue {
     all: Vec<ChallengeSpec>,
     is_own: bool,
-    grades: Arc<Grades>,
+    grade_cache: Arc<GradeCache>,
 }
 
 impl Default for Challenges {
@@ -82,6 +85,7 @@ impl Default for Challenges {
 pub struct OpenChallenge {
     /// The number of the hint on screen; 0 shows the instructions.
     pub hints: usize,
+    /// The grade of the player's latest solution, while it is on screen.
     pub judged: Option<Grade>,
     /// `None`, unless the deprecated `toggle_fault_picker` has set it. No screen shows it.
     pub placing: Option<WhatIf>,
@@ -102,15 +106,15 @@ impl Challenges {
     pub(crate) fn of_specs(own: Vec<ChallengeSpec>, progress: Progress) -> Self {
         let is_own = !own.is_empty();
         let all = if is_own { own } else { ChallengeSpec::built_in(&Task::default()) };
-        Self::of_catalogue(Catalogue { all, is_own, grades: Arc::default() }, progress)
+        Self::of_catalogue(Catalogue { all, is_own, grade_cache: Arc::default() }, progress)
     }
 
     pub(crate) fn catalogue(&self) -> Catalogue {
-        Catalogue { all: self.all.clone(), is_own: self.is_own, grades: Arc::clone(&self.grades) }
+        Catalogue { all: self.all.clone(), is_own: self.is_own, grade_cache: Arc::clone(&self.grade_cache) }
     }
 
     pub(crate) fn of_catalogue(catalogue: Catalogue, progress: Progress) -> Self {
-        let Catalogue { all, is_own, grades } = catalogue;
+        let Catalogue { all, is_own, grade_cache } = catalogue;
         let mut challenges = Self {
             progress_keys: all.iter().map(|spec| progress_key(spec.challenge(), is_own)).collect(),
             all,
@@ -120,12 +124,12 @@ impl Challenges {
             is_kept: true,
             open: None,
             fix_it_row: 0,
-            shows_all_fields: false,
+            shows_field_editor: false,
             games: BTreeMap::new(),
             grading: Grading::default(),
             failure: None,
-            grades,
-            hints_seen: 0,
+            grade_cache,
+            dismissed_hint: 0,
             drafts: BTreeMap::new(),
         };
         challenges.choice = challenges.next_unsolved(0).unwrap_or(0);
@@ -135,28 +139,28 @@ impl Challenges {
     /// Restores a seat's progress, and selects the challenge that it had open or, if that is solved, the next one.
     pub(crate) fn adopt_standing(&mut self, standing: &Standing) {
         let marks = self.progress_keys.iter().zip(&standing.marks);
-        self.progress = marks.filter_map(|(key, mark)| Some((key.clone(), (*mark)?))).collect();
+        self.progress = marks.filter_map(|(key, mark)| mark.map(|at_par| (key.clone(), at_par))).collect();
         let open = standing.open.filter(|open| *open < self.all.len()).unwrap_or(0);
         self.choice = self.next_unsolved(open).unwrap_or(open);
     }
 
-    /// Retells the built-in challenges about `task`. A user's own keep their tasks.
+    /// Rebuilds the built-in challenges around `task`, such as sending an email. Own challenges keep their tasks.
     pub(crate) fn adopt_task(&mut self, task: &Task) {
         if self.is_own {
             return;
         }
-        let retold = ChallengeSpec::built_in(task);
-        if retold != self.all {
-            self.all = retold;
+        let rebuilt = ChallengeSpec::built_in(task);
+        if rebuilt != self.all {
+            self.all = rebuilt;
             self.drafts.clear();
             self.games.clear();
         }
     }
 
-    /// The first unsolved challenge at or after index `n`, wrapping around.
-    fn next_unsolved(&self, n: usize) -> Option<usize> {
-        let is_unsolved = |n: &usize| !self.progress.contains_key(&self.progress_keys[*n]);
-        (n..self.all.len()).chain(0..n).find(is_unsolved)
+    /// The first unsolved challenge at or after index `start`, wrapping around.
+    fn next_unsolved(&self, start: usize) -> Option<usize> {
+        let mut indices = (start..self.all.len()).chain(0..start);
+        indices.find(|index| !self.progress.contains_key(&self.progress_keys[*index]))
     }
 
     pub(crate) fn is_all_solved(&self) -> bool {
@@ -174,7 +178,10 @@ impl Challenges {
 
     /// The heading above the challenge with this index, if one starts there.
     pub(crate) fn heading_above(&self, index: usize) -> Option<&'static str> {
-        HEADINGS.iter().find(|(first, _)| *first == index && !self.is_own).map(|(_, heading)| *heading)
+        if self.is_own {
+            return None;
+        }
+        HEADINGS.iter().find(|(first_index, _)| *first_index == index).map(|(_, heading)| *heading)
     }
 
     pub fn chosen(&self) -> &Challenge {
@@ -217,20 +224,28 @@ impl Challenges {
         self.open = Some(OpenChallenge::default());
         self.fix_it_row = 0;
         self.failure = None;
-        self.hints_seen = 0;
-        self.grading = Grading::of(self.chosen_spec(), &self.grades, spawner);
-        if self.chosen().kind != Kind::Mend
-            && !self.games.contains_key(&self.choice)
-            && let Ok(first) = Game::new(self.chosen_spec())
-            // Without latency, no message can be stopped, and only the editor can inject a fault.
-            && !first.is_over()
-        {
-            // Before claiming that the goal is impossible, the player must finish a game with this many tricks. A
-            // user's file may offer no playable trick, so it requires none.
-            let tricks_before_claim = usize::from(!self.is_own);
-            self.games.insert(self.choice, GameState::new(first, self.new_tricks(), tricks_before_claim));
+        self.dismissed_hint = 0;
+        self.grading = Grading::start(self.chosen_spec(), &self.grade_cache, spawner);
+        self.shows_field_editor = false;
+
+        let needs_new_game = self.chosen().kind != Kind::Mend && !self.games.contains_key(&self.choice);
+        if needs_new_game && let Some(game) = self.new_game() {
+            self.games.insert(self.choice, game);
         }
-        self.shows_all_fields = false;
+    }
+
+    /// `None` if the selected challenge cannot be played move by move. The player then gets the field editor.
+    fn new_game(&self) -> Option<GameState> {
+        let game = Game::new(self.chosen_spec()).ok()?;
+        // On a network without latency, the player cannot stop any message, so the game is over before the first move.
+        if game.is_over() {
+            return None;
+        }
+
+        // Before claiming that a built-in challenge is impossible, the player must finish a game with one trick. An own
+        // challenge may offer no playable trick, so it requires none.
+        let tricks_before_claim = usize::from(!self.is_own);
+        Some(GameState::new(game, self.new_tricks(), tricks_before_claim))
     }
 
     /// The tricks of the selected challenge that no earlier one has.
@@ -239,16 +254,17 @@ impl Challenges {
         let earlier = &self.all[..self.choice.min(self.all.len())];
         // A *level* lists its tricks. Any other challenge is played with those that cause faults.
         let offered = if rules.is_level() { &rules.tricks[..] } else { &[Trick::Lose, Trick::Hold, Trick::Copy] };
-        let is_new = |trick: &Trick| {
-            let mut played = earlier.iter().filter(|other| other.challenge().kind != Kind::Mend);
-            !played.any(|other| other.rules().offers_trick(*trick))
-        };
-        offered.iter().copied().filter(is_new).collect()
+
+        let mut new_tricks = offered.to_vec();
+        for earlier_game in earlier.iter().filter(|other| other.challenge().kind != Kind::Mend) {
+            new_tricks.retain(|trick| !earlier_game.rules().offers_trick(*trick));
+        }
+        new_tricks
     }
 
     /// The game, if it is on screen.
     pub(crate) fn game(&self) -> Option<&GameState> {
-        if self.open.is_some() && !self.shows_all_fields { self.games.get(&self.choice) } else { None }
+        if self.open.is_some() && !self.shows_field_editor { self.games.get(&self.choice) } else { None }
     }
 
     pub(crate) fn game_mut(&mut self) -> Option<&mut GameState> {
@@ -260,7 +276,10 @@ impl Challenges {
     /// is still running.
     pub(crate) fn grade_of_game(&self) -> Option<Grade> {
         let game = self.game()?.game();
-        let grade = self.chosen_spec().judge_game(game.is_over().then_some(game)?, self.grading.par)?;
+        if !game.is_over() {
+            return None;
+        }
+        let grade = self.chosen_spec().judge_game(game, self.grading.par)?;
         Some(Grade { at_par: grade.at_par && !self.grading.awaits_par(), ..grade })
     }
 
@@ -274,7 +293,7 @@ impl Challenges {
     pub(super) fn submit(&mut self, run: RunSpec, spawner: &Spawner) {
         self.clear_feedback();
         let challenge = self.chosen_spec().clone();
-        self.grading.submit(&challenge, run, &self.grades, spawner);
+        self.grading.submit(&challenge, run, &self.grade_cache, spawner);
     }
 
     /// Removes the hint and the grade, and stops any grading.
@@ -282,13 +301,14 @@ impl Challenges {
         self.grading.cancel_submission();
         if let Some(open) = &mut self.open {
             open.judged = None;
-            self.hints_seen = self.hints_seen.max(std::mem::take(&mut open.hints));
+            self.dismissed_hint = self.dismissed_hint.max(open.hints);
+            open.hints = 0;
         }
     }
 
     /// Whether a fix-it challenge is open and shows its short list of settings.
     pub(crate) fn shows_fix_it(&self) -> bool {
-        self.open.is_some() && self.chosen().kind == Kind::Mend && !self.shows_all_fields
+        self.open.is_some() && self.chosen().kind == Kind::Mend && !self.shows_field_editor
     }
 
     pub(crate) fn shows_solved_fix(&self) -> bool {
@@ -301,29 +321,32 @@ impl Challenges {
 
     /// Switches between the challenge's own view and the field editor.
     pub(crate) const fn toggle_field_editor(&mut self) {
-        self.shows_all_fields = !self.shows_all_fields;
+        self.shows_field_editor = !self.shows_field_editor;
     }
 
     /// Shows the next hint, or the instructions after the last one.
     pub fn next_hint(&mut self) {
-        let all = self.chosen().hints.len();
-        if let Some(open) = &mut self.open {
-            open.judged = None;
-            // If a move hid the last hint, the remainder is 0, and the hints start again from the first.
-            let seen = std::mem::take(&mut self.hints_seen) % all.max(1);
-            open.hints = (open.hints.max(seen) + 1) % (all + 1);
-        }
+        let hint_count = self.chosen().hints.len();
+        let Some(open) = &mut self.open else { return };
+        open.judged = None;
+
+        // Continue after a hint that a move has hidden. If that was the final hint, wrap around to the first.
+        let dismissed = std::mem::take(&mut self.dismissed_hint) % hint_count.max(1);
+        let previous = open.hints.max(dismissed);
+        // With two hints, the cycle is 1, 2, and then 0 for the instructions.
+        open.hints = (previous + 1) % (hint_count + 1);
     }
 
     /// Grades the current run. Returns whether progress needs saving.
     pub fn grade_run(&mut self, trace: &Trace) -> bool {
         self.grading.cancel_submission();
         self.failure = None;
-        // Keep the selected message across the change of run.
+        // If the deprecated fault picker is open, it keeps its selected message in the new run.
         if let Some(placing) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
             let chosen = placing.in_flight().map_or(MessageId::from_index(0), |message| message.id);
             *placing = WhatIf::of_all(trace, chosen);
         }
+
         let challenge = self.chosen_spec();
         let grade = match self.grading.par {
             Some(par) => challenge.judge_run_against(trace, || Some(par)),
@@ -334,16 +357,20 @@ impl Challenges {
 
     /// Records a grade. Returns whether progress improved and needs saving.
     pub fn record_grade(&mut self, judged: Option<Grade>) -> bool {
-        let name = self.progress_keys[self.choice.min(self.all.len() - 1)].clone();
         let Some(open) = &mut self.open else { return false };
-        let done = judged.as_ref().filter(|judged| judged.score.is_some()).map(|judged| judged.at_par);
         open.judged = judged;
-        let Some(at_par) = done else { return false };
-        let before = self.progress.get(&name).copied();
+        let Some(Grade { score: Some(_), at_par, .. }) = open.judged else { return false };
+
         // A later, worse solution does not replace an optimal one.
-        let now = at_par || before == Some(true);
-        self.progress.insert(name, now);
-        self.is_kept && before != Some(now)
+        let key = &self.progress_keys[self.choice.min(self.all.len() - 1)];
+        let has_improved = match self.progress.get(key) {
+            None => true,
+            Some(was_at_par) => at_par && !was_at_par,
+        };
+        if has_improved {
+            self.progress.insert(key.clone(), at_par);
+        }
+        has_improved && self.is_kept
     }
 }
 

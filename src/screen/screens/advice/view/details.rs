@@ -1,4 +1,4 @@
-//! The rest of the advice, over as many screens as it needs.
+//! The Details page of Advice, which follows the verdict. If its sentences do not fit, Enter shows the next screenful.
 //!
 //! ```text
 //!  It wrongly assumes that a request without …               the assumptions
@@ -18,7 +18,7 @@ use ratatui::text::Line;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::recipe::fix::FixLine;
 
-use super::{COLUMNS_MAX, prompt, styled};
+use super::{COLUMNS_MAX, draw_prompt, wrap_sentence};
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
 use crate::screens::advice::state::{AdviceState, Page};
@@ -36,9 +36,9 @@ pub(super) fn draw(
     advice: &SpecAdvice,
 ) {
     let sentences = sentences(advice);
-    let shown = on_screen(advising, &sentences, area);
+    let shown = visible_sentences(advising, &sentences, area);
     let control = input.control("Enter", "next page");
-    let next = if shown.end < sentences.len() {
+    let prompt = if shown.end < sentences.len() {
         format!("{control} shows more.")
     } else if input.is_seat() {
         format!("{control} shows the recipe.")
@@ -46,20 +46,21 @@ pub(super) fn draw(
         format!("{control} shows the recipe. Ctrl-S saves a checklist.")
     };
 
-    let text: Vec<Line<'_>> = shown.flat_map(|index| rows(input.appearance, &sentences, index, area)).collect();
+    let text: Vec<Line<'_>> =
+        shown.flat_map(|index| sentence_rows(input.appearance, &sentences, index, area)).collect();
     input.announce_lines(Topic::Result, &text);
-    let rest = prompt(frame, area, input.appearance, &next);
-    paragraph(frame, rest, &text);
+    let above_prompt = draw_prompt(frame, area, input.appearance, &prompt);
+    paragraph(frame, above_prompt, &text);
 }
 
-/// The first sentence that is left for the next screen, if there is one.
-pub(in crate::screens::advice) fn continuation(advising: &AdviceState, screen: Size) -> Option<usize> {
+/// The index of the first sentence that does not fit on the current screen. `None` if no more details follow.
+pub(in crate::screens::advice) fn first_sentence_of_next_screen(advising: &AdviceState, screen: Size) -> Option<usize> {
     if advising.page() != Page::Details {
         return None;
     }
     let sentences = sentences(&advising.about_answers(advising.completed_advice()?));
     let body = Rect::new(0, 0, screen.width.min(COLUMNS_MAX), screen.height.saturating_sub(FRAME_ROWS));
-    let end = on_screen(advising, &sentences, body).end;
+    let end = visible_sentences(advising, &sentences, body).end;
     (end < sentences.len()).then_some(end)
 }
 
@@ -70,31 +71,40 @@ fn sentences(advice: &SpecAdvice) -> Vec<FixLine> {
         return advice.fix_outline().into_iter().chain(limits).collect();
     }
 
-    advice.assumptions().describe_failed().into_iter().map(FixLine::Remark).chain(advice.fix_outline()).collect()
+    let wrong_assumptions = advice.assumptions().describe_failed().into_iter().map(FixLine::Remark);
+    wrong_assumptions.chain(advice.fix_outline()).collect()
 }
 
 /// The sentences that fit above the last row of the current screen. There is at least one.
-fn on_screen(advising: &AdviceState, sentences: &[FixLine], body: Rect) -> Range<usize> {
-    let start = advising.continuations.last().copied().unwrap_or(0).min(sentences.len());
+fn visible_sentences(advising: &AdviceState, sentences: &[FixLine], body: Rect) -> Range<usize> {
+    let start = advising.details_screen_starts.last().copied().unwrap_or(0).min(sentences.len());
     let mut height = 0;
     for index in start..sentences.len() {
-        height += rows(Appearance::default(), sentences, index, body).len();
-        if height >= body.height.into() && index > start {
-            // A heading stays with its first step.
+        height += sentence_rows(Appearance::default(), sentences, index, body).len();
+        let reaches_prompt_row = height >= body.height.into();
+        if reaches_prompt_row && index > start {
+            // A heading moves to the next screen with its first step, unless that would leave this screen empty.
             let ends_with_heading = index > start + 1 && matches!(sentences[index - 1], FixLine::Heading(_));
-            return start..index - usize::from(ends_with_heading);
+            let end = if ends_with_heading { index - 1 } else { index };
+            return start..end;
         }
     }
     start..sentences.len()
 }
 
 /// The rows of one sentence. A blank row sets each list of changes apart.
-fn rows(appearance: Appearance, sentences: &[FixLine], index: usize, body: Rect) -> Vec<Line<'static>> {
-    let previous = index.checked_sub(1).map(|previous| &sentences[previous]);
-    let starts_group = matches!(
-        (previous, &sentences[index]),
-        (None, _) | (_, FixLine::Heading(_)) | (Some(FixLine::Step(_)), FixLine::Remark(_))
-    );
-    let gap = starts_group.then(Line::default);
-    gap.into_iter().chain(styled(appearance, &sentences[index], columns_in(body))).collect()
+fn sentence_rows(appearance: Appearance, sentences: &[FixLine], index: usize, body: Rect) -> Vec<Line<'static>> {
+    let sentence = &sentences[index];
+    let starts_group = index == 0
+        || match sentence {
+            FixLine::Heading(_) => true,
+            FixLine::Remark(_) => matches!(sentences[index - 1], FixLine::Step(_)),
+            FixLine::Step(_) => false,
+        };
+
+    let mut rows = wrap_sentence(appearance, sentence, columns_in(body));
+    if starts_group {
+        rows.insert(0, Line::default());
+    }
+    rows
 }

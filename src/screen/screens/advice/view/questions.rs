@@ -31,52 +31,72 @@ use crate::widgets::list;
 const LIST_ROWS_MIN: usize = 3;
 /// The rows that a verdict usually takes.
 const VERDICT_ROWS: usize = 4;
+/// The blank row above the list of answers, and likewise the one below it.
+const GAP_ROWS: usize = 1;
+/// The space between a question's label and its answer.
+const GAP_COLUMNS: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
     let appearance = input.appearance;
     let columns = columns_in(area);
-    let scenario = advising.scenario();
     let questions = &advising.questions;
-    let choices_of = |question| lines::flow(appearance, choices(input, question, advising, columns), columns);
-    let current = choices_of(advising.question());
+    let question_text = in_words_of_task(advising, &advising.question().ask);
+    let current_choices = choice_lines(input, advising.question(), advising, columns);
     let verdict = verdict(input, advising, columns);
-    // The tallest set of choices keeps the list in place from one question to the next.
-    let tallest = questions.iter().map(|question| choices_of(question).len()).max().unwrap_or(0);
-    let needed = tallest + questions.len() + VERDICT_ROWS + 2;
-    let ask = scenario.task.effect().reword(&advising.question().ask);
-    let rest = chrome::headline(frame, area, appearance, &ask, needed);
-    let fits = tallest + LIST_ROWS_MIN + verdict.len() + 2 <= rest.height.into();
-    paragraph(frame, rest, &current);
+    let choice_heights = questions.iter().map(|question| choice_lines(input, question, advising, columns).len());
+    let choice_rows_max = choice_heights.max().unwrap_or(0);
+
+    let rows_wanted = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
+    let below_question = chrome::headline(frame, area, appearance, &question_text, rows_wanted);
+    paragraph(frame, below_question, &current_choices);
     if input.is_seat() {
-        add_answer_targets(rest, input, advising);
-        input.announce(Topic::Goal, &ask);
-        input.announce(
-            Topic::Prompt,
-            &format!("Your answer: {}.", answer_text_in(advising.question(), advising.spec())),
-        );
+        add_answer_targets(below_question, input, advising);
+        let answer = answer_text_in(advising.question(), advising.spec());
+        input.announce(Topic::Goal, &question_text);
+        input.announce(Topic::Prompt, &format!("Your answer: {answer}."));
         input.announce_lines(Topic::Result, &verdict);
     }
-    let rest = skip_rows(rest, if fits { tallest } else { current.len() } + 1);
 
-    let list_rows = usize::from(rest.height).saturating_sub(verdict.len() + 1).clamp(LIST_ROWS_MIN, questions.len());
-    let list_area = Rect { height: capped_u16(list_rows).min(rest.height), ..rest };
+    // If possible, reserve the rows of the tallest choices, so that the list stays in place from question to question.
+    let rows_needed = choice_rows_max + GAP_ROWS + LIST_ROWS_MIN + GAP_ROWS + verdict.len();
+    let choice_rows = if rows_needed <= below_question.height.into() { choice_rows_max } else { current_choices.len() };
+    let below_choices = skip_rows(below_question, choice_rows + GAP_ROWS);
+
+    let free_rows = usize::from(below_choices.height).saturating_sub(GAP_ROWS + verdict.len());
+    let list_rows = free_rows.clamp(LIST_ROWS_MIN, questions.len());
+    let list_area = Rect { height: capped_u16(list_rows).min(below_choices.height), ..below_choices };
+    draw_answers(frame, list_area, input, advising);
+
+    let below_list = skip_rows(below_choices, list_rows);
+    let gap = if verdict.len() < below_list.height.into() { GAP_ROWS } else { 0 };
+    let verdict_area = skip_rows(below_list, gap);
+    if advising.knows_client() {
+        let shown = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
+        preview::below(frame, verdict_area, appearance, &verdict, shown);
+    } else {
+        // The user has not described their client yet. A failing run would imply "not safe", so show no fault.
+        preview::below(frame, verdict_area, appearance, &verdict, faultless(advising.spec()).simulate().ok().as_ref());
+    }
+}
+
+fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
+    let questions = &advising.questions;
     let label_width = questions.iter().map(|question| width(&question.label)).max().unwrap_or(0);
-    let rows = list::draw(frame, list_area, appearance, (advising.cursor, questions.len()), |n, room| {
-        let label = LineBuilder::new(appearance).text(StyleRole::Dim, questions[n].label.to_string());
-        label.pad_to(label_width + 2).cut(StyleRole::Text, &answer_text_in(&questions[n], advising.spec()), room)
+    let rows = list::draw(frame, area, input.appearance, (advising.cursor, questions.len()), |index, columns| {
+        let question = &questions[index];
+        LineBuilder::new(input.appearance)
+            .text(StyleRole::Dim, question.label.to_string())
+            .pad_to(label_width + GAP_COLUMNS)
+            .cut(StyleRole::Text, &answer_text_in(question, advising.spec()), columns)
     });
     for (row, index) in rows {
         input.add_target(row, Action::Nth(index));
     }
-    let rest = skip_rows(rest, list_rows);
-    let rest = skip_rows(rest, usize::from(verdict.len() < rest.height.into()));
-    if advising.knows_client() {
-        let shown = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
-        preview::below(frame, rest, appearance, &verdict, shown);
-    } else {
-        // The user has not described their client yet. A failing run would imply "not safe", so show no fault.
-        preview::below(frame, rest, appearance, &verdict, faultless(advising.spec()).simulate().ok().as_ref());
-    }
+}
+
+/// Adapts a text about a charge to the effect of the user's task, such as an email.
+fn in_words_of_task(advising: &AdviceState, text: &str) -> String {
+    advising.scenario().task.effect().reword(text)
 }
 
 /// Makes each choice of the current question clickable. The choices are at the top of `area`.
@@ -91,26 +111,40 @@ fn add_answer_targets(area: Rect, input: &ViewInput<'_>, advising: &AdviceState)
     }
 }
 
+fn choice_lines(
+    input: &ViewInput<'_>,
+    question: &Question,
+    advising: &AdviceState,
+    columns: usize,
+) -> Vec<Line<'static>> {
+    lines::flow(input.appearance, choices(input, question, advising, columns), columns)
+}
+
+/// One radio button for each answer to a question.
 fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, columns: usize) -> Vec<LineBuilder> {
     let current = answer_text_in(question, advising.spec());
-    let choice = |text: &str, is_chosen| {
-        let (role, mark) = if is_chosen { (StyleRole::Key, "(x)") } else { (StyleRole::Text, "( )") };
-        LineBuilder::new(input.appearance).cut(role, &format!("{mark} {text}"), columns)
-    };
+    let checked = |text: &str| LineBuilder::new(input.appearance).cut(StyleRole::Key, &format!("(x) {text}"), columns);
+    let unchecked =
+        |text: &str| LineBuilder::new(input.appearance).cut(StyleRole::Text, &format!("( ) {text}"), columns);
     let typed = if question.id == RETENTION { advising.typed() } else { None };
 
-    let texts = question.answers.iter().map(|answer| advising.scenario().task.effect().reword(&answer.say));
-    let mut choices: Vec<_> = texts.map(|text| choice(&text, text == current && typed.is_none())).collect();
-    if question.id == RETENTION {
-        // One more choice stands for a typed time. `given_in` is `None` if the retention is none of the listed ones.
-        // Tab starts the typing, which a seat does not mention, because a phone has no Tab key.
-        choices.extend(match (typed, given_in(question, advising.spec())) {
-            (Some(typed), _) => Some(choice(&format!("a time such as 5m: {typed}_"), true)),
-            (None, None) if input.is_seat() => Some(choice(&current, true)),
-            (None, None) => Some(choice(&format!("{current} (Tab to change)"), true)),
-            (None, Some(_)) if input.is_seat() => None,
-            (None, Some(_)) => Some(choice("another time: Tab on a keyboard", false)),
-        });
+    let texts = question.answers.iter().map(|answer| in_words_of_task(advising, &answer.say));
+    let mut choices: Vec<_> =
+        texts.map(|text| if text == current && typed.is_none() { checked(&text) } else { unchecked(&text) }).collect();
+    if question.id != RETENTION {
+        return choices;
+    }
+
+    // The question on key retention has one more choice, for a typed time. Tab starts the typing. A seat does not
+    // mention Tab, because a phone has no such key.
+    let has_unlisted_time = given_in(question, advising.spec()).is_none();
+    if let Some(typed) = typed {
+        choices.push(checked(&format!("a time such as 5m: {typed}_")));
+    } else if has_unlisted_time {
+        let text = if input.is_seat() { current } else { format!("{current} (Tab to change)") };
+        choices.push(checked(&text));
+    } else if !input.is_seat() {
+        choices.push(unchecked("another time: Tab on a keyboard"));
     }
     choices
 }
@@ -135,9 +169,14 @@ fn verdict(input: &ViewInput<'_>, advising: &AdviceState, columns: usize) -> Vec
             "These are defaults. A verdict appears when you answer the questions about your client.",
         );
     }
-    let Some(assessment) = &advising.search().latest else { return super::progress(appearance, advising, columns) };
-    let first = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
-    let lines = [first, StyleRole::Text].into_iter().zip(advising.about_answers(&assessment.advice).verdict_lines());
+    let Some(assessment) = &advising.search().latest else {
+        return super::search_status(appearance, advising, columns);
+    };
+
+    // Only the first two lines are shown: the headline, and then an example or the meaning of "safe".
+    let verdict_lines = advising.about_answers(&assessment.advice).verdict_lines();
+    let headline_role = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
+    let lines = [headline_role, StyleRole::Text].into_iter().zip(verdict_lines);
     let mut text: Vec<_> = lines.flat_map(|(role, line)| wrapped(role, &line)).collect();
     if advising.is_preview() {
         let saving = if input.is_seat() { "" } else { " Ctrl-S saves its steps." };

@@ -19,14 +19,21 @@ use crate::widgets::text_block::prose;
 const RECIPE_HEADLINE: &str = "Pin the key. If the outcome stays unknown, ask a person.";
 /// The columns before a line of the recipe: a margin and the number of its step.
 const CODE_COLUMN: usize = 5;
+/// The rows to reserve for the sentence below the listing.
+const NEXT_STEP_ROWS: usize = 2;
+/// The listing spreads out over all the rows that it gets, so its spare rows are limited.
+const SPARE_ROWS_MAX: u16 = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {
+    // If resending is not yet safe with the user's service, the headline says so: "Send once for now. …".
     let condition = advising.completed_advice().and_then(|results| advising.about_answers(results).recipe_condition());
     let headline = condition.unwrap_or(RECIPE_HEADLINE);
+
     let (outline, steps) = outline(area.width);
     let listing = Listing::new(appearance, &outline, &steps, area.width);
-    let rest = chrome::headline(frame, area, appearance, headline, usize::from(listing.boxed_rows()) + 2);
-    draw_listing(frame, rest, appearance, &listing);
+    let rows_needed = usize::from(listing.boxed_rows()) + NEXT_STEP_ROWS;
+    let below_headline = chrome::headline(frame, area, appearance, headline, rows_needed);
+    draw_listing(frame, below_headline, appearance, &listing);
 }
 
 /// The code of the lesson's recipe page, and its numbered steps. On a phone, long lines wrap, so the line number of
@@ -39,10 +46,13 @@ fn outline(columns: u16) -> (CodeView, Vec<Step>) {
         return (code, steps);
     }
 
-    let room = usize::from(columns).saturating_sub(CODE_COLUMN);
-    let folded: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| code::fold(line, room)).collect();
+    let code_columns = usize::from(columns).saturating_sub(CODE_COLUMN);
+    let folded: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| code::fold(line, code_columns)).collect();
     for step in &mut steps {
-        step.line = 1 + capped_u16(folded.iter().take(usize::from(step.line) - 1).map(Vec::len).sum());
+        // Line numbers start at 1.
+        let lines_above = usize::from(step.line) - 1;
+        let rows_above = folded.iter().take(lines_above).map(Vec::len).sum();
+        step.line = capped_u16(rows_above) + 1;
     }
     code.lines = folded.concat();
     (code, steps)
@@ -51,9 +61,11 @@ fn outline(columns: u16) -> (CodeView, Vec<Step>) {
 /// Draws the outline with its steps, and the command that writes the real code.
 fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listing: &Listing<'_>) {
     let next_step = prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns_in(area));
-    let room = area.height.saturating_sub(capped_u16(next_step.len()));
-    // The listing spreads out over any rows that it gets.
-    let height = room.min(listing.boxed_rows() + 4);
-    listing.draw(frame, Rect { height: height.saturating_sub(u16::from(height > listing.boxed_rows())), ..area });
+    let free_rows = area.height.saturating_sub(capped_u16(next_step.len()));
+    let height = free_rows.min(listing.boxed_rows() + SPARE_ROWS_MAX);
+    // The first spare row stays blank, to separate the listing from the sentence below it.
+    let listing_height = if height > listing.boxed_rows() { height - 1 } else { height };
+
+    listing.draw(frame, Rect { height: listing_height, ..area });
     paragraph(frame, skip_rows(area, height.into()), &next_step);
 }

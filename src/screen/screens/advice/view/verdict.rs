@@ -1,11 +1,11 @@
-//! The page after the last question: one verdict, the run that proves it, and the first actions.
+//! The page after the last question: one verdict, the run that proves it, and the first steps of the fix.
 //!
 //! ```text
 //!  Not safe: it can cause a duplicate …                      the verdict
 //!  Example: call 1: the response is lost.                    its assumptions, or the cause of the failure
 //!     Agent          In flight          Ledger               the run
 //!  Your client needs 4 changes:
-//!  - Pin the key: save it and the first …                    at most three actions
+//!  - Pin the key: save it and the first …                    at most three steps
 //!  Enter shows 1 more change.
 //! ```
 
@@ -17,7 +17,7 @@ use retryscope_core::internal::assumption::proviso;
 use retryscope_core::internal::recipe::fix::FixLine;
 use retryscope_core::model::number::counted;
 
-use super::{prompt, styled};
+use super::{draw_prompt, wrap_sentence};
 use crate::frame::annotations::Topic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
@@ -28,13 +28,16 @@ use crate::theme::Appearance;
 use crate::widgets::geometry::PHONE_BELOW;
 use crate::widgets::lines::{capped_u16, columns_in, paragraph};
 
-const ACTIONS_MAX: usize = 3;
-/// Later actions go to the next page, to leave the picture this many rows.
+const STEPS_MAX: usize = 3;
+const PROMPT_ROWS: usize = 1;
+/// The rows to reserve for the picture of the run. Steps that would take them go to the next page.
 const PICTURE_ROWS: usize = 8;
 /// A smaller picture is left out.
 const PICTURE_ROWS_MIN: u16 = 5;
-/// A picture needs no more rows, so the actions stay close to it.
+/// The limit keeps the steps close to the picture on a tall screen.
 const PICTURE_ROWS_MAX: u16 = 22;
+/// With at least this many spare rows, the picture gets a blank row above and below it.
+const SPARE_ROWS_FOR_GAPS: usize = 5;
 
 pub(super) fn draw(
     frame: &mut Frame<'_>,
@@ -45,41 +48,50 @@ pub(super) fn draw(
 ) {
     let appearance = input.appearance;
     let columns = columns_in(area);
-    let (headline, reasons) = verdict(advice, area.width < PHONE_BELOW);
-    let reasons = rows(appearance, &reasons, columns);
-    let changes: Vec<FixLine> =
+    let is_phone = area.width < PHONE_BELOW;
+    let (headline, reasons) = verdict(advice, is_phone);
+    let reasons = wrap_all(appearance, &reasons, columns);
+    let fix: Vec<FixLine> =
         advice.fix_outline().into_iter().filter(|line| !matches!(line, FixLine::Remark(_))).collect();
-    let actions = |count| rows(appearance, first_steps(&changes, count), columns);
+    let rows_with_steps =
+        |count| PICTURE_ROWS + wrap_all(appearance, first_steps(&fix, count), columns).len() + PROMPT_ROWS;
 
-    let needed = reasons.len() + PICTURE_ROWS + actions(ACTIONS_MAX).len() + 1;
-    let rest = chrome::headline(frame, area, appearance, &headline, needed);
-    let rest = paragraph(frame, rest, &reasons);
+    let below_headline =
+        chrome::headline(frame, area, appearance, &headline, reasons.len() + rows_with_steps(STEPS_MAX));
+    let below_reasons = paragraph(frame, below_headline, &reasons);
 
-    // List as many changes as leave room for the picture, but at least one.
-    let fits = |count: &usize| PICTURE_ROWS + actions(*count).len() < rest.height.into();
-    let count = (1..=ACTIONS_MAX).rev().find(fits).unwrap_or(1);
+    // List as many steps as leave space for the picture, but at least one.
+    let free_rows = usize::from(below_reasons.height);
+    let shown_steps = (1..=STEPS_MAX).rev().find(|count| rows_with_steps(*count) <= free_rows).unwrap_or(1);
+    let hidden_steps = fix.iter().filter(|line| is_step(line)).count().saturating_sub(shown_steps);
+    let steps = wrap_all(appearance, first_steps(&fix, shown_steps), columns);
+
     let control = input.control("Enter", "next page");
-    let next = match changes.iter().filter(|line| is_step(line)).count().saturating_sub(count) {
+    let prompt = match hidden_steps {
         0 => format!("{control} shows the details."),
         more => format!("{control} shows {}.", counted(more, "more change")),
     };
-    let rest = prompt(frame, rest, appearance, &next);
+    let above_prompt = draw_prompt(frame, below_reasons, appearance, &prompt);
 
-    let actions = actions(count);
-    let spacing = u16::from(usize::from(rest.height) > PICTURE_ROWS + actions.len() + 4);
-    let heights =
-        [Constraint::Length(0), Constraint::Max(PICTURE_ROWS_MAX), Constraint::Min(capped_u16(actions.len()))];
-    let [_, picture, below] = Layout::vertical(heights).spacing(spacing).areas(rest);
+    let [picture, steps_area] = picture_and_steps_areas(above_prompt, steps.len());
     let run = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
     if let Some(run) = run
         && picture.height >= PICTURE_ROWS_MIN
     {
         preview::draw_current(frame, picture, &Scene::whole(appearance, run));
     }
-    paragraph(frame, below, &actions);
+    paragraph(frame, steps_area, &steps);
 
     input.announce(Topic::Goal, &headline);
-    input.announce_lines(Topic::Result, reasons.iter().chain(&actions));
+    input.announce_lines(Topic::Result, reasons.iter().chain(&steps));
+}
+
+fn picture_and_steps_areas(area: Rect, step_rows: usize) -> [Rect; 2] {
+    let has_gaps = usize::from(area.height) >= PICTURE_ROWS + step_rows + SPARE_ROWS_FOR_GAPS;
+    // The empty first part makes the layout put a gap above the picture too.
+    let heights = [Constraint::Length(0), Constraint::Max(PICTURE_ROWS_MAX), Constraint::Min(capped_u16(step_rows))];
+    let [_, picture, steps] = Layout::vertical(heights).spacing(u16::from(has_gaps)).areas(area);
+    [picture, steps]
 }
 
 /// The headline, and the lines between it and the picture.
@@ -89,14 +101,15 @@ fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<FixLine>) {
         return (advice.objection(), example.into_iter().collect());
     }
 
-    let named = advice.assumptions().named;
+    let assumptions = advice.assumptions().named;
     let example = FixLine::Remark("In this run, the first response is lost.".to_owned());
     // A single assumption goes into the headline, except on a phone. Otherwise they are listed below it.
-    if named.len() <= usize::from(!is_phone) {
-        return (format!("Safe{}.", proviso(&named)), vec![example]);
+    let fits_in_headline = assumptions.is_empty() || (assumptions.len() == 1 && !is_phone);
+    if fits_in_headline {
+        return (format!("Safe{}.", proviso(&assumptions)), vec![example]);
     }
-    let conditions = named.iter().map(|assumption| FixLine::Step(assumption.sentence()));
-    let headline = if named.len() == 1 { "Safe, if this holds:" } else { "Safe, if all of these hold:" };
+    let conditions = assumptions.iter().map(|assumption| FixLine::Step(assumption.sentence()));
+    let headline = if assumptions.len() == 1 { "Safe, if this holds:" } else { "Safe, if all of these hold:" };
     (headline.to_owned(), conditions.chain([example]).collect())
 }
 
@@ -104,12 +117,15 @@ const fn is_step(line: &FixLine) -> bool {
     matches!(line, FixLine::Step(_))
 }
 
-/// The start of a fix, up to its step number `count`.
-fn first_steps(changes: &[FixLine], count: usize) -> &[FixLine] {
-    let steps = changes.iter().enumerate().filter(|(_, line)| is_step(line));
-    &changes[..steps.take(count).last().map_or(0, |(index, _)| index + 1)]
+/// The first `count` steps of a fix, with their headings.
+fn first_steps(fix: &[FixLine], count: usize) -> &[FixLine] {
+    let step_indices = (0..fix.len()).filter(|index| is_step(&fix[*index]));
+    match step_indices.take(count).last() {
+        Some(last) => &fix[..=last],
+        None => &[],
+    }
 }
 
-fn rows(appearance: Appearance, sentences: &[FixLine], columns: usize) -> Vec<Line<'static>> {
-    sentences.iter().flat_map(|sentence| styled(appearance, sentence, columns)).collect()
+fn wrap_all(appearance: Appearance, sentences: &[FixLine], columns: usize) -> Vec<Line<'static>> {
+    sentences.iter().flat_map(|sentence| wrap_sentence(appearance, sentence, columns)).collect()
 }

@@ -1,6 +1,9 @@
 //! The searches of the open challenge, which run in the background: for its par, and for the grade of a submission.
 //!
 //! A *submission* is a player's fix, or their claim that no faults can break the strategy.
+//!
+//! All players in a workshop share a cache, which has one *slot* for each distinct search. If two players submit the
+//! same fix, the first search locks the slot and fills it. The second waits for the lock, and takes that result.
 
 use std::sync::Arc;
 
@@ -8,14 +11,14 @@ use retryscope_core::challenge::Kind;
 use retryscope_core::internal::challenge::{ChallengeSpec, Monitor, Submission};
 use retryscope_core::internal::spec::RunSpec;
 
-use super::results::{Results, Slot};
+use super::results::{ResultCache, Slot};
 use crate::runs::task::{AnyTask as _, Spawner, Task};
 
 /// A cache of the searches' results, so that an equal challenge or submission is not searched again.
 #[derive(Debug, Default)]
-pub(crate) struct Grades {
-    pars: Results<ChallengeSpec, Option<usize>>,
-    submissions: Results<(ChallengeSpec, RunSpec), Submission>,
+pub(crate) struct GradeCache {
+    pars: ResultCache<ChallengeSpec, Option<usize>>,
+    submissions: ResultCache<(ChallengeSpec, RunSpec), Submission>,
 }
 
 #[derive(Debug, Default)]
@@ -23,7 +26,7 @@ pub(crate) struct Grading {
     /// `None` until the search has ended, and if it finds no solution.
     pub(crate) par: Option<usize>,
     par_search: Option<Search<Option<usize>>>,
-    submission: Option<Search<Submission>>,
+    submission_search: Option<Search<Submission>>,
 }
 
 /// A search that has ended.
@@ -34,43 +37,45 @@ pub(crate) enum Finished {
 
 impl Grading {
     /// Starts the search for the par, unless the challenge's file states it, or asks for a fix (`Kind::Mend`).
-    pub(super) fn of(challenge: &ChallengeSpec, grades: &Grades, spawner: &Spawner) -> Self {
+    pub(super) fn start(challenge: &ChallengeSpec, cache: &GradeCache, spawner: &Spawner) -> Self {
         let par = challenge.rules().par;
-        let needs_search = par.is_none() && challenge.challenge().kind != Kind::Mend;
-        let par_search = needs_search.then(|| {
-            Search::start(challenge, grades.pars.slot(challenge.clone()), spawner, ChallengeSpec::fewest_tricks)
-        });
-        Self { par, par_search, submission: None }
+        if par.is_some() || challenge.challenge().kind == Kind::Mend {
+            return Self { par, ..Self::default() };
+        }
+        let slot = cache.pars.slot(challenge.clone());
+        let search = Search::start(challenge, slot, spawner, ChallengeSpec::fewest_tricks);
+        Self { par_search: Some(search), ..Self::default() }
     }
 
-    pub(super) fn submit(&mut self, challenge: &ChallengeSpec, run: RunSpec, grades: &Grades, spawner: &Spawner) {
-        let slot = grades.submissions.slot((challenge.clone(), run.clone()));
-        self.submission = Some(Search::start(challenge, slot, spawner, move |challenge| challenge.judge_all(&run)));
+    pub(super) fn submit(&mut self, challenge: &ChallengeSpec, run: RunSpec, cache: &GradeCache, spawner: &Spawner) {
+        let slot = cache.submissions.slot((challenge.clone(), run.clone()));
+        self.submission_search =
+            Some(Search::start(challenge, slot, spawner, move |challenge| challenge.judge_all(&run)));
     }
 
     pub(crate) fn cancel_submission(&mut self) {
-        self.submission = None;
+        self.submission_search = None;
     }
 
     /// The number of runs so far, while a submission is being graded.
     pub(crate) fn runs(&self) -> Option<u64> {
-        Some(self.submission.as_ref()?.monitor.runs())
+        Some(self.submission_search.as_ref()?.monitor.runs())
     }
 
+    /// Whether the par is still to be delivered by [`Self::poll`].
     pub(crate) const fn awaits_par(&self) -> bool {
         self.par_search.is_some()
     }
 
     /// Like [`Self::awaits_par`], but false as soon as the search has ended, even if nobody has taken its result.
     pub(crate) fn is_searching_for_par(&mut self) -> bool {
-        self.par_search.as_mut().is_some_and(|search| {
-            search.task.poll();
-            search.task.is_running()
-        })
+        let Some(search) = &mut self.par_search else { return false };
+        search.task.poll();
+        search.task.is_running()
     }
 
     pub(crate) const fn is_running(&self) -> bool {
-        self.par_search.is_some() || self.submission.is_some()
+        self.par_search.is_some() || self.submission_search.is_some()
     }
 
     /// Blocks until both searches have ended.
@@ -78,7 +83,7 @@ impl Grading {
         if let Some(search) = &mut self.par_search {
             search.task.finish();
         }
-        if let Some(search) = &mut self.submission {
+        if let Some(search) = &mut self.submission_search {
             search.task.finish();
         }
     }
@@ -89,14 +94,15 @@ impl Grading {
             self.par = par;
             return Some(Finished::Par);
         }
-        Search::take_result(&mut self.submission).map(|submission| Finished::Submission(Box::new(submission)))
+        Search::take_result(&mut self.submission_search).map(|submission| Finished::Submission(Box::new(submission)))
     }
 }
 
-/// Dropping it cancels the search.
+/// One background search. Dropping it cancels the search.
 #[derive(Debug)]
 struct Search<T> {
     task: Task<T>,
+    /// Counts the simulated runs, and tells the search when it is cancelled.
     monitor: Arc<Monitor>,
 }
 
@@ -109,20 +115,21 @@ impl<T: Clone + Send + 'static> Search<T> {
         search: impl FnOnce(&ChallengeSpec) -> T + Send + 'static,
     ) -> Self {
         let monitor = Arc::new(Monitor::default());
-        if let Some(known) = slot.try_lock().and_then(|known| known.clone()) {
-            return Self { task: Task::done(known), monitor };
+        if let Some(cached) = slot.try_lock().and_then(|cached| cached.clone()) {
+            return Self { task: Task::done(cached), monitor };
         }
 
-        let watched = challenge.watched_by(Arc::clone(&monitor));
-        let own_monitor = Arc::clone(&monitor);
-        let mut task = Task::default();
+        let monitored_challenge = challenge.watched_by(Arc::clone(&monitor));
+        let worker_monitor = Arc::clone(&monitor);
         // Equal searches share a slot, so its address tells the spawner which jobs have the same result.
-        task.start_with(&spawner.about(Arc::as_ptr(&slot).addr()), None, move |publisher| {
-            let mut known = slot.lock();
-            let result = known.clone().unwrap_or_else(|| search(&watched));
+        let result_id = Arc::as_ptr(&slot).addr();
+        let mut task = Task::default();
+        task.start_with(&spawner.about(result_id), None, move |publisher| {
+            let mut cached = slot.lock();
+            let result = cached.clone().unwrap_or_else(|| search(&monitored_challenge));
             // A cancelled search has an incomplete result, which could pass a wrong fix.
-            if !own_monitor.is_cancelled() {
-                *known = Some(result.clone());
+            if !worker_monitor.is_cancelled() {
+                *cached = Some(result.clone());
                 publisher.publish(result, (1, 1));
             }
         });
@@ -132,7 +139,8 @@ impl<T: Clone + Send + 'static> Search<T> {
     /// Removes a search that has ended. It has no result if no thread could be started for it.
     fn take_result(search: &mut Option<Self>) -> Option<T> {
         search.as_mut()?.task.poll();
-        search.take_if(|search| search.task.is_over())?.task.latest.take()
+        let mut ended = search.take_if(|search| search.task.is_over())?;
+        ended.task.latest.take()
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-/// The number of results that are kept. The one that was asked for longest ago goes first.
+/// The number of results that are kept. The least recently used one is dropped first.
 const CAPACITY: usize = 256;
 
 /// The place of one result. A search holds its lock, so an equal search waits for the result instead of repeating the
@@ -13,15 +13,16 @@ const CAPACITY: usize = 256;
 pub(super) type Slot<T> = Arc<Mutex<Option<T>>>;
 
 #[derive(Debug)]
-pub(super) struct Results<K, T>(Mutex<VecDeque<(K, Slot<T>)>>);
+pub(super) struct ResultCache<K, T>(Mutex<VecDeque<(K, Slot<T>)>>);
 
-impl<K, T> Default for Results<K, T> {
+impl<K, T> Default for ResultCache<K, T> {
     fn default() -> Self {
         Self(Mutex::default())
     }
 }
 
-impl<K: PartialEq, T> Results<K, T> {
+impl<K: PartialEq, T> ResultCache<K, T> {
+    /// Finds or creates the slot for `key`, and moves it to the front as the most recently used.
     pub(super) fn slot(&self, key: K) -> Slot<T> {
         let mut entries = self.0.lock();
         let earlier = entries.iter().position(|(other, _)| *other == key).and_then(|index| entries.remove(index));
@@ -38,7 +39,7 @@ mod tests {
 
     #[test]
     fn a_result_stays_while_it_is_among_the_latest() {
-        let results = Results::default();
+        let results = ResultCache::default();
         for key in 0..=CAPACITY {
             *results.slot(key).lock() = Some(key);
             results.slot(0);

@@ -14,6 +14,7 @@ use ratatui::text::Line;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::width;
 
+use super::HEADLINE_PADDING;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::screens::challenges::audience::{Audience, Counts};
@@ -33,8 +34,10 @@ const COUNT_COLUMNS: usize = HEADINGS[0].len() + HEADINGS[1].len() + HEADINGS[2]
 const NUMBER_COLUMNS: usize = 3;
 /// Names are cut to this width to make room for the QR code.
 const NAME_COLUMNS_MIN: usize = 20;
-/// The selection's marker, and a column at each side of the table.
-const MARGIN_COLUMNS: usize = 3;
+/// The columns that a list keeps for the selection's marker and its right margin.
+const LIST_MARGIN_COLUMNS: usize = 2;
+/// The narrowest table, with one blank column between it and the QR code.
+const TABLE_COLUMNS_MIN: usize = NUMBER_COLUMNS + NAME_COLUMNS_MIN + COUNT_COLUMNS + LIST_MARGIN_COLUMNS + 1;
 
 pub(crate) fn draw(
     frame: &mut Frame<'_>,
@@ -48,31 +51,34 @@ pub(crate) fn draw(
     let body = geometry::centered_columns(body, COLUMNS_MAX);
     let address = &audience.address;
     let headlines = [format!("Play in your browser: {address}"), format!("Play at {address}"), address.clone()];
-    let headline = best_fit(appearance, &headlines, columns_in(body) - 2);
-    let reach = wrapped(appearance, StyleRole::Text, audience.reach, columns_in(body));
+    let headline = best_fit(appearance, &headlines, columns_in(body) - HEADLINE_PADDING);
+    let who_can_join = wrapped(appearance, StyleRole::Text, audience.reach, columns_in(body));
     let table_rows = challenges.each().len() + 1;
 
-    // The largest code that fits beside the table, with a row for the headline.
-    let table_columns_min = NUMBER_COLUMNS + NAME_COLUMNS_MIN + COUNT_COLUMNS + MARGIN_COLUMNS;
-    let fits = |code: &Vec<Line<'_>>| {
-        code[0].width() + table_columns_min <= columns_in(body) && code.len() + reach.len() < body.height.into()
+    // Take the largest QR code that fits beside the table, and leaves a row for the headline. It is empty if none fits.
+    let fits = |qr: &Vec<Line<'_>>| {
+        qr[0].width() + TABLE_COLUMNS_MIN <= columns_in(body) && qr.len() + who_can_join.len() < body.height.into()
     };
-    let code = qr_code::sizes(appearance, address).into_iter().find(fits).unwrap_or_default();
-    let rest = chrome::headline(frame, body, appearance, &headline, code.len().max(table_rows) + reach.len());
-    let [table, corner] = split(rest, rest.width - code.first().map_or(0, |row| capped_u16(row.width() + 1)));
-    write_all(frame, corner, &code);
+    let qr_lines = qr_code::sizes(appearance, address).into_iter().find(fits).unwrap_or_default();
+    let qr_columns_with_margin = qr_lines.first().map_or(0, |row| capped_u16(row.width() + 1));
 
-    let height = rest.height.saturating_sub(capped_u16(reach.len()));
-    draw_table(frame, Rect { height, width: table.width.saturating_sub(1), ..table }, appearance, challenges, audience);
-    paragraph(frame, skip_rows(rest, height.into()), &reach);
+    let rows_needed = qr_lines.len().max(table_rows) + who_can_join.len();
+    let below_headline = chrome::headline(frame, body, appearance, &headline, rows_needed);
+    let [left, qr_area] = split(below_headline, below_headline.width - qr_columns_with_margin);
+    write_all(frame, qr_area, &qr_lines);
+
+    let table_height = below_headline.height.saturating_sub(capped_u16(who_can_join.len()));
+    let table_area = Rect { height: table_height, width: left.width.saturating_sub(1), ..left };
+    draw_table(frame, table_area, appearance, challenges, audience);
+    paragraph(frame, skip_rows(below_headline, table_height.into()), &who_can_join);
 }
 
 fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challenges: &Challenges, audience: &Audience) {
     let names: Vec<&str> = challenges.each().map(|(challenge, _)| challenge.name.as_str()).collect();
-    let room = usize::from(area.width).saturating_sub(2 + COUNT_COLUMNS);
+    let free_columns = usize::from(area.width).saturating_sub(LIST_MARGIN_COLUMNS + COUNT_COLUMNS);
     let longest = names.iter().map(|name| width(name)).max().unwrap_or(0);
-    let counts_column = room.min(NUMBER_COLUMNS + longest);
-    let [area, _] = split(area, capped_u16(counts_column + COUNT_COLUMNS + 2));
+    let counts_column = free_columns.min(NUMBER_COLUMNS + longest);
+    let [area, _] = split(area, capped_u16(counts_column + COUNT_COLUMNS + LIST_MARGIN_COLUMNS));
     let heading = LineBuilder::new(appearance).pad_to(counts_column).text(StyleRole::Title, HEADINGS.concat());
     write(frame, indented(area), &heading.line());
 
@@ -84,7 +90,8 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
             .pad_to(counts_column);
         let cells = [(playing, StyleRole::Title), (solved, StyleRole::Good), (at_par, StyleRole::Good)];
         for ((count, role), heading) in cells.into_iter().zip(HEADINGS) {
-            line = line.text(if count == 0 { StyleRole::Dim } else { role }, format!("{count:>0$}", heading.len()));
+            let role = if count == 0 { StyleRole::Dim } else { role };
+            line = line.text(role, format!("{count:>width$}", width = heading.len()));
         }
         line
     };
@@ -94,8 +101,9 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
         list::draw(frame, rows, appearance, (challenges.choice, names.len()), |index, _| row(index));
         return;
     }
-    // Blank rows help the back of the room to follow a line.
+    // Double spacing is easier to read from a distance. Each challenge is then drawn as a list of one row.
     for (index, area) in (0..names.len()).zip(rows.rows().skip(1).step_by(2)) {
-        list::draw_optional(frame, area, appearance, ((index == challenges.choice).then_some(0), 1), |_, _| row(index));
+        let selection = (index == challenges.choice).then_some(0);
+        list::draw_optional(frame, area, appearance, (selection, 1), |_, _| row(index));
     }
 }

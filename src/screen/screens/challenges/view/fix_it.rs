@@ -1,4 +1,4 @@
-//! A fix-it challenge: the task, its settings, and the run that they lead to.
+//! A fix-it challenge, in which the player repairs a strategy: the goal, the settings, and the run that they lead to.
 //!
 //! ```text
 //! ─ 4 Fix a reworded retry ─────────────────────────────────────────────────
@@ -17,7 +17,7 @@ use ratatui::text::Line;
 use retryscope_core::model::text::width;
 
 use super::open::ChallengeInput;
-use super::{result, setting_rows};
+use super::{messages, result, setting_rows};
 use crate::explain::code::CodeView;
 use crate::explain::wording;
 use crate::frame::annotations::Topic;
@@ -25,7 +25,6 @@ use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
 use crate::screens::challenges::settings::Setting;
 use crate::screens::challenges::state::OpenChallenge;
-use crate::screens::challenges::view as challenges;
 use crate::screens::game::view::{ROOMY_FROM, content};
 use crate::stage::preview;
 use crate::stage::scene::Scene;
@@ -39,19 +38,19 @@ const WIDE: u16 = 116;
 /// The code keeps this height whatever its length, so that the stage stays in place.
 const CODE_ROWS: u16 = 11;
 /// The code is shown only if this many rows remain for the stage and its heading.
-const RUN_ROWS: u16 = 17;
+const RUN_ROWS_WITH_CODE: u16 = 17;
 /// The list of settings shrinks to leave this many rows for the stage and its heading. In a seat it shrinks sooner,
 /// because the browser also shows the settings as buttons.
 const RUN_ROWS_MIN: u16 = 8;
-const SEAT_RUN_ROWS_MIN: u16 = RUN_ROWS;
+const SEAT_RUN_ROWS_MIN: u16 = RUN_ROWS_WITH_CODE;
 /// The sentence that explains a value is dropped if it would leave fewer rows than this for the run and its status.
-const RUN_ROWS_WITH_STATUS: u16 = 10;
+const RUN_ROWS_WITH_EXPLANATION: u16 = 10;
 const MESSAGE_ROWS_MAX: usize = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
     let Some((challenge, open)) = input.challenges.opened() else { return };
     let view = input.view;
-    let title = challenges::title(input.challenges);
+    let title = messages::title(input.challenges);
     let status = if area.width < PHONE_BELOW { String::new() } else { titles::status(view, area.width) };
     let body = content(chrome::page(frame, area, view, &title, &status));
     view.announce(Topic::Goal, &format!("{title}. {}", challenge.ask));
@@ -62,30 +61,46 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         return result::win(input, grade).draw(frame, body, view, &scene);
     }
 
-    let rest = chrome::headline(frame, body, view.appearance, &challenge.ask, ROOMY_FROM.into());
-    let run = if rest.width >= WIDE && rest.height >= CODE_ROWS + RUN_ROWS {
-        let [form, code] = Layout::horizontal([Fill(1), Length(code::GENERATED_COLUMNS)]).areas(rest);
-        draw_form(frame, form, input, open);
-        draw_code(frame, code, &scene);
-        skip_rows(rest, CODE_ROWS.into())
-    } else {
-        let rest = draw_form(frame, rest, input, open);
-        let has_code = rest.height >= CODE_ROWS + RUN_ROWS;
-        if has_code {
-            draw_code(frame, indented(rest), &scene);
-        }
-        skip_rows(rest, if has_code { CODE_ROWS.into() } else { 0 })
-    };
+    let below_goal = chrome::headline(frame, body, view.appearance, &challenge.ask, ROOMY_FROM.into());
+    let run_area = draw_form_and_code(frame, below_goal, input, open, &scene);
 
-    // `point` is the height that the stage needs to show the outcome, such as both charges. If the heading would take
-    // one of those rows, drop it, provided that a verdict describes the run too, or a phone would cut it anyway.
+    // The heading gives its row to the stage if the outcome would not fit otherwise. That is allowed only if a grade
+    // describes the run too, or if a phone would cut the heading anyway.
     let is_heading_optional = open.judged.is_some() || area.width < PHONE_BELOW;
-    if is_heading_optional && run.height <= preview::heights(&Scene::whole(view.appearance, scene.trace)).point {
-        return preview::draw_current(frame, run, &scene);
+    if is_heading_optional && run_area.height <= rows_to_show_outcome(&scene) {
+        return preview::draw_current(frame, run_area, &scene);
     }
-    let [heading, stage] = Layout::vertical([Length(1), Fill(1)]).areas(run);
+    let [heading, stage] = Layout::vertical([Length(1), Fill(1)]).areas(run_area);
     draw_heading(frame, heading, input, open);
     preview::draw_current(frame, stage, &scene);
+}
+
+/// Draws the settings and, if the run keeps enough rows, the code beside or below them. Returns the area for the run.
+fn draw_form_and_code(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    input: &ChallengeInput<'_>,
+    open: &OpenChallenge,
+    scene: &Scene<'_>,
+) -> Rect {
+    if area.width >= WIDE && area.height >= CODE_ROWS + RUN_ROWS_WITH_CODE {
+        let [form, code] = Layout::horizontal([Fill(1), Length(code::GENERATED_COLUMNS)]).areas(area);
+        draw_form(frame, form, input, open);
+        draw_code(frame, code, scene);
+        return skip_rows(area, CODE_ROWS.into());
+    }
+
+    let below_form = draw_form(frame, area, input, open);
+    if below_form.height < CODE_ROWS + RUN_ROWS_WITH_CODE {
+        return below_form;
+    }
+    draw_code(frame, indented(below_form), scene);
+    skip_rows(below_form, CODE_ROWS.into())
+}
+
+/// The height that the stage needs to show the outcome of the finished run, such as both charges of a duplicate.
+fn rows_to_show_outcome(scene: &Scene<'_>) -> u16 {
+    preview::heights(&Scene::whole(scene.appearance, scene.trace)).point
 }
 
 /// The run as far as it has played. It is spaced like the finished run, so that its rows do not move meanwhile.
@@ -106,36 +121,40 @@ fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
 /// Draws the settings and the message below them. Returns the remaining area.
 fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) -> Rect {
     let appearance = input.view.appearance;
-    let settings = capped_u16(Setting::offered_by(input.challenges.chosen_spec()).len());
-    let room = area.height.saturating_sub(if input.view.is_seat() { SEAT_RUN_ROWS_MIN } else { RUN_ROWS_MIN });
+    let setting_count = capped_u16(Setting::offered_by(input.challenges.chosen_spec()).len());
+    let run_rows_min = if input.view.is_seat() { SEAT_RUN_ROWS_MIN } else { RUN_ROWS_MIN };
+    let form_rows_max = area.height.saturating_sub(run_rows_min);
 
     let notice = notice(input, open);
-    let is_notice = notice.is_some();
+    let is_message_optional = notice.is_none() && !input.view.is_seat();
     let (role, text) = notice.unwrap_or_else(|| (StyleRole::Text, explanation(input)));
     let mut message: Vec<Line<'_>> =
         styled(appearance, role, wrap_to_rows(appearance, &text, columns_in(area), MESSAGE_ROWS_MAX)).collect();
-    if !is_notice && !input.view.is_seat() && settings + capped_u16(message.len()) + RUN_ROWS_WITH_STATUS > area.height
-    {
+    let crowds_out_run = setting_count + capped_u16(message.len()) + RUN_ROWS_WITH_EXPLANATION > area.height;
+    if is_message_optional && crowds_out_run {
         message.clear();
     }
 
     let message_rows = capped_u16(message.len());
-    let rows = [Length(room.saturating_sub(message_rows).clamp(1, settings)), Length(message_rows), Fill(1)];
+    let list_rows = form_rows_max.saturating_sub(message_rows).clamp(1, setting_count);
+    let rows = [Length(list_rows), Length(message_rows), Fill(1)];
     let gap = u16::from(area.height >= ROOMY_FROM);
-    let [list, message_area, rest] = Layout::vertical(rows).spacing(gap).areas(area);
+    let [list, message_area, below_form] = Layout::vertical(rows).spacing(gap).areas(area);
     setting_rows::draw(frame, list, input);
     paragraph(frame, message_area, &message);
-    challenges::announce_status(input, open, &text);
-    rest
+    messages::announce_status(input.view, open, &text);
+    below_form
 }
 
 /// An error, the verdict on a submission, its progress, or a hint.
 fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole, String)> {
-    let problem = input.edit.refused.clone().or_else(|| Some(result::rejection(input, open.judged.as_ref()?)));
-    problem
-        .map(|problem| (StyleRole::Lost, problem))
-        .or_else(|| challenges::grading(input))
-        .or_else(|| challenges::hint(input.challenges.chosen(), open))
+    if let Some(error) = &input.edit.refused {
+        return Some((StyleRole::Lost, error.clone()));
+    }
+    if let Some(grade) = &open.judged {
+        return Some((StyleRole::Lost, result::rejection(input, grade)));
+    }
+    messages::grading_progress(input.view, input.challenges).or_else(|| messages::hint(input.challenges.chosen(), open))
 }
 
 /// The meaning of the selected value.
@@ -145,30 +164,26 @@ fn explanation(input: &ChallengeInput<'_>) -> String {
     run.plain().task.effect().reword(value.explanation())
 }
 
-/// Names the run. One right run is not yet a solution, so the heading also says how to submit, if there is room.
+/// Names the run. A fix that survives this run may fail others, so the heading also says how to test it, if that fits.
 fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) {
     /// The rule and the spaces around the two texts.
     const RULE_COLUMNS: usize = 7;
-    let title = format!("This run: {}", events(input));
+    let title = format!("This run: {}", describe_run(input));
     let submit = format!("{} tests your fix", input.view.control("Enter", "submit"));
     let has_room = width(&title) + submit.len() + RULE_COLUMNS <= row.width.into();
-    chrome::bar(
-        frame,
-        row,
-        input.view.appearance,
-        &title,
-        if has_room && open.judged.is_none() { &submit } else { "" },
-    );
+    let prompt = if has_room && open.judged.is_none() { &submit } else { "" };
+    chrome::bar(frame, row, input.view.appearance, &title, prompt);
 }
 
-/// The faults of the run on screen, after the circumstances in which a submitted fix failed.
-fn events(input: &ChallengeInput<'_>) -> String {
+/// What happens to the run on screen: any circumstances that the grader added to break the fix, and then its faults.
+fn describe_run(input: &ChallengeInput<'_>) -> String {
     if let Some(failure) = &input.challenges.failure {
         return failure.describe();
     }
     let scenario = input.view.trace().scenario();
     let chosen = input.challenges.chosen_spec().rules().chosen_in(input.view.spec());
     let mut clauses: Vec<String> = chosen.map(|circumstance| circumstance.describe(&scenario.task)).collect();
+    // An empty list of faults is mentioned only if there is nothing else to say.
     if clauses.is_empty() || !scenario.fault.plan.is_empty() {
         clauses.push(wording::faults(&scenario.fault.plan));
     }

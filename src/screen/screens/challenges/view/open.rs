@@ -1,4 +1,11 @@
-//! An open challenge: a game, a fix, or the editor's fields with the status and the resulting run.
+//! An open challenge. A game and a fix have their own views. This file chooses the view, and draws the third one: the
+//! *field editor*, in which the player changes the fields of the run directly.
+//!
+//! ```text
+//!  the goal
+//!  the fields                           the resulting run (below the panel on a narrow screen)
+//!  the panel: status and guidance
+//! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -6,7 +13,7 @@ use ratatui::text::Line;
 use retryscope_core::challenge::{Challenge, Kind, facts};
 use retryscope_core::model::strategy::KeyPolicy;
 
-use super::{announce_status, fix_it, given, grading, hint, status, task, title};
+use super::{fix_it, messages};
 use crate::explain::wording;
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
@@ -24,6 +31,8 @@ use crate::widgets::lines::{capped_u16, columns_in, styled, wrap, wrap_to_rows};
 const PANEL_ROWS: u16 = 5;
 /// The most rows for the *target*: the ledger and reports that a diagnosis challenge asks the player to reproduce.
 const TARGET_ROWS: usize = 3;
+/// The run's share of the rows on a narrow screen.
+const STAGE_PERCENT: u16 = 50;
 
 pub(crate) struct ChallengeInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
@@ -39,11 +48,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         let input = GameInput {
             view,
             state,
-            title: title(challenges),
+            title: messages::title(challenges),
             par: challenges.grading.par,
             grade: open.judged.as_ref(),
-            target: given(challenges.chosen_spec()),
-            notice: grading(input).or_else(|| hint(challenge, open)),
+            target: messages::target(challenges.chosen_spec()),
+            notice: messages::grading_progress(view, challenges).or_else(|| messages::hint(challenge, open)),
         };
         return game::draw(frame, area, &input);
     }
@@ -52,10 +61,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     }
 
     view.announce(Topic::Goal, &challenge.ask);
-    let progress = format!("{}{}", progress(input), titles::playback(view));
-    let body = chrome::page(frame, area, view, &title(challenges), &progress);
+    let title_status = format!("{}{}", change_count(input), titles::playback(view));
+    let body = chrome::page(frame, area, view, &messages::title(challenges), &title_status);
     let body = chrome::headline(frame, body, view.appearance, &challenge.ask, editor::ROWS_MIN - 1);
-    let [list, stage] = editor::list_and_stage(body, 50);
+
+    let [list, stage] = editor::list_and_stage(body, STAGE_PERCENT);
     let field_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(field_rows), Constraint::Fill(1)]).areas(list);
     editor::draw_fields(frame, fields, view.appearance, edit, in_lesson_words);
@@ -64,7 +74,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 }
 
 /// The moves that the player has used or, in a fix, the number of edits. Two spaces follow it.
-fn progress(input: &ChallengeInput<'_>) -> String {
+fn change_count(input: &ChallengeInput<'_>) -> String {
     let challenge = input.challenges.chosen_spec();
     if challenge.challenge().kind == Kind::Mend {
         return editor::edit_count(input.edit);
@@ -102,24 +112,25 @@ fn draw_panel(
     }
 
     let columns = columns_in(area);
-    let (role, task) = grading(input).unwrap_or_else(|| task(input, challenge, open));
-    announce_status(input, open, &task);
-    let lines = match given(input.challenges.chosen_spec()) {
+    let (role, guidance) = messages::grading_progress(input.view, input.challenges)
+        .unwrap_or_else(|| messages::guidance(input.view, challenge, open));
+    messages::announce_status(input.view, open, &guidance);
+    let lines = match messages::target(input.challenges.chosen_spec()) {
         Some(target) => {
-            let rows = usize::from(area.height).saturating_sub(wrap(&task, columns).len());
+            let rows = usize::from(area.height).saturating_sub(wrap(&guidance, columns).len());
             target_and_facts(input.view, &target, columns, rows)
         }
-        None => vec![status(input, open, columns)],
+        None => vec![messages::status_line(input.view, challenge, open, columns)],
     };
-    editor::draw_panel(frame, area, appearance, lines, (role, &task));
+    editor::draw_panel(frame, area, appearance, lines, (role, &guidance));
 }
 
-/// The facts that the player must reproduce, which get their rows first, and those of the player's run.
+/// The target, and below it the ledger and reports of the player's run. If rows are short, the latter are cut first.
 fn target_and_facts(view: &ViewInput<'_>, target: &str, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let appearance = view.appearance;
     let facts: Vec<String> = facts(view.trace()).iter().map(ToString::to_string).collect();
     let target = wrap_to_rows(appearance, target, columns, TARGET_ROWS);
-    let left = rows.saturating_sub(target.len()).max(1);
-    let yours = wrap_to_rows(appearance, &format!("Yours:  {}.", facts.join(", ")), columns, left);
+    let remaining_rows = rows.saturating_sub(target.len()).max(1);
+    let yours = wrap_to_rows(appearance, &format!("Yours:  {}.", facts.join(", ")), columns, remaining_rows);
     styled(appearance, StyleRole::Title, target).chain(styled(appearance, StyleRole::Dim, yours)).collect()
 }

@@ -9,15 +9,20 @@ use crate::explain::causes::History;
 use crate::screens::game::buttons;
 use crate::screens::game::view::win::{Note, Weight, Win};
 
-/// The banner and notes for an accepted fix. `grade.told` is the grader's feedback, and a note's `Weight` decides which
-/// notes are dropped first on a small screen.
+/// The banner and notes for an accepted fix. On a small screen, a note with the weight `Aside` is dropped first, and
+/// then one with `Main`. The other notes here are always shown.
 pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
     let challenge = input.challenges.chosen_spec();
-    let note = |heading, weight, text| Note { heading, text, weight };
-    let limits = note("Scope", Weight::Evidence, format!("Not tested: {}.", challenge.untested(input.edit.spec())));
+    let feedback = grade.told.clone();
+    let scope = format!("Not tested: {}.", challenge.untested(input.edit.spec()));
     let buttons = buttons::after_fix();
+
     if !grade.at_par {
-        let notes = vec![note("Tests", Weight::Shortfall, grade.told.clone()), Note { weight: Weight::Main, ..limits }];
+        let notes = vec![
+            Note { heading: "Tests", text: feedback, weight: Weight::Shortfall },
+            Note { heading: "Scope", text: scope, weight: Weight::Main },
+        ];
+        // An accepted fix can still fail a run beyond the challenge's rules. The stage then shows that run.
         let is_flawed = !input.view.trace().worst().is_honest();
         let verdict = if is_flawed {
             "Solved, but there is a better fix: yours fails the run below."
@@ -28,13 +33,14 @@ pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
     }
 
     let notes = vec![
-        note("Tests", Weight::Evidence, grade.told.clone()),
-        limits,
-        note("Code", Weight::Aside, format!("For real code, run {}.", recipe::COMMAND)),
+        Note { heading: "Tests", text: feedback, weight: Weight::Evidence },
+        Note { heading: "Scope", text: scope, weight: Weight::Evidence },
+        Note { heading: "Code", text: format!("For real code, run {}.", recipe::COMMAND), weight: Weight::Aside },
     ];
     Win { verdict: "Solved!".to_owned(), is_flawed: false, moral: challenge.moral(), notes, buttons }
 }
 
+/// Why a fix was not accepted. If the grade has a counterexample, that is the run on screen.
 pub(super) fn rejection(input: &ChallengeInput<'_>, grade: &Grade) -> String {
     if grade.counterexample.is_some() {
         format!("Not solved. {} Try another setting.", cause(input))
@@ -48,10 +54,8 @@ fn cause(input: &ChallengeInput<'_>) -> String {
     let trace = input.view.trace();
     let world = Snapshot::at(trace, trace.end());
     let cause = History { trace, world: &world }.explain();
-    let mut sentences = [cause.headline, cause.detail];
-    // The player of a fix cannot change the fault, so the reason why the key did not help comes first.
-    if world.is_duplicate() {
-        sentences.reverse();
-    }
+    // For a duplicate, the detail says why the key did not help. It comes first, because the player can change the key
+    // but cannot change the fault.
+    let sentences = if world.is_duplicate() { [cause.detail, cause.headline] } else { [cause.headline, cause.detail] };
     sentences.join(" ").trim().to_owned()
 }

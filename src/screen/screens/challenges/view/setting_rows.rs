@@ -1,4 +1,9 @@
-//! The settings of a fix, one in each row.
+//! The settings with which the player repairs a strategy, one in each row. The current value is in brackets.
+//!
+//! ```text
+//! ▸Attempts          1 [2] 3         If all values fit, a click on a value selects it.
+//! ▸Attempts         [2] 2 of 3       Otherwise, a click on the row selects the next value.
+//! ```
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -13,6 +18,8 @@ use crate::widgets::lines::{LineBuilder, capped_u16, write};
 use crate::widgets::list;
 
 const VALUE_COLUMN: usize = 18;
+/// The brackets or spaces around a label.
+const LABEL_PADDING: usize = 2;
 
 /// Draws as many settings around the selected one as fit.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
@@ -24,37 +31,47 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 
 /// Draws a setting with all its values, or with only the current one if they do not fit.
 fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, row: usize, setting: Setting) {
-    let columns = usize::from(area.width);
     let appearance = input.view.appearance;
     let is_selected = setting == input.challenges.fix_it_setting();
     let current = setting.value_in(input.challenges.chosen_spec(), input.edit.spec());
     let values = setting.values(input.challenges.chosen_spec(), input.edit.spec());
-    let fits_with = |label: fn(Value) -> String| {
-        VALUE_COLUMN + values.iter().map(|value| label(*value).len() + 2).sum::<usize>() <= columns
-    };
-    let fits = fits_with(Value::short_label);
-    let label = if fits && !fits_with(Value::label) { Value::short_label } else { Value::label };
+    let current_style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Key) };
+
     let mut line =
         LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, setting.name()).pad_to(VALUE_COLUMN);
-    for (index, value) in values.iter().enumerate() {
-        let [_, start] = split(area, capped_u16(line.width()));
-        if fits {
-            let [place, _] = split(start, capped_u16(label(*value).len() + 2));
-            input.view.add_target(place, Action::Value { row, index });
+    if let Some(labels) = labels_that_fit(&values, area.width.into()) {
+        for (index, label) in labels.iter().enumerate() {
+            let [_, free_area] = split(area, capped_u16(line.width()));
+            let [label_area, _] = split(free_area, capped_u16(label.len() + LABEL_PADDING));
+            input.view.add_target(label_area, Action::Value { row, index });
+            line = if values[index] == current {
+                line.styled_text(format!("[{label}]"), current_style)
+            } else {
+                line.text(StyleRole::Text, format!(" {label} "))
+            };
         }
-        if *value == current {
-            let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Key) };
-            let position = if fits { String::new() } else { format!(" {} of {}", index + 1, values.len()) };
-            line = line.styled_text(format!("[{}]", label(*value)), style).text(StyleRole::Dim, position);
-        } else if fits {
-            line = line.text(StyleRole::Text, format!(" {} ", label(*value)));
-        }
-    }
-    if !fits {
+    } else {
         input.view.add_target(area, Action::NextValue(row));
+        if let Some(index) = values.iter().position(|value| *value == current) {
+            let position = format!(" {} of {}", index + 1, values.len());
+            line = line.styled_text(format!("[{}]", current.label()), current_style).text(StyleRole::Dim, position);
+        }
     }
+
     if is_selected {
         input.view.announce(Topic::Prompt, &format!("{}: {}.", setting.name(), current.label()));
     }
     write(frame, area, &line.line());
+}
+
+/// The full labels of all values if they fit in a row of `columns`, or else the short labels if those fit.
+fn labels_that_fit(values: &[Value], columns: usize) -> Option<Vec<String>> {
+    for label_of in [Value::label, Value::short_label] {
+        let labels: Vec<String> = values.iter().copied().map(label_of).collect();
+        let width: usize = labels.iter().map(|label| label.len() + LABEL_PADDING).sum();
+        if VALUE_COLUMN + width <= columns {
+            return Some(labels);
+        }
+    }
+    None
 }

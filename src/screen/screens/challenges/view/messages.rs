@@ -1,0 +1,100 @@
+//! The texts around an open challenge: its title, its target, hints, and feedback on the player's solution.
+//!
+//! The player must `Break` a strategy with faults, `Mend` (fix) one, or `Read` a given ledger and reproduce it.
+//! `OpenChallenge::judged` is the grade of the latest solution, and a grade's `told` is its feedback for the player.
+
+use ratatui::text::Line;
+use retryscope_core::challenge::{Challenge, Kind, facts};
+use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::model::number::thousands;
+
+use crate::frame::annotations::Topic;
+use crate::frame::input::ViewInput;
+use crate::screens::challenges::state::{Challenges, OpenChallenge};
+use crate::theme::{Glyph, StyleRole};
+use crate::widgets::lines::LineBuilder;
+use crate::widgets::outcome::charged;
+
+/// The number and the name of the open challenge.
+pub(super) fn title(challenges: &Challenges) -> String {
+    format!("{} {}", challenges.choice + 1, challenges.chosen().name)
+}
+
+/// The ledger and reports that a `read` challenge asks the player to reproduce.
+pub(super) fn target(spec: &ChallengeSpec) -> Option<String> {
+    if spec.challenge().kind != Kind::Read {
+        return None;
+    }
+    let target_run = spec.truth()?;
+    let facts: Vec<String> = facts(&target_run).iter().map(ToString::to_string).collect();
+    Some(format!("Target: {}.", facts.join(", ")))
+}
+
+/// Says whether the challenge is solved. The run's usual verdict would mislead here, because it shows a duplicate as a
+/// failure, and causing a duplicate may be the player's goal.
+pub(super) fn status_line(
+    view: &ViewInput<'_>,
+    challenge: &Challenge,
+    open: &OpenChallenge,
+    columns: usize,
+) -> Line<'static> {
+    let is_fix = challenge.kind == Kind::Mend;
+    let line = LineBuilder::new(view.appearance);
+    let line = if open.is_solved() {
+        line.glyph(StyleRole::Good, Glyph::Done).text(StyleRole::Good, " Solved!")
+    } else if open.judged.is_none() && is_fix {
+        line.text(StyleRole::Late, "Not submitted yet.")
+    } else {
+        line.text(StyleRole::Late, "Not solved yet.")
+    };
+
+    line.cut(StyleRole::Text, &format!(" This run: {}.", charged(view.trace())), columns).line()
+}
+
+/// Passes the status on to a screen reader.
+pub(super) fn announce_status(view: &ViewInput<'_>, open: &OpenChallenge, status: &str) {
+    view.announce(if open.judged.is_some() { Topic::Result } else { Topic::Prompt }, status);
+}
+
+/// The progress of a submission that is being graded.
+pub(super) fn grading_progress(view: &ViewInput<'_>, challenges: &Challenges) -> Option<(StyleRole, String)> {
+    let runs = thousands(challenges.grading.runs()?);
+    // A *seat* is a participant's browser, which has buttons instead of keys.
+    let stop = if view.is_seat() { "" } else { " Esc stops." };
+    Some((StyleRole::Late, format!("Trying every combination: {runs} simulations so far.{stop}")))
+}
+
+/// The hint that the player has asked for, if any.
+pub(super) fn hint(challenge: &Challenge, open: &OpenChallenge) -> Option<(StyleRole, String)> {
+    // `open.hints` counts from 1, and is 0 while no hint is shown.
+    let hint = challenge.hints.get(open.hints.checked_sub(1)?)?;
+    Some((StyleRole::Honest, format!("Hint {} of {}: {hint}", open.hints, challenge.hints.len())))
+}
+
+/// The feedback on the latest solution, or else the current hint, or else the keys that help.
+pub(super) fn guidance(view: &ViewInput<'_>, challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, String) {
+    let Some(grade) = &open.judged else {
+        return hint(challenge, open).unwrap_or_else(|| (StyleRole::Text, key_instructions(view, challenge)));
+    };
+    if !open.is_solved() {
+        return (StyleRole::Late, grade.told.clone());
+    }
+
+    // A `Read` challenge shows its target in place of the status line, so nothing else would say "Solved!".
+    let status = if challenge.kind == Kind::Read { "Solved! " } else { "" };
+    let back = if view.is_seat() { "" } else { " Esc returns to the list." };
+    (StyleRole::Good, format!("{status}{}{back}", grade.told))
+}
+
+fn key_instructions(view: &ViewInput<'_>, challenge: &Challenge) -> String {
+    let submit = view.control("=", "submit");
+    let mut sentences = match challenge.kind {
+        Kind::Break => vec![format!("Press {submit} if you think it is impossible.")],
+        Kind::Mend => vec![format!("Press {submit} to submit your fix.")],
+        Kind::Read => Vec::new(),
+    };
+    if !challenge.hints.is_empty() {
+        sentences.push(format!("Press {} for a hint.", view.control("!", "hint")));
+    }
+    sentences.join(" ")
+}
