@@ -2,6 +2,9 @@
 //!
 //! Only this module and its folder touch the terminal, files, threads and the wall clock. `clippy.toml` bans them
 //! elsewhere.
+//!
+//! At start-up, *queries* ask the terminal whether its background is light, whether it is limited to ASCII, and whether
+//! it can draw a line in double size. The replies arrive later as input, and the event loop passes them on.
 
 mod double_lines;
 pub(crate) mod findings;
@@ -40,28 +43,6 @@ pub(crate) fn threads() -> Spawner {
     Spawner::new(|job| _ = thread::Builder::new().name("search".to_owned()).spawn(|| job.run()))
 }
 
-/// Further methods of a program. [`Program`] is published API, and cannot gain them.
-pub(crate) struct Extensions<P> {
-    /// The lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
-    page: fn(&P) -> Option<Page>,
-    /// Replaces [`Program::key`]. It also gets the time since the previous key, if that was the same one.
-    key: fn(&mut P, KeyEvent, Option<Duration>) -> ControlFlow,
-    /// Called once the terminal has shown that it can draw a line in double size.
-    enable_double_lines: fn(&mut P),
-    /// Replaces [`Program::draw`]. Returns the upper one of two rows that form a line in double size.
-    draw: fn(&P, &mut Frame<'_>) -> Option<u16>,
-}
-
-impl<P: Program> Extensions<P> {
-    pub(crate) fn none() -> Self {
-        let draw = |program: &P, frame: &mut Frame<'_>| {
-            program.draw(frame);
-            None
-        };
-        Self { page: |_| None, key: |program, key, _| program.key(key), enable_double_lines: |_| {}, draw }
-    }
-}
-
 /// A full-screen program driven by [`run`].
 pub trait Program {
     /// Renders the current state. Not called while the terminal has zero size.
@@ -96,6 +77,29 @@ pub trait Program {
     fn wake(&self) -> Option<Duration>;
 }
 
+/// Further methods of a program. [`Program`] is published API, and cannot gain them.
+pub(crate) struct Extensions<P> {
+    /// The lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
+    page: fn(&P) -> Option<Page>,
+    /// Replaces [`Program::key`]. It also gets the time since the previous key, if that was the same one.
+    key: fn(&mut P, KeyEvent, Option<Duration>) -> ControlFlow,
+    /// Called once the terminal has shown that it can draw a line in double size.
+    enable_double_lines: fn(&mut P),
+    /// Replaces [`Program::draw`]. Returns the upper one of two rows that form a line in double size.
+    draw: fn(&P, &mut Frame<'_>) -> Option<u16>,
+}
+
+impl<P: Program> Extensions<P> {
+    /// The extensions of a program that has only the methods of [`Program`].
+    pub(crate) fn none() -> Self {
+        let draw = |program: &P, frame: &mut Frame<'_>| {
+            program.draw(frame);
+            None
+        };
+        Self { page: |_| None, key: |program, key, _| program.key(key), enable_double_lines: |_| {}, draw }
+    }
+}
+
 /// Whether the terminal's background may change the theme that a program starts with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ThemeChoice {
@@ -105,13 +109,14 @@ pub enum ThemeChoice {
     Automatic,
 }
 
+/// A failure of the terminal: what could not be done, and its cause.
 #[derive(Debug)]
 pub struct Error(&'static str, io::Error);
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self(what, cause) = self;
-        write!(f, "{what}: {}.", text::cause(cause))
+        let Self(problem, cause) = self;
+        write!(f, "{problem}: {}.", text::cause(cause))
     }
 }
 
@@ -121,12 +126,12 @@ impl std::error::Error for Error {}
 /// appear at the shell prompt.
 const QUERY_TIMEOUT: Duration = Duration::from_millis(300);
 
-const START: &str = "The TUI cannot start";
-const SET_UP: &str = "Cannot set up the terminal";
-const WRITE: &str = "Cannot write to the terminal";
+const CANNOT_START: &str = "The TUI cannot start";
+const CANNOT_SET_UP: &str = "Cannot set up the terminal";
+const CANNOT_WRITE: &str = "Cannot write to the terminal";
 
-fn cannot(what: &'static str) -> impl Fn(io::Error) -> Error {
-    move |cause| Error(what, cause)
+fn context(problem: &'static str) -> impl Fn(io::Error) -> Error {
+    move |cause| Error(problem, cause)
 }
 
 /// Runs `program` until it quits or a signal ends it, restores the terminal and returns the exit status.
@@ -140,25 +145,27 @@ pub fn run(program: &mut impl Program) -> Result<u8, Error> {
 /// Like [`run`], with a choice of what a light terminal does to the theme.
 pub(crate) fn run_with<P: Program>(
     program: &mut P,
-    choice: ThemeChoice,
+    theme_choice: ThemeChoice,
     extensions: &Extensions<P>,
 ) -> Result<u8, Error> {
-    let inbox = Inbox::open().map_err(cannot(START))?;
+    let inbox = Inbox::open().map_err(context(CANNOT_START))?;
     output::restore_on_panic();
-    let opened = Screen::open().and_then(|screen| inbox.read_keys().map(|()| screen));
-    let queried = Instant::now();
-    let ended = opened.map_err(cannot(SET_UP)).and_then(|mut screen| {
-        let status = event_loop(program, &mut screen, &inbox, choice, extensions)?;
-        thread::sleep(QUERY_TIMEOUT.saturating_sub(queried.elapsed()));
+
+    let opened = Screen::open().and_then(|screen| inbox.start_reading_input().map(|()| screen));
+    let queried_at = Instant::now();
+    let result = opened.map_err(context(CANNOT_SET_UP)).and_then(|mut screen| {
+        let status = event_loop(program, &mut screen, &inbox, theme_choice, extensions)?;
+        thread::sleep(QUERY_TIMEOUT.saturating_sub(queried_at.elapsed()));
         Ok(status)
     });
-    match ended {
-        Err(Error(_, cause)) if is_closed(&cause) => Ok(status_after(SIGHUP)),
-        ended => ended,
+
+    match result {
+        Err(Error(_, cause)) if is_closed(&cause) => Ok(exit_status_for_signal(SIGHUP)),
+        result => result,
     }
 }
 
-fn status_after(signal: i32) -> u8 {
+fn exit_status_for_signal(signal: i32) -> u8 {
     // Shells report a process that a signal has ended as 128 plus the signal's number.
     u8::try_from(128 + signal).unwrap_or(u8::MAX)
 }
@@ -168,7 +175,7 @@ fn event_loop<P: Program>(
     program: &mut P,
     screen: &mut Screen,
     inbox: &Inbox,
-    choice: ThemeChoice,
+    theme_choice: ThemeChoice,
     extensions: &Extensions<P>,
 ) -> Result<u8, Error> {
     // The time of the last `advance`, while an animation is running.
@@ -176,7 +183,7 @@ fn event_loop<P: Program>(
     let mut last_size = None;
     let mut last_page = None;
     loop {
-        let size = output::size().map_err(cannot(WRITE))?;
+        let size = output::size().map_err(context(CANNOT_WRITE))?;
         if last_size != Some(size) {
             last_size = Some(size);
             program.resized(size);
@@ -184,10 +191,10 @@ fn event_loop<P: Program>(
         let page = (extensions.page)(program);
         if last_page != page {
             last_page = page;
-            screen.overwrite();
+            screen.overwrite_on_next_frame();
         }
-        screen.capture_mouse(program.wants_mouse()).map_err(cannot(WRITE))?;
-        screen.draw(size, |frame| (extensions.draw)(program, frame)).map_err(cannot(WRITE))?;
+        screen.capture_mouse(program.wants_mouse()).map_err(context(CANNOT_WRITE))?;
+        screen.draw(size, |frame| (extensions.draw)(program, frame)).map_err(context(CANNOT_WRITE))?;
 
         let messages = if let Some(wake) = program.wake() {
             let wake = wake.max(WAKE_MIN);
@@ -205,7 +212,7 @@ fn event_loop<P: Program>(
         };
 
         for message in messages {
-            if let Some(status) = handle(message, program, screen, choice, extensions)? {
+            if let Some(status) = handle(message, program, screen, theme_choice, extensions)? {
                 return Ok(status);
             }
         }
@@ -217,7 +224,7 @@ fn handle<P: Program>(
     message: Message,
     program: &mut P,
     screen: &mut Screen,
-    choice: ThemeChoice,
+    theme_choice: ThemeChoice,
     extensions: &Extensions<P>,
 ) -> Result<Option<u8>, Error> {
     match message {
@@ -225,30 +232,35 @@ fn handle<P: Program>(
             if key.code == KeyCode::Char('!') {
                 inject_test_fault();
             }
-            return apply((extensions.key)(program, key, repeated_after));
+            return apply_control_flow((extensions.key)(program, key, repeated_after));
         }
-        Message::Input(InputEvent::Click { column, row }) => return apply(program.click(Position::new(column, row))),
+        Message::Input(InputEvent::Click { column, row }) => {
+            return apply_control_flow(program.click(Position::new(column, row)));
+        }
         Message::Input(InputEvent::Pasted(text)) => program.paste(&text),
+
+        // The replies to the start-up queries.
         Message::Input(InputEvent::Light) => {
             let appearance = program.look();
             appearance.on_light = true;
-            if choice == ThemeChoice::Automatic && appearance.theme == Theme::Dark {
+            if theme_choice == ThemeChoice::Automatic && appearance.theme == Theme::Dark {
                 appearance.theme = Theme::Light;
             }
         }
         Message::Input(InputEvent::Ascii) => {
             program.look().ascii = true;
             // The terminal may have read the previous frame's UTF-8 as control characters.
-            screen.activate().map_err(cannot(SET_UP))?;
+            screen.activate().map_err(context(CANNOT_SET_UP))?;
         }
         Message::Input(InputEvent::DoubleLines) => (extensions.enable_double_lines)(program),
-        Message::Input(InputEvent::Resized) | Message::Signal(Signal::Resize) => screen.repaint(),
+
+        Message::Input(InputEvent::Resized) | Message::Signal(Signal::Resize) => screen.erase_on_next_frame(),
         Message::Signal(Signal::Suspend) if signals::has_job_control() => {
             output::restore();
-            signals::suspend().map_err(cannot(START))?;
+            signals::suspend().map_err(context(CANNOT_START))?;
         }
-        Message::Signal(Signal::Resume) => screen.activate().map_err(cannot(SET_UP))?,
-        Message::Signal(Signal::Terminate(signal)) => return Ok(Some(status_after(signal))),
+        Message::Signal(Signal::Resume) => screen.activate().map_err(context(CANNOT_SET_UP))?,
+        Message::Signal(Signal::Terminate(signal)) => return Ok(Some(exit_status_for_signal(signal))),
         Message::Unreadable(cause) => return Err(Error("Cannot read from the terminal", cause)),
         Message::Input(_) | Message::Signal(_) => {}
     }
@@ -256,13 +268,13 @@ fn handle<P: Program>(
 }
 
 /// Carries out the program's request. Returns the exit status if it asked to quit.
-fn apply(flow: ControlFlow) -> Result<Option<u8>, Error> {
+fn apply_control_flow(flow: ControlFlow) -> Result<Option<u8>, Error> {
     match flow {
         ControlFlow::Quit(status) => return Ok(Some(status)),
         ControlFlow::Suspend if signals::has_job_control() => {
             // Restore first: the shell takes over the terminal as soon as its child stops.
             output::restore();
-            signals::request_suspend().map_err(cannot(START))?;
+            signals::request_suspend().map_err(context(CANNOT_START))?;
         }
         ControlFlow::Continue | ControlFlow::Suspend => {}
     }

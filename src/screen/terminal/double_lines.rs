@@ -13,7 +13,7 @@ pub(super) fn reset(upper: u16) -> String {
     format!("\u{1b}[{};1H\u{1b}#5\u{1b}[{};1H\u{1b}#5", upper + 1, upper + 2)
 }
 
-/// The same, and clears the screen. That also resets the rows if a resize has moved them.
+/// Returns both rows to normal size, and clears the screen. Clearing also resets the rows if a resize has moved them.
 pub(super) fn reset_and_clear(upper: u16) -> String {
     reset(upper) + "\u{1b}[2J"
 }

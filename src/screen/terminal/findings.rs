@@ -18,6 +18,7 @@ use crate::theme::Appearance;
 pub struct FindingList<F> {
     state: ListState,
     open_run: F,
+    /// The open run, which covers the list and receives all input.
     run: Option<Runtime>,
     size: Option<Size>,
 }
@@ -45,7 +46,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
     }
 
     fn list_key(&mut self, key: KeyEvent) -> ControlFlow {
-        // All lists share their keys.
+        // This list has the same keys as the list of cases.
         let Some(action) = keys::action(Context::Cases, &key) else { return ControlFlow::Continue };
         if action == Action::Open {
             self.open(self.state.selected);
@@ -68,6 +69,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> Program for FindingList<F> {
         let Some(run) = &mut self.run else { return self.list_key(key) };
         let app = run.app_mut();
         if app.returns_to_findings() && keys::action(app.context(), &key) == Some(Action::Close) {
+            // Keep a theme that the user chose on the run screen.
             self.state.appearance = app.look;
             self.run = None;
             return ControlFlow::Continue;

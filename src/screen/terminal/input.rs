@@ -60,9 +60,9 @@ impl Inbox {
     }
 
     /// Starts reading input. Call this after entering raw mode, so that no key is read in line mode.
-    pub(crate) fn read_keys(&self) -> io::Result<()> {
+    pub(crate) fn start_reading_input(&self) -> io::Result<()> {
         let sender = self.sender.clone();
-        thread::Builder::new().name("keys".to_owned()).spawn(move || read_keys(&sender))?;
+        thread::Builder::new().name("keys".to_owned()).spawn(move || forward_input(&sender))?;
         Ok(())
     }
 
@@ -84,25 +84,37 @@ fn terminate(sender: &Sender<Message>, signal: i32) -> ! {
         thread::sleep(GRACE);
     }
     // This harmless message only tests whether the receiver still exists.
-    if sender.send(Message::Signal(Signal::Resize)).is_err() {
-        // The event loop has ended, and its caller is cleaning up.
+    let has_loop_ended = sender.send(Message::Signal(Signal::Resize)).is_err();
+    if has_loop_ended {
+        // The loop's caller is cleaning up, and normally exits the process before this sleep ends.
         thread::sleep(SHUTDOWN_TIMEOUT);
     }
+
     output::restore_within(RESTORE_TIMEOUT);
+    // Shells report a process that a signal has ended as 128 plus the signal's number.
     process::exit(128 + signal)
 }
 
 /// Forwards input. A closed terminal ends the program even if `SIGHUP` is ignored.
-fn read_keys(sender: &Sender<Message>) {
+fn forward_input(sender: &Sender<Message>) {
     // Keys are timed here, because a slow frame would make a held key look like separate presses.
     let mut last_key: Option<(KeyEvent, Instant)> = None;
-    let mut message_of = |event| {
-        let InputEvent::Key(key) = event else { return Message::Input(event) };
-        let previous = last_key.replace((key, Instant::now())).filter(|(previous, _)| *previous == key);
-        Message::Key { key, repeated_after: previous.map(|(_, pressed)| pressed.elapsed()) }
-    };
+    let result = read_events(|event| {
+        let message = match event {
+            InputEvent::Key(key) => {
+                let repeated_after = match last_key.replace((key, Instant::now())) {
+                    Some((previous, pressed_at)) if previous == key => Some(pressed_at.elapsed()),
+                    _ => None,
+                };
+                Message::Key { key, repeated_after }
+            }
+            other => Message::Input(other),
+        };
+        // Keep reading for as long as the event loop receives.
+        sender.send(message).is_ok()
+    });
 
-    match read_events(|event| sender.send(message_of(event)).is_ok()) {
+    match result {
         Ok(()) => {}
         Err(error) if is_closed(&error) => terminate(sender, SIGHUP),
         Err(error) => _ = sender.send(Message::Unreadable(error)),

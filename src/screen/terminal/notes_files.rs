@@ -4,7 +4,7 @@
 //! so a crashed one can be told from an idle one.
 
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::path::PathBuf;
 
 use retryscope_platform::files;
@@ -43,16 +43,16 @@ impl NotesFolder {
     }
 
     /// The path of a presenter's notes (`json`), of their next version while it is written (`new`), or of the `lock`.
-    fn file(&self, number: u32, kind: &str) -> PathBuf {
-        self.0.join(format!("{number}.{kind}"))
+    fn file(&self, number: u32, extension: &str) -> PathBuf {
+        self.0.join(format!("{number}.{extension}"))
     }
 
     /// The registered presenters, newest first.
-    fn numbers(&self) -> io::Result<Vec<u32>> {
+    fn presenter_numbers(&self) -> io::Result<Vec<u32>> {
         let number = |entry: fs::DirEntry| entry.file_name().to_str()?.strip_suffix(".lock")?.parse().ok();
-        let mut numbers: Vec<u32> = fs::read_dir(&self.0)?.flatten().filter_map(number).collect();
-        numbers.sort_unstable_by(|a, b| b.cmp(a));
-        Ok(numbers)
+        let mut presenter_numbers: Vec<u32> = fs::read_dir(&self.0)?.flatten().filter_map(number).collect();
+        presenter_numbers.sort_unstable_by(|a, b| b.cmp(a));
+        Ok(presenter_numbers)
     }
 
     /// Whether the presenter still holds its lock.
@@ -61,8 +61,8 @@ impl NotesFolder {
     }
 
     fn remove_files(&self, number: u32) {
-        for kind in ["new", "json", "lock"] {
-            _ = fs::remove_file(self.file(number, kind));
+        for extension in ["new", "json", "lock"] {
+            _ = fs::remove_file(self.file(number, extension));
         }
     }
 
@@ -73,17 +73,24 @@ impl NotesFolder {
 
     pub(crate) fn latest(&self) -> Option<Publication> {
         files::ensure_private_dir(&self.0).ok()?;
-        self.numbers().ok()?.into_iter().filter(|number| self.is_running(*number)).find_map(|number| {
-            let file = File::open(self.file(number, "json")).ok()?;
-            let age = file.metadata().ok()?.modified().ok()?.elapsed().unwrap_or_default();
-            let mut text = String::new();
-            io::Read::read_to_string(&mut io::Read::take(file, BYTES_MAX), &mut text).ok()?;
-            let mut publication: Publication = serde_json::from_str(&text).ok()?;
-            if publication.notes.talked_s > 0 {
-                publication.notes.talked_s = publication.notes.talked_s.saturating_add(age.as_secs());
-            }
-            Some(publication)
-        })
+        let mut running = self.presenter_numbers().ok()?.into_iter().filter(|number| self.is_running(*number));
+        running.find_map(|number| self.read_publication(number))
+    }
+
+    /// `None` if the presenter has published nothing yet, or its file cannot be read.
+    fn read_publication(&self, number: u32) -> Option<Publication> {
+        let file = File::open(self.file(number, "json")).ok()?;
+        let age = file.metadata().ok()?.modified().ok()?.elapsed().unwrap_or_default();
+        let mut text = String::new();
+        file.take(BYTES_MAX).read_to_string(&mut text).ok()?;
+        let mut publication: Publication = serde_json::from_str(&text).ok()?;
+
+        // An idle presenter does not rewrite its file, so the time since the last write is added here.
+        let is_timer_running = publication.notes.talked_s > 0;
+        if is_timer_running {
+            publication.notes.talked_s = publication.notes.talked_s.saturating_add(age.as_secs());
+        }
+        Some(publication)
     }
 }
 
@@ -93,7 +100,7 @@ impl Presenter {
         files::ensure_private_dir(&folder.0)?;
         // Register one at a time, or a presenter that has not locked its file yet would look stale.
         let _registration = files::lock_dir(&folder.0)?;
-        let registered = folder.numbers()?;
+        let registered = folder.presenter_numbers()?;
         let number = registered.first().map_or(1, |newest| newest.saturating_add(1));
         for earlier in registered {
             if !folder.is_running(earlier) {
@@ -108,8 +115,8 @@ impl Presenter {
     }
 
     /// Publishes the notes if they changed. The file is replaced atomically.
-    pub fn publish(&mut self, prompt: PresenterNotes) -> io::Result<()> {
-        self.publish_with_slot(Publication { notes: prompt, slot: None })
+    pub fn publish(&mut self, notes: PresenterNotes) -> io::Result<()> {
+        self.publish_with_slot(Publication { notes, slot: None })
     }
 
     pub(crate) fn publish_with_slot(&mut self, publication: Publication) -> io::Result<()> {
@@ -138,7 +145,7 @@ mod tests {
 
     use super::*;
 
-    fn prompt(note: &str) -> PresenterNotes {
+    fn notes(note: &str) -> PresenterNotes {
         PresenterNotes {
             title: Text::new("A lesson"),
             talked_s: 0,
@@ -161,16 +168,16 @@ mod tests {
         let folder = folder("hears");
         assert_eq!(folder.latest_notes(), None, "nobody yet");
         let mut rehearsal = Presenter::register(folder.clone()).unwrap();
-        rehearsal.publish(prompt("one")).unwrap();
-        rehearsal.publish(prompt("two")).unwrap();
-        assert_eq!(folder.latest_notes(), Some(prompt("two")));
+        rehearsal.publish(notes("one")).unwrap();
+        rehearsal.publish(notes("two")).unwrap();
+        assert_eq!(folder.latest_notes(), Some(notes("two")));
         let mut talk = Presenter::register(folder.clone()).unwrap();
-        assert_eq!(folder.latest_notes(), Some(prompt("two")), "the newest has said nothing yet");
-        talk.publish(prompt("three")).unwrap();
-        rehearsal.publish(prompt("four")).unwrap();
-        assert_eq!(folder.latest_notes(), Some(prompt("three")));
+        assert_eq!(folder.latest_notes(), Some(notes("two")), "the newest has said nothing yet");
+        talk.publish(notes("three")).unwrap();
+        rehearsal.publish(notes("four")).unwrap();
+        assert_eq!(folder.latest_notes(), Some(notes("three")));
         drop(talk);
-        assert_eq!(folder.latest_notes(), Some(prompt("four")));
+        assert_eq!(folder.latest_notes(), Some(notes("four")));
         drop(rehearsal);
         assert_eq!(folder.latest_notes(), None, "gone");
         assert_eq!(fs::read_dir(&folder.0).unwrap().count(), 0);
@@ -182,7 +189,7 @@ mod tests {
         let folder = folder("timer");
         let mut presenter = Presenter::register(folder.clone()).unwrap();
         for (published, expected) in [(0, 0..1), (5, 605..665)] {
-            presenter.publish(PresenterNotes { talked_s: published, ..prompt("note") }).unwrap();
+            presenter.publish(PresenterNotes { talked_s: published, ..notes("note") }).unwrap();
             let file = File::options().write(true).open(folder.file(presenter.number, "json")).unwrap();
             file.set_modified(std::time::SystemTime::now() - std::time::Duration::from_secs(600)).unwrap();
             drop(file);
@@ -199,7 +206,7 @@ mod tests {
         fs::write(folder.file(7, "lock"), "").unwrap();
         fs::write(
             folder.file(7, "json"),
-            serde_json::to_vec(&Publication { notes: prompt("old"), slot: None }).unwrap(),
+            serde_json::to_vec(&Publication { notes: notes("old"), slot: None }).unwrap(),
         )
         .unwrap();
         assert_eq!(folder.latest_notes(), None);
@@ -216,7 +223,7 @@ mod tests {
 
         let folder = folder("private");
         let mut presenter = Presenter::register(folder.clone()).unwrap();
-        presenter.publish(prompt("secret")).unwrap();
+        presenter.publish(notes("secret")).unwrap();
         assert_eq!(fs::metadata(&folder.0).unwrap().mode() & 0o777, 0o700);
         assert_eq!(fs::metadata(folder.file(presenter.number, "json")).unwrap().mode() & 0o777, 0o600);
         drop(presenter);

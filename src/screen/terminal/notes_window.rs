@@ -43,7 +43,7 @@ impl NotesView {
     }
 
     /// Whether the speaker is ahead of the lesson's schedule or behind it, and a blank line. Empty without a schedule.
-    fn schedule(&self, columns: usize) -> Vec<(StyleRole, String)> {
+    fn schedule_lines(&self, columns: usize) -> Vec<(StyleRole, String)> {
         let Some(Publication { notes, slot: Some(slot) }) = &self.publication else { return Vec::new() };
         let role = if slot.is_overrun(notes.talked_s) { StyleRole::Late } else { StyleRole::Good };
         let lines = wrap(&slot.describe(notes.talked_s), columns).into_iter().chain([String::new()]);
@@ -52,8 +52,8 @@ impl NotesView {
 }
 
 /// The notes in lines of at most `columns`, each with its role.
-pub fn lines(prompt: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole, String)> {
-    let Some(prompt) = prompt else {
+pub fn lines(notes: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole, String)> {
+    let Some(notes) = notes else {
         let waiting = "No presenter yet. Start retryscope in another terminal, as the same user; its notes appear here. \
                        A quiz has no notes.";
         return wrap(waiting, columns).into_iter().map(|line| (StyleRole::Text, line)).collect();
@@ -61,18 +61,18 @@ pub fn lines(prompt: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole,
 
     // The information that the main screen does not show comes first.
     let mut sections = Vec::new();
-    if let Some(now) = &prompt.now {
+    if let Some(now) = &notes.now {
         sections.push(("Now", StyleRole::Bad, vec![now.to_string()]));
     }
-    let note = prompt.note.as_deref().unwrap_or("No note for this page.");
+    let note = notes.note.as_deref().unwrap_or("No note for this page.");
     sections.push(("Your note", StyleRole::Text, vec![note.to_owned()]));
-    if !prompt.answers.is_empty() {
-        sections.push(("Answers", StyleRole::Text, answers(prompt)));
+    if !notes.answers.is_empty() {
+        sections.push(("Answers", StyleRole::Text, answers(notes)));
     }
-    let next = if prompt.next.is_empty() { "This is the last page.".to_owned() } else { plain_text(&prompt.next) };
+    let next = if notes.next.is_empty() { "This is the last page.".to_owned() } else { plain_text(&notes.next) };
     sections.push(("Next", StyleRole::Text, vec![next]));
-    if !prompt.say.is_empty() {
-        sections.push(("On screen", StyleRole::Dim, vec![plain_text(&prompt.say)]));
+    if !notes.say.is_empty() {
+        sections.push(("On screen", StyleRole::Dim, vec![plain_text(&notes.say)]));
     }
 
     let mut lines = Vec::new();
@@ -109,22 +109,22 @@ impl Program for NotesView {
         frame.buffer_mut().set_style(area, self.appearance.background());
 
         let notes = self.publication.as_ref().map(|publication| &publication.notes);
-        let (title, page) = match notes {
-            Some(prompt) => {
-                let talked = format!("talking {:02}:{:02}", prompt.talked_s / 60, prompt.talked_s % 60);
-                (prompt.title.to_string(), talked)
+        let (title, timer) = match notes {
+            Some(notes) => {
+                let talked = format!("talking {:02}:{:02}", notes.talked_s / 60, notes.talked_s % 60);
+                (notes.title.to_string(), talked)
             }
             None => ("retryscope notes".to_owned(), "waiting".to_owned()),
         };
-        chrome::bar(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &page);
+        chrome::bar(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &timer);
 
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
-        let lines = self.schedule(columns_in(area)).into_iter().chain(lines(notes, columns_in(area)));
+        let lines = self.schedule_lines(columns_in(area)).into_iter().chain(lines(notes, columns_in(area)));
         let lines: Vec<Line<'_>> = lines.map(|(role, text)| Line::styled(text, self.appearance.style(role))).collect();
         paragraph(frame, skip_rows(body, 1), &lines);
 
-        let last = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
-        write(frame, last, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));
+        let footer = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
+        write(frame, footer, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));
         replace_non_ascii(frame, self.appearance);
     }
 

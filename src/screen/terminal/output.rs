@@ -1,6 +1,9 @@
 //! Sets up the terminal, draws frames on it and restores it.
 //!
 //! Every exit path (the event loop, a panic, the signal thread) calls [`restore`]. A lock ensures that it runs once.
+//!
+//! A frame may have one line in *double size*, such as a headline. It takes two rows, and is named by the upper one,
+//! the *doubled row*. The terminal keeps those rows at that size until they are reset.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -53,10 +56,11 @@ pub(crate) fn restore() {
     }
     *active = false;
     let _ = system::leave_raw_mode();
-    // A terminal without an alternate screen would keep the line for the shell.
+
+    // On a terminal without an alternate screen, the shell would inherit the line in double size.
     let normal_size = DOUBLED_ROW.lock().take().map(double_lines::reset_and_clear).unwrap_or_default();
     let mut bytes = Vec::new();
-    // A frame may have been cut short, hence the end of the update and of the attributes.
+    // A frame may have been cut short, so end its synchronized update and reset its colours.
     let _ = queue!(
         bytes,
         EndSynchronizedUpdate,
@@ -95,9 +99,9 @@ thread_local! {
 ///
 /// The caller must discard whatever `work` was changing.
 pub fn contain_panic<T>(work: impl FnOnce() -> T) -> Result<T, String> {
-    let before = CONTAINS_PANICS.replace(true);
+    let was_containing = CONTAINS_PANICS.replace(true);
     let result = panic::catch_unwind(panic::AssertUnwindSafe(work));
-    CONTAINS_PANICS.set(before);
+    CONTAINS_PANICS.set(was_containing);
     result.map_err(|payload| {
         let formatted = payload.downcast_ref::<String>().map(String::as_str);
         formatted.or(payload.downcast_ref::<&str>().copied()).unwrap_or("a panic without a message").to_owned()
@@ -110,14 +114,14 @@ pub fn contain_panic<T>(work: impl FnOnce() -> T) -> Result<T, String> {
 /// that thread forever.
 pub(crate) fn restore_on_panic() {
     let default_hook = panic::take_hook();
-    let main = thread::current().id();
+    let main_thread = thread::current().id();
     panic::set_hook(Box::new(move |info| {
         if CONTAINS_PANICS.get() {
             return;
         }
         restore();
         default_hook(info);
-        if thread::current().id() != main {
+        if thread::current().id() != main_thread {
             process::exit(EXIT_PANIC);
         }
     }));
@@ -136,8 +140,8 @@ pub(crate) fn size() -> io::Result<Size> {
 pub(crate) struct Screen {
     /// The previous frame, or `None` if the terminal's contents are unknown.
     canvas: Option<Canvas>,
-    /// Whether the next frame writes every cell, although they should be known.
-    overwrites: bool,
+    /// Whether the next frame writes every cell, and not only the changed ones.
+    overwrites_next_frame: bool,
     captures_mouse: bool,
 }
 
@@ -153,16 +157,17 @@ impl Screen {
     /// Enables raw mode, the alternate screen and bracketed paste, and hides the cursor. Also called on resume, since
     /// the shell may have changed those.
     pub(crate) fn activate(&mut self) -> io::Result<()> {
-        self.repaint();
+        self.erase_on_next_frame();
         self.captures_mouse = false;
         let mut active = ACTIVE.lock();
         if *active {
             system::leave_raw_mode()?;
         }
-        // First, because a background process is stopped here, before it has drawn over the shell.
+        // Enter raw mode before writing. A background process is stopped here, and so never draws over the shell.
         system::enter_raw_mode()?;
         *active = true;
         drop(active);
+
         let mut bytes = Vec::new();
         queue!(bytes, EnterAlternateScreen, EnableBracketedPaste, Hide)?;
         write_all(&bytes)
@@ -178,13 +183,13 @@ impl Screen {
     }
 
     /// Makes the next frame erase the screen and draw everything.
-    pub(crate) fn repaint(&mut self) {
+    pub(crate) fn erase_on_next_frame(&mut self) {
         self.canvas = None;
     }
 
     /// Makes the next frame write every cell. That removes stray output too, without the flicker of an erased screen.
-    pub(crate) const fn overwrite(&mut self) {
-        self.overwrites = true;
+    pub(crate) const fn overwrite_on_next_frame(&mut self) {
+        self.overwrites_next_frame = true;
     }
 
     /// Writes the changed cells as one synchronized update. Does nothing while the terminal is restored.
@@ -196,29 +201,32 @@ impl Screen {
         }
 
         let doubled_before = *DOUBLED_ROW.lock();
-        let Update { mut text, is_full, doubled_row } = self.update(size, &paint);
+        let Update { mut text, is_full_redraw, doubled_row } = self.update(size, &paint);
         // A row that changes its size may lose its text.
-        let is_resized = doubled_row != doubled_before;
-        let needs_every_cell = self.overwrites || is_resized;
+        let has_doubling_changed = doubled_row != doubled_before;
+        let needs_every_cell = self.overwrites_next_frame || has_doubling_changed;
         if needs_every_cell
-            && !is_full
+            && !is_full_redraw
             && let Some(canvas) = &self.canvas
         {
             // A newly doubled row gets its size only after this text, so it is still written at full width.
-            text = canvas.overwrite(if is_resized { None } else { doubled_row });
+            text = canvas.overwrite(if has_doubling_changed { None } else { doubled_row });
         }
-        self.overwrites = false;
+        self.overwrites_next_frame = false;
         if text.is_empty() {
             return Ok(());
         }
-        if is_full || is_resized {
+
+        // Return the old doubled row to normal size before the cells are written, and double the new one afterwards.
+        if is_full_redraw || has_doubling_changed {
             text.insert_str(0, &doubled_before.map(double_lines::reset).unwrap_or_default());
             text += &doubled_row.map(double_lines::set).unwrap_or_default();
         }
 
         let mut bytes = Vec::new();
         queue!(bytes, BeginSynchronizedUpdate, Print(text), EndSynchronizedUpdate)?;
-        // If the frame is cut short, the old line may still be there.
+        // A forced exit may cut the frame short. If the frame only removes a doubled row, `restore` must then still
+        // reset that row, so it is forgotten only after the last chunk.
         *DOUBLED_ROW.lock() = doubled_row.or(doubled_before);
         for chunk in bytes.chunks(CHUNK_BYTES) {
             if ABORT_FRAME.load(Ordering::SeqCst) {
@@ -236,7 +244,7 @@ impl Screen {
     fn update(&mut self, size: Size, paint: impl Fn(&mut Frame<'_>) -> Option<u16>) -> Update {
         let size = (size.width, size.height);
         let previous = self.canvas.take().filter(|canvas| canvas.size() == size);
-        let is_full = previous.is_none();
+        let is_full_redraw = previous.is_none();
         let canvas = self.canvas.insert(previous.unwrap_or_else(|| Canvas::new(size)));
 
         let mut doubled_row = None;
@@ -245,7 +253,7 @@ impl Screen {
                 doubled_row = paint(frame);
             }
         });
-        Update { text, is_full, doubled_row }
+        Update { text, is_full_redraw, doubled_row }
     }
 }
 
@@ -254,7 +262,7 @@ struct Update {
     /// The changed cells, as escape sequences and text.
     text: String,
     /// Whether it clears the screen and draws everything.
-    is_full: bool,
+    is_full_redraw: bool,
     doubled_row: Option<u16>,
 }
 

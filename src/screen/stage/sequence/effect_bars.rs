@@ -20,62 +20,20 @@ use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{approximately, capped_u16, put, time_left, write};
 
-/// How many of the effects above the view are searched for a duplicate, besides the first ones.
-const HISTORY: usize = 64;
-/// The most bars of work side by side. Further ones share the last.
+/// How many of the latest effects above the view are searched for a duplicate.
+const SEARCHED_EFFECTS_MAX: usize = 64;
+/// The most bars of work side by side. Further requests share the last bar.
 const WORK_BARS_MAX: usize = 3;
 
-/// The colours of the bars in one row, from the left. Effects beyond the last bar share it.
-struct Bars {
-    roles: Vec<StyleRole>,
-    most: usize,
-}
-
-impl Bars {
-    fn add(&mut self, effect: &Charge) {
-        let role = if effect.nth > 1 { StyleRole::Bad } else { StyleRole::Good };
-        if self.roles.len() < self.most {
-            self.roles.push(role);
-        } else if let Some(last) = self.roles.last_mut()
-            && role == StyleRole::Bad
-        {
-            *last = role;
-        }
-    }
-}
-
 impl Stage<'_> {
-    /// The effect in a row, once the picture shows it.
-    fn shown_effect(&self, row: &Row) -> Option<&Charge> {
-        if row.ledger?.at > self.scene.revealed() {
-            return None;
-        }
-        self.scene.trace.ledger().get(row.effect()?.index())
-    }
-
-    /// The number of effects up to and including a row.
-    pub(super) fn effects_until(&self, index: usize) -> usize {
-        let own = self.diagram.rows.iter().take(index + 1).filter_map(|row| self.shown_effect(row));
-        self.diagram.earlier.map_or(0, |earlier| earlier.effects) + own.count()
-    }
-
     /// Draws each effect's bar from its entry down to the present, also if that entry has scrolled out of view.
     pub(super) fn draw_effect_bars(&self, frame: &mut Frame<'_>, area: Rect) {
         let appearance = self.scene.appearance;
-        let mut bars = Bars { roles: Vec::new(), most: area.width.into() };
-        let ledger = self.scene.trace.ledger();
-        let of_run = &ledger[ledger.partition_point(|effect| effect.nth == 0)..];
-        let above =
-            &of_run[..self.diagram.earlier_than(self.top).map_or(0, |earlier| earlier.effects).min(of_run.len())];
-        let (first, later) = above.split_at(above.len().min(bars.most));
-        for effect in first.iter().chain(later.iter().rev().take(HISTORY)) {
-            bars.add(effect);
-        }
+        let latest_row = self.reach();
+        let last_row = if self.has_second_line(latest_row) { latest_row + 1 } else { latest_row };
 
-        let reach = self.reach();
-        let has_second_line = self.diagram.rows.get(reach).is_some_and(|row| row.has_long_entry);
-        let last = reach + usize::from(has_second_line && self.second_line(reach).is_some());
-        for (index, row) in self.rows().take_while(|(index, _)| *index <= last) {
+        let mut bars = self.bars_from_above_view(area.width.into());
+        for (index, row) in self.rows().take_while(|(index, _)| *index <= last_row) {
             if let Some(effect) = self.shown_effect(row) {
                 bars.add(effect);
             }
@@ -86,42 +44,101 @@ impl Stage<'_> {
         }
     }
 
+    /// The bars of the effects whose entries have scrolled out of view.
+    fn bars_from_above_view(&self, capacity: usize) -> Bars {
+        let ledger = self.scene.trace.ledger();
+        // The effects from before the run come first, and have no bars.
+        let pre_existing = ledger.partition_point(|effect| effect.nth == 0);
+        let made_in_run = &ledger[pre_existing..];
+        let count_above = self.diagram.earlier_than(self.top).map_or(0, |earlier| earlier.effects);
+        let above_view = &made_in_run[..count_above.min(made_in_run.len())];
+        let (with_own_bar, sharing_last_bar) = above_view.split_at(above_view.len().min(capacity));
+
+        let mut bars = Bars { roles: Vec::new(), capacity };
+        for effect in with_own_bar.iter().chain(sharing_last_bar.iter().rev().take(SEARCHED_EFFECTS_MAX)) {
+            bars.add(effect);
+        }
+        bars
+    }
+
+    /// The effect in a row, once the picture shows it.
+    fn shown_effect(&self, row: &Row) -> Option<&Charge> {
+        if row.ledger?.at > self.scene.revealed() {
+            return None;
+        }
+        self.scene.trace.ledger().get(row.effect()?.index())
+    }
+
+    /// The number of effects up to and including a row.
+    pub(super) fn effects_until(&self, index: usize) -> usize {
+        let before_diagram = self.diagram.earlier.map_or(0, |earlier| earlier.effects);
+        before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.shown_effect(row)).count()
+    }
+
     /// Draws a bar below each request on which the service is working, and says how long that has taken.
     pub(super) fn draw_work(&self, frame: &mut Frame<'_>) {
-        let appearance = self.scene.appearance;
-        let now = self.scene.revealed();
-        let reach = self.reach();
+        let last_row = self.reach().min(self.in_view().end);
         let mut running: Vec<Work> = Vec::new();
-        for (index, row) in self.diagram.rows.iter().enumerate().take(reach.min(self.in_view().end) + 1) {
+        // Start at the diagram's first row, because work may have begun above the view.
+        for (index, row) in self.diagram.rows.iter().enumerate().take(last_row + 1) {
             running.retain(|work| row.at < work.until);
-            if row.ledger.is_none() && !running.is_empty() && !self.has_second_line_in(index) {
-                let [bars, rest] = split(self.ledger_line(index), capped_u16(running.len().min(WORK_BARS_MAX)) + 1);
-                let cells = appearance.stroke_of(Stroke::Heavy, UP | DOWN).repeat(running.len().min(WORK_BARS_MAX));
-                put(frame, (bars.x, bars.y), &cells, bars.width.into(), appearance.line_style(StyleRole::Late));
-                if let Some(work) = running.iter().find(|work| !work.is_labelled)
-                    && !rest.is_empty()
-                {
-                    let label = self.label().with(StyleRole::Late, work.words(now)).whole_or_nothing();
-                    write(frame, rest, &label.fit(rest.width).line());
-
-                    // One label serves all requests that have taken equally long.
-                    let duration = work.duration(now);
-                    for other in &mut running {
-                        other.is_labelled |= other.duration(now) == duration;
-                    }
-                }
+            if !running.is_empty() && row.ledger.is_none() && !self.continues_entry_above(index) {
+                self.draw_work_row(frame, index, &mut running);
             }
 
             if let Some(cell) = row.ledger
-                && cell.at <= now
+                && cell.at <= self.scene.revealed()
                 && let LedgerEntry::Event(EventKind::Began { until, .. }) = cell.entry
             {
                 running.push(Work { from: cell.at, until, is_labelled: false });
             }
         }
     }
+
+    /// Draws the bars of the `running` work in one row, and labels the first work that has no label yet.
+    fn draw_work_row(&self, frame: &mut Frame<'_>, index: usize, running: &mut [Work]) {
+        let appearance = self.scene.appearance;
+        let now = self.scene.revealed();
+        let bar_count = running.len().min(WORK_BARS_MAX);
+        let [bar_area, label_area] = split(self.ledger_line(index), capped_u16(bar_count) + 1);
+        let bars = appearance.stroke_of(Stroke::Heavy, UP | DOWN).repeat(bar_count);
+        put(frame, (bar_area.x, bar_area.y), &bars, bar_area.width.into(), appearance.line_style(StyleRole::Late));
+
+        // A row out of view has an empty area, so the label is left for a later row.
+        if label_area.is_empty() {
+            return;
+        }
+        let Some(work) = running.iter().find(|work| !work.is_labelled) else { return };
+        let label = self.label().with(StyleRole::Late, work.words(now)).whole_or_nothing();
+        write(frame, label_area, &label.fit(label_area.width).line());
+
+        // One label serves all requests that have taken equally long.
+        let duration = work.duration(now);
+        for other in running {
+            other.is_labelled |= other.duration(now) == duration;
+        }
+    }
 }
 
+/// The colours of the effects' bars in one row, from the left.
+struct Bars {
+    roles: Vec<StyleRole>,
+    capacity: usize,
+}
+
+impl Bars {
+    /// Effects beyond the capacity share the last bar, which is red if any of them is a duplicate.
+    fn add(&mut self, effect: &Charge) {
+        let is_duplicate = effect.nth > 1;
+        if self.roles.len() < self.capacity {
+            self.roles.push(if is_duplicate { StyleRole::Bad } else { StyleRole::Good });
+        } else if is_duplicate && let Some(last) = self.roles.last_mut() {
+            *last = StyleRole::Bad;
+        }
+    }
+}
+
+/// The period in which the service processes one request.
 struct Work {
     from: Time,
     until: Time,
@@ -133,6 +150,7 @@ impl Work {
         self.until.min(now).since(self.from)
     }
 
+    /// Alternative labels, longest first.
     fn words(&self, now: Time) -> Vec<String> {
         let duration = self.duration(now);
         let exact = time_left(duration);

@@ -15,40 +15,51 @@ use crate::explain::causes::History;
 use crate::stage::scene::Scene;
 use crate::widgets::lines::cells;
 
-#[derive(Default)]
-pub(super) struct Focus {
-    /// Whether nothing is grey, because the run has no cause to point at.
-    is_all_lit: bool,
-    rows: Vec<usize>,
-    /// The messages in those rows. A slow one is lit along its whole path.
-    messages: Vec<MessageId>,
+pub(super) enum Focus {
+    /// Nothing is grey, because the finished run has no cause to point at.
+    Everything,
+    /// These rows are lit, and so are the messages in them. A slow message is lit along its whole path.
+    Only { rows: Vec<usize>, messages: Vec<MessageId> },
 }
 
-/// The row that the clock is in. It moves on to a message's row as soon as that message starts to cross.
+impl Default for Focus {
+    fn default() -> Self {
+        Self::Only { rows: Vec::new(), messages: Vec::new() }
+    }
+}
+
+/// The index of the row that the clock is in.
+///
+/// The clock moves on to a message's row as soon as the arrow starts to cross that row. With a latency of 2 s, the row
+/// in which a late request lands at 01:30 is the present from 01:28 on.
 pub(super) fn present_row(diagram: &Diagram, scene: &Scene<'_>) -> usize {
-    let row = diagram.row_at(scene.world.at);
+    let current = diagram.row_at(scene.world.at);
+    // During playback, `motion` runs ahead of the clock by a part of a tick.
     let now = scene.motion.max(scene.world.at);
-    if diagram.rows.get(row).is_none_or(|row| row.is_event() && now <= row.until) {
-        return row;
+    let Some(row) = diagram.rows.get(current) else { return current };
+    let is_event_in_progress = row.is_event() && now <= row.until;
+    if is_event_in_progress {
+        return current;
     }
 
-    let next = (row + 1..diagram.rows.len()).find(|index| diagram.rows[*index].is_event());
-    let is_crossing = |index: &usize| {
-        let message = diagram.message_in(&diagram.rows[*index]).map(|id| scene.trace.message(id));
-        message.is_some_and(|message| message.sent_at <= scene.world.at && turns_at(scene.trace, message) < now)
-    };
-    next.filter(is_crossing).unwrap_or(row)
+    let next_event = (current + 1..diagram.rows.len()).find(|index| diagram.rows[*index].is_event());
+    let Some(next) = next_event else { return current };
+    let Some(id) = diagram.message_in(&diagram.rows[next]) else { return current };
+    let message = scene.trace.message(id);
+    let has_started_to_cross = message.sent_at <= scene.world.at && turns_at(scene.trace, message) < now;
+    if has_started_to_cross { next } else { current }
 }
 
 impl Stage<'_> {
     pub(super) fn find_focus(&self) -> Focus {
         let rows = if self.scene.is_finished() { self.rows_of_causes() } else { Some(self.rows_of_latest_event()) };
-        let Some(rows) = rows else { return Focus { is_all_lit: true, ..Focus::default() } };
+        let Some(rows) = rows else { return Focus::Everything };
 
         let messages = rows.iter().filter_map(|index| self.diagram.message_in(&self.diagram.rows[*index]));
-        Focus { is_all_lit: false, messages: messages.collect(), rows }
+        Focus::Only { messages: messages.collect(), rows }
     }
 
+    /// The row of the latest event, and the rows above it that start or end at the same instant.
     fn rows_of_latest_event(&self) -> Vec<usize> {
         let so_far = self.diagram.rows.get(..=self.present).unwrap_or_default();
         let Some(latest) = so_far.iter().rfind(|row| row.is_event()) else { return Vec::new() };
@@ -56,17 +67,19 @@ impl Stage<'_> {
     }
 
     /// The rows of the causes and of the ledger's entries, with the rows that lead up to them at the same instant.
+    /// `None` if the outcome has no causes.
     fn rows_of_causes(&self) -> Option<Vec<usize>> {
         let Scene { trace, world, causes, .. } = self.scene;
-        let explained = if causes.is_empty() { History { trace, world }.explain().causes } else { causes.to_vec() };
-        if explained.is_empty() {
+        // A scene lists its causes only if they are numbered on the stage. Otherwise they are worked out here.
+        let causes = if causes.is_empty() { History { trace, world }.explain().causes } else { causes.to_vec() };
+        if causes.is_empty() {
             return None;
         }
 
-        let places = explained.iter().filter_map(|cause| self.locate(cause.place));
-        let mut times: Vec<_> = places.map(|(index, _)| self.diagram.rows[index].at).collect();
-        times.extend(self.rows().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
-        Some(self.event_rows(|_, row| times.contains(&row.at)))
+        let places = causes.iter().filter_map(|cause| self.locate(cause.place));
+        let mut lit_times: Vec<_> = places.map(|(index, _)| self.diagram.rows[index].at).collect();
+        lit_times.extend(self.rows().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
+        Some(self.event_rows(|_, row| lit_times.contains(&row.at)))
     }
 
     fn event_rows(&self, is_wanted: impl Fn(usize, &Row) -> bool) -> Vec<usize> {
@@ -74,13 +87,19 @@ impl Stage<'_> {
     }
 
     pub(super) fn is_lit(&self, index: usize) -> bool {
-        self.focus.is_all_lit || self.focus.rows.contains(&index)
+        match &self.focus {
+            Focus::Everything => true,
+            Focus::Only { rows, .. } => rows.contains(&index),
+        }
     }
 
     /// Whether a message is still in flight, or crosses a lit row.
     pub(super) fn is_message_lit(&self, message: &Message) -> bool {
         let is_in_flight = message.arrives_at().is_some_and(|arrival| arrival > self.scene.world.at);
-        is_in_flight || self.focus.is_all_lit || self.focus.messages.contains(&message.id)
+        match &self.focus {
+            Focus::Everything => true,
+            Focus::Only { messages, .. } => is_in_flight || messages.contains(&message.id),
+        }
     }
 
     /// The label of a row, in grey unless the row is lit.

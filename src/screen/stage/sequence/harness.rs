@@ -8,6 +8,8 @@
 //! │ model asks again for invoice-7 │
 //! │ harness BLOCKS the repeat      │
 //! ```
+//!
+//! Each list of `forms` has alternative texts, of which the longest that fits is drawn.
 
 use retryscope_core::internal::steps::{HarnessStep, RecordState, StepKind};
 use retryscope_core::model::AgentId;
@@ -15,11 +17,11 @@ use retryscope_core::trace::Key;
 
 use super::Stage;
 use super::label::{Label, Rank};
-use super::record::ROLE;
+use super::record::RECORD_ROLE;
 use crate::theme::StyleRole;
 
 impl Stage<'_> {
-    /// The model's call, in a run in which its words do not matter.
+    /// Adds `model wants a charge`, or `model asks again` for a repeat. The call's arguments are not shown.
     pub(super) fn asking_label(&self, label: Label, agent: AgentId, is_repeat: bool) -> Label {
         let id = self.operation_id(agent);
         let effect = self.scene.trace.task_of(agent).effect().one();
@@ -36,7 +38,7 @@ impl Stage<'_> {
         label.with(StyleRole::Title, ["model"]).with_optional(Rank::High, StyleRole::Text, forms)
     }
 
-    /// An attempt that sends the record. `is_new` if the harness has just saved it.
+    /// Adds `harness saves and sends` if the record `is_new`, and otherwise `harness finds it, resends`.
     pub(super) fn pinned_attempt_label(&self, label: Label, key: Option<Key>, is_new: bool) -> Label {
         let forms: &[&str] = match (is_new, key) {
             (true, None) if self.columns.person.is_some() => &["sends without a key", "sends, no key", "sends"],
@@ -44,16 +46,16 @@ impl Stage<'_> {
             (true, Some(_)) => &["saves and sends", "saves"],
             (false, _) => &["finds it, resends", "resends"],
         };
-        self.harness(label).with(ROLE, forms.iter().copied())
+        self.with_word_harness(label).with(RECORD_ROLE, forms.iter().copied())
     }
 
     /// A step after which the harness sends nothing, at least for now.
     pub(super) fn step_label(&self, label: Label, step: &HarnessStep) -> Label {
-        let label = self.harness(label);
-        // Blocking a call is what decides such a run, so it gets a solid background, as `DUPLICATE` does.
+        let label = self.with_word_harness(label);
+        // A blocked call decides the outcome of its run, so it gets a solid background, as `DUPLICATE` does.
         let is_block = matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
         let appearance = self.scene.appearance;
-        let style = if is_block { appearance.filled(ROLE) } else { appearance.line_style(ROLE) };
+        let style = if is_block { appearance.filled(RECORD_ROLE) } else { appearance.line_style(RECORD_ROLE) };
         match step.changed_argument(self.scene.trace) {
             Some(name) => {
                 let forms = [
@@ -68,14 +70,14 @@ impl Stage<'_> {
         }
     }
 
-    pub(super) fn harness(&self, label: Label) -> Label {
-        // With several agents, the agent's name takes that room.
+    pub(super) fn with_word_harness(&self, label: Label) -> Label {
+        // With several agents, the row starts with the agent's name, so this word is the first to be dropped.
         let rank = if self.scene.trace.agents().len() > 1 { Rank::Low } else { Rank::High };
         label.with_optional(rank, StyleRole::Title, ["harness"])
     }
 }
 
-/// What the harness does, longest first.
+/// The forms for a step after which the harness sends nothing, longest first. Any other step has none.
 pub(super) const fn step_words(step: StepKind) -> &'static [&'static str] {
     match step {
         StepKind::Waits(_) => &["finds it in flight, and waits", "finds it, waits", "waits"],

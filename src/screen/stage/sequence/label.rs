@@ -10,6 +10,9 @@ use retryscope_core::model::text::width;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, cut};
 
+/// The width of the space between two fields.
+const SEPARATOR_COLUMNS: usize = 1;
+
 #[derive(Clone)]
 pub(super) struct Label {
     appearance: Appearance,
@@ -20,10 +23,11 @@ pub(super) struct Label {
 struct Field {
     /// Alternative texts, longest first.
     forms: Vec<String>,
-    /// Longest first. One replaces the forms, but only if a required field would otherwise be cut.
+    /// Still shorter texts, longest first. They keep the required fields from being cut, but unlike a short form they
+    /// are never used to make room for an optional field.
     last_resorts: Vec<String>,
     style: Style,
-    /// Whether it turns grey once its row is in the past.
+    /// Whether [`Label::faded`] turns the field grey.
     fades: bool,
     rank: Rank,
 }
@@ -58,7 +62,7 @@ impl Label {
         self.with_optional(Rank::Required, role, forms)
     }
 
-    /// Adds a field that is shown if there is room left after those of an earlier rank.
+    /// Adds a field that is shown if the more important fields leave room for it. Without any forms, nothing is added.
     pub(super) fn with_optional(
         self,
         rank: Rank,
@@ -89,7 +93,7 @@ impl Label {
         self
     }
 
-    /// Gives the latest field a form that is used only to keep the required fields whole. Later fields give way first.
+    /// Gives the latest field a text that is used only if the required fields would otherwise be cut.
     pub(super) fn or_as_last_resort(mut self, text: impl Into<String>) -> Self {
         if let Some(field) = self.fields.last_mut() {
             field.last_resorts.push(text.into());
@@ -115,21 +119,15 @@ impl Label {
 
     /// For each field, whether it is shown in this width.
     pub(super) fn shown_in(&self, columns: u16) -> Vec<bool> {
-        self.choose(columns.into()).iter().map(Option::is_some).collect()
+        self.choose_forms(columns.into()).iter().map(Option::is_some).collect()
     }
 
     /// As many fields as fit, each as long as possible. Only a required field is ever cut.
     pub(super) fn fit(mut self, columns: u16) -> LineBuilder {
         let columns = usize::from(columns);
-        for index in (0..self.fields.len()).rev() {
-            for text in std::mem::take(&mut self.fields[index].last_resorts) {
-                if self.required_columns() > columns {
-                    self.fields[index].forms = vec![text];
-                }
-            }
-        }
+        self.use_last_resorts_if_needed(columns);
 
-        let chosen = self.choose(columns);
+        let chosen = self.choose_forms(columns);
         let mut line = LineBuilder::new(self.appearance);
         for (mut field, form) in self.fields.into_iter().zip(chosen) {
             let Some(form) = form else { continue };
@@ -144,25 +142,42 @@ impl Label {
         line
     }
 
+    /// The line without a limit on its width.
+    pub(super) fn longest_line(self) -> LineBuilder {
+        self.fit(u16::MAX)
+    }
+
+    /// Replaces fields with their last resorts, from the right, until the required fields fit.
+    fn use_last_resorts_if_needed(&mut self, columns: usize) {
+        for index in (0..self.fields.len()).rev() {
+            for text in std::mem::take(&mut self.fields[index].last_resorts) {
+                if self.required_columns() > columns {
+                    self.fields[index].forms = vec![text];
+                }
+            }
+        }
+    }
+
     /// The width of the required fields in their shortest forms, with a space between them.
     pub(super) fn required_columns(&self) -> usize {
         let shortest =
             self.fields.iter().filter(|field| field.rank == Rank::Required).filter_map(|field| field.forms.last());
-        shortest.map(|text| width(text) + 1).sum::<usize>().saturating_sub(1)
+        shortest.map(|text| width(text) + SEPARATOR_COLUMNS).sum::<usize>().saturating_sub(SEPARATOR_COLUMNS)
     }
 
-    /// The index of each field's form.
-    fn choose(&self, columns: usize) -> Vec<Option<usize>> {
-        let mut order: Vec<usize> = (0..self.fields.len()).collect();
-        order.sort_by_key(|index| self.fields[*index].rank);
+    /// For each field, the index of the form to show, or `None` if the field is left out.
+    fn choose_forms(&self, columns: usize) -> Vec<Option<usize>> {
+        let mut by_rank: Vec<usize> = (0..self.fields.len()).collect();
+        by_rank.sort_by_key(|index| self.fields[*index].rank);
         let mut chosen = vec![None; self.fields.len()];
 
-        // First admit fields in their shortest forms. Each pays for a separator, which the first one does not have.
-        let mut spare = columns + 1;
-        for &index in &order {
+        // First admit fields in their shortest forms. Each is counted with a separator. The leftmost field has none, so
+        // one separator is added to the budget.
+        let mut spare = columns + SEPARATOR_COLUMNS;
+        for &index in &by_rank {
             let Field { forms, rank, .. } = &self.fields[index];
             let shortest = forms.len() - 1;
-            let needed = width(&forms[shortest]) + 1;
+            let needed = width(&forms[shortest]) + SEPARATOR_COLUMNS;
             if *rank == Rank::Required || needed <= spare {
                 chosen[index] = Some(shortest);
                 spare = spare.saturating_sub(needed);
@@ -170,7 +185,7 @@ impl Label {
         }
 
         // Then lengthen them with the columns that are left.
-        for &index in &order {
+        for &index in &by_rank {
             let Some(form) = &mut chosen[index] else { continue };
             let forms = &self.fields[index].forms;
             let room = spare + width(&forms[*form]);
@@ -183,18 +198,30 @@ impl Label {
 
 /// The forms of a user's text: whole, and then cut after ever fewer words. None is too short to mean anything.
 pub(super) fn abbreviations(appearance: Appearance, text: &str) -> Vec<String> {
-    const COLUMNS: [usize; 7] = [48, 36, 28, 22, 18, 15, 12];
-    let shorter = COLUMNS.into_iter().filter(|columns| *columns < width(text));
-    let whole = (width(text) <= 2 * COLUMNS[0]).then(|| text.to_owned());
+    const WHOLE_COLUMNS_MAX: usize = 96;
+    const CUT_COLUMNS: [usize; 7] = [48, 36, 28, 22, 18, 15, 12];
+
+    let whole = if width(text) <= WHOLE_COLUMNS_MAX { Some(text.to_owned()) } else { None };
+    let shorter = CUT_COLUMNS.into_iter().filter(|columns| *columns < width(text));
     whole.into_iter().chain(shorter.map(|columns| cut(appearance, text, columns))).collect()
 }
 
-/// The forms of an argument. One that needs its name is never cut, because that would remove its value.
+/// The forms for a text on a solid background: each with a space on both sides, and finally the shortest without.
+pub(super) fn padded_forms(forms: &[String]) -> impl Iterator<Item = String> {
+    forms.iter().map(|form| format!(" {form} ")).chain(forms.last().cloned())
+}
+
+/// The forms of an argument. A named one, such as `order 5521`, is never cut, because that would remove its value. It
+/// drops its name instead, if the value is recognisable alone.
 pub(super) fn argument_forms(appearance: Appearance, argument: &Argument) -> Vec<String> {
     if argument.name.is_none() {
         return abbreviations(appearance, &argument.value);
     }
-    std::iter::once(argument.to_string()).chain(argument.is_recognisable().then(|| argument.value.clone())).collect()
+    if argument.is_recognisable() {
+        vec![argument.to_string(), argument.value.clone()]
+    } else {
+        vec![argument.to_string()]
+    }
 }
 
 #[cfg(test)]

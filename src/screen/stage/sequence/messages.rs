@@ -2,6 +2,9 @@
 //!
 //! For example, a request reads `req 1 no key`, and its response `charged: ch_1`. Each text is a [`Label`] with several
 //! *forms*, of which the longest that fits is drawn.
+//!
+//! A slow message has two rows: its `Wire::Departure` and its `Wire::Landing`. An *outbound* message goes from the
+//! agent to the service.
 
 use retryscope_core::internal::names::{self, Names};
 use retryscope_core::trace::{Key, Message, Payload, Response, Trace};
@@ -17,6 +20,11 @@ pub(super) const fn is_connection_refusal(message: &Message) -> bool {
     matches!(message.payload, Payload::Response { answer: Response::Broken { refused: true }, .. })
 }
 
+/// Whether a message is a request that the network duplicated.
+pub(super) const fn is_network_copy(message: &Message) -> bool {
+    matches!(message.payload, Payload::Request { copy_of: Some(_), .. })
+}
+
 /// Whether a message vanishes on its way. A request whose connection is refused never arrives either, but is not lost.
 pub(super) fn is_lost(trace: &Trace, message: &Message) -> bool {
     // A message is *unseen* if a log recorded only one of its ends, so it may have arrived.
@@ -24,19 +32,20 @@ pub(super) fn is_lost(trace: &Trace, message: &Message) -> bool {
         return false;
     }
     let mut at_same_time = trace.sent_since(message.sent_at).take_while(|other| other.sent_at == message.sent_at);
-    !at_same_time.any(|other| other.answers() == Some(message.id) && is_connection_refusal(other))
+    let is_refused = at_same_time.any(|other| other.answers() == Some(message.id) && is_connection_refusal(other));
+    !is_refused
 }
 
 impl Stage<'_> {
     /// The colour of a message that is not delayed. An ordinary one turns grey once it is in the past.
     pub(super) fn message_role(&self, message: &Message) -> StyleRole {
-        match self.own_role(message) {
+        match self.unfaded_role(message) {
             StyleRole::Request | StyleRole::Response if !self.is_message_lit(message) => StyleRole::Dim,
             role => role,
         }
     }
 
-    fn own_role(&self, message: &Message) -> StyleRole {
+    fn unfaded_role(&self, message: &Message) -> StyleRole {
         if message.arrives_at().is_none() {
             // If a log does not say what became of a message, it may not be lost.
             return if self.scene.trace.is_unseen(message.id) { StyleRole::Request } else { StyleRole::Lost };
@@ -61,21 +70,15 @@ impl Stage<'_> {
         has_arrived && !message.is_outbound() && self.diagram.ignored.contains(&message.id)
     }
 
-    /// The label of a message in one row. `has_sender` is false if the row does not show its agent.
-    pub(super) fn message_label(&self, message: &Message, wire: Wire, role: StyleRole, has_sender: bool) -> Label {
-        let is_marked = self.scene.marked == Some(message.id);
-        let role = if is_marked { StyleRole::Cursor } else { role };
-        // Each agent counts its own requests, so only the agent's name makes the name of one unique.
-        let label = match self.operation_name(message.agent) {
-            // The agent that receives this message is named in the same row, so the label starts empty.
-            _ if has_sender && !message.is_outbound() => self.label(),
-            // The same row of the Agent column has the ID too.
-            Some(id) if has_sender => self.label().with_optional(Rank::High, StyleRole::Text, [id]),
-            _ => self.label_of(message.agent),
-        };
+    /// The label of a message in one row. `row_names_agent` means that the Agent column has an entry of the message's
+    /// agent in the same row.
+    pub(super) fn message_label(&self, message: &Message, wire: Wire, role: StyleRole, row_names_agent: bool) -> Label {
+        let is_selected = self.scene.marked == Some(message.id);
+        let role = if is_selected { StyleRole::Cursor } else { role };
+        let label = self.agent_name_on_arrow(message, row_names_agent);
 
         if let Payload::Request { key: Some(key), .. } = message.payload
-            && self.carries_key(message)
+            && self.arrow_shows_key(message)
         {
             return self.keyed_label(label, message, key, role);
         }
@@ -88,29 +91,54 @@ impl Stage<'_> {
         } else {
             self.message_words(message)
         };
+        let label = label.with(role, words);
+
         let is_keyless = matches!(message.payload, Payload::Request { key: None, copy_of: None, .. });
-        let lacks_key = is_keyless && self.scene.mentions_keys && self.carries_key(message);
         // A slow request has already said `no key` in the row where it left.
-        let remark = (lacks_key && !matches!(wire, Wire::Landing(_))).then_some("no key");
-        let remark_role = if role == StyleRole::Dim { role } else { StyleRole::Text };
-        label.with(role, words).with_optional(Rank::High, remark_role, remark)
+        let is_first_row = !matches!(wire, Wire::Landing(_));
+        if is_keyless && is_first_row && self.scene.mentions_keys && self.arrow_shows_key(message) {
+            let remark_role = if role == StyleRole::Dim { StyleRole::Dim } else { StyleRole::Text };
+            label.with_optional(Rank::High, remark_role, ["no key"])
+        } else {
+            label
+        }
     }
 
-    /// The key that an arrow shows in place of `req 2`. On a phone, `harness resends` fills the Agent column, so the
-    /// key has to go here. The game and the list of causes refer to requests by name, so there the name stays.
+    /// Starts the label of an arrow. Several agents each have a `req 1`, so the arrow has to say whose it is.
+    fn agent_name_on_arrow(&self, message: &Message, row_names_agent: bool) -> Label {
+        if !row_names_agent {
+            return self.label_of(message.agent);
+        }
+        // The arrow points at the name of the agent that receives it, so the label starts empty.
+        if !message.is_outbound() {
+            return self.label();
+        }
+        match self.operation_name(message.agent) {
+            // The Agent column has the operation ID too, so the arrow may drop it.
+            Some(id) => self.label().with_optional(Rank::High, StyleRole::Text, [id]),
+            None => self.label_of(message.agent),
+        }
+    }
+
+    /// The key that an arrow shows in place of `req 2` on a phone. With a pinned key, `harness resends` fills the Agent
+    /// column there, so the key has to go on the arrow.
     fn key_in_place_of_name(&self, message: &Message) -> Option<Key> {
         let Payload::Request { key, copy_of: None, .. } = message.payload else { return None };
         let Scene { trace, is_game, causes, .. } = self.scene;
-        let needs_name = *is_game || !causes.is_empty() || message.arrives_at().is_none() || trace.agents().len() > 1;
+        // The game and the list of causes refer to requests by name.
+        let is_named_elsewhere = *is_game || !causes.is_empty();
+        let needs_name = is_named_elsewhere || message.arrives_at().is_none() || trace.agents().len() > 1;
         if !self.columns.is_for_phone || needs_name {
             return None;
         }
-        let names_harness = self.diagram.rows.iter().filter_map(|row| row.agent).any(|cell| {
+
+        let has_pinned_attempts = self.diagram.rows.iter().filter_map(|row| row.agent).any(|cell| {
             matches!(cell.entry, AgentEntry::Attempt { origin: Origin::Pinned { .. } | Origin::Record { .. }, .. })
         });
-        if names_harness { key } else { None }
+        if has_pinned_attempts { key } else { None }
     }
 
+    /// The forms of a message's name, longest first, such as `charged: ch_1`, `charged` and `ch_1`.
     pub(super) fn message_words(&self, message: &Message) -> Vec<String> {
         let trace = self.scene.trace;
         if is_lost(trace, message) {
@@ -128,14 +156,11 @@ impl Stage<'_> {
                 vec![format!("{}: {id}", effect.done), effect.done.to_string(), id]
             }
             Payload::Response { answer: Response::Success { .. }, .. } => vec![long.to_owned(), "ok".to_owned()],
-            Payload::Response { answer, .. } if answer.status().is_some() => {
-                let status = answer.status().unwrap_or_default();
-                vec![format!("{status} {long}"), long.to_owned(), status.to_string()]
-            }
-            Payload::Response { .. }
-            | Payload::Finding { .. }
-            | Payload::LookupFailed { .. }
-            | Payload::Notice { .. } => {
+            Payload::Response { answer, .. } => match answer.status() {
+                Some(status) => vec![format!("{status} {long}"), long.to_owned(), status.to_string()],
+                None => vec![long.to_owned(), short.to_owned()],
+            },
+            Payload::Finding { .. } | Payload::LookupFailed { .. } | Payload::Notice { .. } => {
                 vec![long.to_owned(), short.to_owned()]
             }
         }

@@ -9,238 +9,260 @@
 //! │ description: "Bill for March"  │
 //! ```
 //!
-//! The words come from the arguments of the call, unless the scene has a *script* with one text for each attempt.
+//! A call's *words* are the arguments that the model can change, here the description. A lesson page can replace them
+//! with a *script*, which has one text for each attempt. Such a text is an argument, as above, or a whole call such as
+//! `pay(acme, memo: "May")`.
 //!
 //! Two settings change the arguments of a retry: the circumstance of a *rewording*, and the *drift* of a strategy,
 //! which sets other values from a given attempt on.
 //!
 //! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn.
 
+mod arguments;
+
+use arguments::ChangeableArgument;
 use ratatui::style::Modifier;
-use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::{HasSpec as _, changes_only_prose};
-use retryscope_core::model::text::width;
 use retryscope_core::model::{AgentId, Text};
 use retryscope_core::trace::Trace;
-use serde_json::{Map, Value};
 
 use super::Stage;
-use super::calls::{FIELDS_MAX, distinct, quoted};
+use super::calls::{FIELDS_MAX, distinct};
 use super::diagram::ModelCall;
-use super::label::{Label, Rank};
+use super::label::{Label, Rank, padded_forms};
 use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::widgets::lines::first_fitting;
 
 /// The error that the model reads after a timeout, longest first.
 const TIMEOUT_ERRORS: [&str; 2] = ["reads \"Error: request timed out\"", "reads \"Error: timed out\""];
+const REWORDING_VERBS: [&str; 2] = ["rewords it as", "writes"];
 const MODEL: &str = "model";
 const IGNORED: &str = "ignored";
-/// The width of the Agent column's text from which changed words get a mark.
-const MARKED_FROM: u16 = 33;
+/// The width of the Agent column's text from which changed words start with `≠`.
+const DIFFERS_SIGN_FROM: u16 = 33;
+/// The original words have the colour of the first key, and reworded ones have the colour of the second.
+const ORIGINAL_ROLE: StyleRole = StyleRole::Other;
+const REWORDED_ROLE: StyleRole = StyleRole::Title;
 
 /// Whether an agent's model can write other arguments than those of its task.
 pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
-    changes(trace, agent).next().is_some()
-}
-
-/// The arguments that the model can change, each with its new value. A rewording comes first.
-fn changes(trace: &Trace, agent: AgentId) -> impl Iterator<Item = (&String, &Value)> {
-    let reworded: Option<&Map<String, Value>> = trace.spec().rewording().map(Rewording::retry);
-    let drifted = trace.strategy_of(agent).drift.iter().flat_map(|drift| &drift.args);
-    let others = drifted.filter(move |(name, _)| reworded.is_none_or(|reworded| !reworded.contains_key(*name)));
-    reworded.into_iter().flatten().chain(others)
-}
-
-/// An argument of a call, beside its value in the model's other call.
-struct Argument {
-    name: Text,
-    /// `None` if the call lacks it.
-    value: Option<String>,
-    /// The value in the other call. `None` if that call lacks it.
-    other: Option<String>,
-    /// Whether the value means nothing without its name, as with a bare `2`. Text and money need none.
-    needs_name: bool,
+    arguments::changed_values(trace, agent).next().is_some()
 }
 
 impl Stage<'_> {
-    /// The scene's script, which is about the first agent.
-    fn script(&self, agent: AgentId) -> &[Text] {
-        if agent.index() == 0 { &self.scene.staging.model } else { &[] }
-    }
-
-    fn scripted(&self, agent: AgentId, call: ModelCall) -> Option<&Text> {
-        self.script(agent).get(call.attempt as usize - 1)
-    }
-
-    /// Whether a call's words are prose, and not some other change to its arguments.
-    pub(super) fn has_words(&self, agent: AgentId, call: ModelCall) -> bool {
-        let trace = self.scene.trace;
-        self.scripted(agent, call).is_some()
-            || trace.spec().rewording().is_some()
-            || trace.strategy_of(agent).drift.as_ref().is_some_and(changes_only_prose)
-    }
-
-    /// Whether the model writes the attempt after this one, so that it is the one to read a timeout.
-    pub(super) fn model_retries_after(&self, agent: AgentId, attempt: u32) -> bool {
-        let trace = self.scene.trace;
-        let strategy = trace.strategy_of(agent);
-        let drift = strategy.drift.as_ref().filter(|drift| !drift.args.is_empty());
-        let changes_next = drift.is_some_and(|drift| drift.from_attempt.get() == attempt + 1)
-            || (trace.spec().rewording().is_some() && attempt == 1);
-        let is_retried = attempt < strategy.max_attempts.get();
-        is_retried && (self.script(agent).len() > attempt as usize || changes_next)
-    }
-
-    /// `model reads "Error: timed out"`, if that fits after `label`.
-    pub(super) fn timeout_error_label(&self, label: &Label) -> Option<Label> {
-        let room = usize::from(self.columns.agent_text().width).saturating_sub(label.clone().fit(u16::MAX).width());
-        let error = TIMEOUT_ERRORS.into_iter().find(|error| MODEL.len() + 1 + width(error) <= room)?;
-        let label =
-            label.clone().with_optional(Rank::High, StyleRole::Unknown, [self.scene.appearance.glyph(Glyph::TimedOut)]);
-        Some(label.with(StyleRole::Title, [MODEL]).with(StyleRole::Unknown, [error]))
-    }
-
-    /// The row above the model's words.
+    /// The row above the model's words, such as `model retries in other words`.
     pub(super) fn model_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
-        let is_reworded = self.is_reworded(agent, call);
-        let forms: &[&str] = match self.scripted(agent, call) {
-            Some(words) if call.attempt == 1 && tool_of(words).is_some() => &["writes the call", "writes"],
-            _ if call.attempt == 1 && is_reworded => &["writes it in other words", "rewords"],
-            _ if call.attempt == 1 => &["writes a call with", "writes"],
-            _ if !is_reworded => &["retries"],
-            _ if self.has_words(agent, call) => &["retries in other words", "rewords"],
-            _ => &["retries with a change", "changes"],
-        };
+        let forms = if call.attempt == 1 { self.first_call_verbs(agent, call) } else { self.retry_verbs(agent, call) };
         label.with(StyleRole::Title, [MODEL]).with_optional(Rank::High, StyleRole::Text, forms.iter().copied())
     }
 
-    /// Whether a call differs from the first one for its operation.
-    pub(super) fn is_reworded(&self, agent: AgentId, call: ModelCall) -> bool {
-        let trace = self.scene.trace;
-        match self.scripted(agent, call) {
-            Some(words) => *words != self.script(agent)[0],
-            None => *trace.args(call.args) != trace.task_of(agent).args,
+    fn first_call_verbs(&self, agent: AgentId, call: ModelCall) -> &'static [&'static str] {
+        let shows_whole_call = self.scripted_text(agent, call).is_some_and(|text| tool_of(text).is_some());
+        if shows_whole_call {
+            &["writes the call", "writes"]
+        } else if self.is_reworded(agent, call) {
+            &["writes it in other words", "rewords"]
+        } else {
+            &["writes a call with", "writes"]
         }
     }
 
-    /// The arguments that the model can change, as they are in this call.
-    fn arguments(&self, agent: AgentId, call: ModelCall) -> impl Iterator<Item = Argument> {
-        let trace = self.scene.trace;
-        let original = &trace.task_of(agent).args;
-        let args = trace.args(call.args);
-        changes(trace, agent).map(move |(name, changed)| {
-            let value = args.map().get(name);
-            let other = if value == Some(changed) { original.map().get(name) } else { Some(changed) };
-            Argument {
-                needs_name: !changed.is_string() && name != "amountCents",
-                // An amount is shown as money, and no longer in cents.
-                name: Text::new(if name == "amountCents" { "amount" } else { name }),
-                value: value.map(|value| quoted(name, &near_difference(value, other), args)),
-                other: other.map(|other| quoted(name, &near_difference(other, value), original)),
-            }
-        })
-    }
-
-    /// The forms of a call's words. Only a value that is neither text nor money has the name of its argument.
-    pub(super) fn value_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
-        let appearance = self.scene.appearance;
-        if let Some(words) = self.scripted(agent, call) {
-            let other = self.script(agent).iter().find(|other| *other != words).map(|other| name_and_value(other).1);
-            return distinct(appearance, name_and_value(words).1, other);
-        }
-        match self.arguments(agent, call).next() {
-            // Words and money speak for themselves, but a bare `2` does not.
-            Some(Argument { name, value: Some(value), other, needs_name: true }) => {
-                argument_forms(appearance, (Some(&name), &value), other.as_deref())
-            }
-            Some(Argument { value: Some(value), other, .. }) => distinct(appearance, &value, other.as_deref()),
-            Some(Argument { name, .. }) => vec![format!("no {name}")],
-            None => Vec::new(),
+    fn retry_verbs(&self, agent: AgentId, call: ModelCall) -> &'static [&'static str] {
+        if !self.is_reworded(agent, call) {
+            &["retries"]
+        } else if self.is_prose(agent, call) {
+            &["retries in other words", "rewords"]
+        } else {
+            &["retries with a change", "changes"]
         }
     }
 
-    /// The model's call in one row, such as `model writes "March invoice"`. The verb gives way to the words, which are
-    /// struck out if the harness sends others. Not every terminal draws that, so a word says it too.
-    pub(super) fn written_label(&self, agent: AgentId, call: ModelCall, is_replaced: bool) -> Label {
-        let label = self.label_of(agent).with(StyleRole::Title, [MODEL]);
-        let room = usize::from(self.columns.agent_text().width).saturating_sub(label.required_columns() + 1);
-        let forms = self.value_forms(agent, call);
-        let mark_columns = if is_replaced { IGNORED.len() + 1 } else { 0 };
-        let words = forms.iter().find(|form| width(form) + mark_columns <= room).or(forms.last());
+    /// The row of the model's words, such as `description: "March invoice"`.
+    pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let is_reworded = self.is_reworded(agent, call);
+        let role = words_role(is_reworded);
+        if let Some(text) = self.scripted_text(agent, call) {
+            return self.differs_sign_if(is_reworded).with(role, self.scripted_forms(agent, call, text));
+        }
+        if self.compares_keys() {
+            return self.with_words(self.label(), role, self.value_forms(agent, call));
+        }
+
+        let mut label = self.differs_sign_if(is_reworded);
+        let arguments = arguments::changeable(self.scene.trace, agent, call.args).take(FIELDS_MAX);
+        for (index, ChangeableArgument { name, value, other_value, .. }) in arguments.enumerate() {
+            let forms = match &value {
+                Some(value) => {
+                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, other_value.as_deref())
+                }
+                None => vec![format!("no {name} yet"), format!("no {name}")],
+            };
+            let rank = if index == 0 { Rank::Required } else { Rank::High };
+            label = label.with_optional(rank, role, forms);
+        }
+        label
+    }
+
+    /// A label that starts with `≠` if the call is reworded and the column is wide enough. Otherwise it is empty.
+    fn differs_sign_if(&self, is_reworded: bool) -> Label {
+        if is_reworded && self.columns.agent_text().width >= DIFFERS_SIGN_FROM {
+            self.label().with(StyleRole::Title, [self.scene.appearance.glyph(Glyph::Differs)])
+        } else {
+            self.label()
+        }
+    }
+
+    /// The forms of a scripted text. A whole call drops all its arguments at once: `pay(acme)`, and then `pay(…)`.
+    fn scripted_forms(&self, agent: AgentId, call: ModelCall, text: &Text) -> Vec<String> {
+        let appearance = self.scene.appearance;
+        let Some(tool) = tool_of(text) else {
+            return ArgumentText::parse(text).forms(appearance, self.other_scripted_value(agent, text));
+        };
+
+        let ellipsis = appearance.glyph(Glyph::Ellipsis);
+        if call.attempt == 1
+            && let Some((first_row, _)) = split_call(text)
+        {
+            vec![format!("{first_row},"), format!("{tool}({ellipsis},")]
+        } else {
+            vec![text.to_string(), format!("{tool}({ellipsis})")]
+        }
+    }
+
+    /// The second row of the first scripted call, such as `memo: "May")` below `pay(acme,`.
+    pub(super) fn rest_of_call_label(&self, agent: AgentId) -> Option<Label> {
+        let (_, second_row) = split_call(self.script(agent).first()?)?;
+        let forms = ArgumentText::parse(second_row).forms(self.scene.appearance, None);
+        Some(self.label().with(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
+    }
+
+    /// A call in a single row, such as `model writes "March invoice"`. The verb is dropped before the words shrink.
+    pub(super) fn written_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
+        let label = self.label_of(agent).with(StyleRole::Title, [MODEL]);
+        let words = self.words_that_fit(agent, call, label.required_columns() + " ".len());
+
+        let is_reworded = self.is_reworded(agent, call);
+        let verbs: &[&str] = if is_reworded { &REWORDING_VERBS } else { &["writes"] };
+        let label = label.with_optional(Rank::Medium, StyleRole::Text, verbs.iter().copied());
+        self.with_words(label, words_role(is_reworded), words.into_iter().collect())
+    }
+
+    /// A reworded call that the harness replaces with its record: `model writes "Bill for March" ignored`. The words
+    /// are struck out too, but not every terminal draws that.
+    pub(super) fn ignored_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
+        let label = self.label_of(agent).with(StyleRole::Title, [MODEL]);
         // A phone has no room for `ignored`, without which the new words would seem to be sent. So they are left out.
-        if is_replaced && self.columns.is_for_phone {
+        if self.columns.is_for_phone {
             return label.with(StyleRole::Text, ["rewords", "edits"]);
         }
-        let verbs: &[&str] = if is_reworded { &["rewords it as", "writes"] } else { &["writes"] };
-        let label = label.with_optional(Rank::Medium, StyleRole::Text, verbs.iter().copied());
-        if !is_replaced {
-            return self.with_words(label, is_reworded, words.into_iter().cloned().collect());
-        }
 
         let appearance = self.scene.appearance;
+        let words = self.words_that_fit(agent, call, label.required_columns() + IGNORED.len() + 2 * " ".len());
         label
+            .with_optional(Rank::Medium, StyleRole::Text, REWORDING_VERBS)
             .with_styled(Rank::Required, appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT), words)
             .with(StyleRole::Lost, [IGNORED])
             .or_as_last_resort(appearance.glyph(Glyph::Failed))
     }
 
-    /// The named arguments that end the first scripted call.
-    pub(super) fn rest_of_call_label(&self, agent: AgentId) -> Option<Label> {
-        let (_, rest) = split_call(self.script(agent).first()?)?;
-        let forms = argument_forms(self.scene.appearance, name_and_value(rest), None);
-        Some(self.label().with(role(false), forms.iter().map(|form| format!(" {form})"))))
+    /// The longest form of a call's words that fits in the Agent column beside `used_columns`, or else the shortest.
+    fn words_that_fit(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
+        let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
+        let forms = self.value_forms(agent, call);
+        first_fitting(&forms, room).or(forms.last()).cloned()
     }
 
-    pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
+    /// The forms of a call's words without the argument's name, such as `"March invoice"`. A bare `2` would mean
+    /// nothing, so a value that is neither text nor money keeps the name.
+    pub(super) fn value_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
-        let is_changed = self.is_reworded(agent, call);
-        if let Some(words) = self.scripted(agent, call) {
-            let other = self.script(agent).iter().find(|other| *other != words).map(|other| name_and_value(other).1);
-            let ellipsis = appearance.glyph(Glyph::Ellipsis);
-            let rows = if call.attempt == 1 { split_call(words) } else { None };
-            // A call's arguments are dropped together.
-            let forms = match (tool_of(words), rows) {
-                (Some(tool), Some((start, _))) => vec![format!("{start},"), format!("{tool}({ellipsis},")],
-                (Some(tool), None) => vec![words.to_string(), format!("{tool}({ellipsis})")],
-                (None, _) => argument_forms(appearance, name_and_value(words), other),
-            };
-            return self.wording_start(is_changed).with(role(is_changed), forms);
+        if let Some(text) = self.scripted_text(agent, call) {
+            return distinct(appearance, ArgumentText::parse(text).value, self.other_scripted_value(agent, text));
         }
 
+        let Some(argument) = arguments::changeable(self.scene.trace, agent, call.args).next() else {
+            return Vec::new();
+        };
+        let ChangeableArgument { name, value, other_value, needs_name } = argument;
+        match &value {
+            Some(value) if needs_name => {
+                ArgumentText { name: Some(&name), value }.forms(appearance, other_value.as_deref())
+            }
+            Some(value) => distinct(appearance, value, other_value.as_deref()),
+            None => vec![format!("no {name}")],
+        }
+    }
+
+    /// Adds the model's words. On a page about keys they have a solid background, like the key that is made from them.
+    fn with_words(&self, label: Label, role: StyleRole, forms: Vec<String>) -> Label {
         if self.compares_keys() {
-            return self.with_words(self.label(), is_changed, self.value_forms(agent, call));
+            label.with_styled(Rank::Required, self.scene.appearance.filled(role), padded_forms(&forms))
+        } else {
+            label.with(role, forms)
         }
-
-        let changed = self.arguments(agent, call).map(|Argument { name, value, other, .. }| match value {
-            Some(value) => argument_forms(appearance, (Some(&name), &value), other.as_deref()),
-            None => vec![format!("no {name} yet"), format!("no {name}")],
-        });
-        let ranks = std::iter::once(Rank::Required).chain(std::iter::repeat(Rank::High));
-        let fields = changed.take(FIELDS_MAX).zip(ranks);
-        fields.fold(self.wording_start(is_changed), |label, (forms, rank)| {
-            label.with_optional(rank, role(is_changed), forms)
-        })
     }
 
-    /// Adds the model's words. On a page about keys they are a chip, like the key that is made from them.
-    fn with_words(&self, label: Label, is_changed: bool, forms: Vec<String>) -> Label {
-        if !self.compares_keys() {
-            return label.with(role(is_changed), forms);
-        }
-        let chips = forms.iter().map(|form| format!(" {form} ")).chain(forms.last().cloned());
-        label.with_styled(Rank::Required, self.scene.appearance.filled(role(is_changed)), chips)
+    /// `model reads "Error: timed out"`, if that fits after `label`.
+    pub(super) fn timeout_error_label(&self, label: &Label) -> Option<Label> {
+        let used_columns = label.clone().longest_line().width() + MODEL.len() + " ".len();
+        let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
+        let error = first_fitting(TIMEOUT_ERRORS, room)?;
+
+        let label =
+            label.clone().with_optional(Rank::High, StyleRole::Unknown, [self.scene.appearance.glyph(Glyph::TimedOut)]);
+        Some(label.with(StyleRole::Title, [MODEL]).with(StyleRole::Unknown, [error]))
     }
 
-    /// Marks words that differ from those of the first call, if that leaves them their room.
-    fn wording_start(&self, is_changed: bool) -> Label {
-        let is_marked = is_changed && self.columns.agent_text().width >= MARKED_FROM;
-        self.label().with(StyleRole::Title, is_marked.then(|| self.scene.appearance.glyph(Glyph::Differs)))
+    /// Whether the model, and not the harness, reads this attempt's timeout and writes the next attempt.
+    pub(super) fn model_retries_after(&self, agent: AgentId, attempt: u32) -> bool {
+        let trace = self.scene.trace;
+        let strategy = trace.strategy_of(agent);
+        if attempt >= strategy.max_attempts.get() {
+            return false;
+        }
+
+        let is_next_scripted = self.script(agent).len() > attempt as usize;
+        let is_next_reworded = attempt == 1 && trace.spec().rewording().is_some();
+        let drift = strategy.drift.as_ref().filter(|drift| !drift.args.is_empty());
+        let drift_starts_next = drift.is_some_and(|drift| drift.from_attempt.get() == attempt + 1);
+        is_next_scripted || is_next_reworded || drift_starts_next
+    }
+
+    /// Whether a call differs from the first one for its operation.
+    pub(super) fn is_reworded(&self, agent: AgentId, call: ModelCall) -> bool {
+        let trace = self.scene.trace;
+        match self.scripted_text(agent, call) {
+            Some(text) => *text != self.script(agent)[0],
+            None => *trace.args(call.args) != trace.task_of(agent).args,
+        }
+    }
+
+    /// Whether the model changes free text such as a description, and not a value such as the amount.
+    pub(super) fn is_prose(&self, agent: AgentId, call: ModelCall) -> bool {
+        let trace = self.scene.trace;
+        self.scripted_text(agent, call).is_some()
+            || trace.spec().rewording().is_some()
+            || trace.strategy_of(agent).drift.as_ref().is_some_and(changes_only_prose)
+    }
+
+    /// The lesson page's texts for an agent's calls. Only the first agent has any.
+    fn script(&self, agent: AgentId) -> &[Text] {
+        if agent.index() == 0 { &self.scene.staging.model } else { &[] }
+    }
+
+    fn scripted_text(&self, agent: AgentId, call: ModelCall) -> Option<&Text> {
+        self.script(agent).get(call.attempt as usize - 1)
+    }
+
+    /// The value in the first scripted text that differs from `text`.
+    fn other_scripted_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
+        let other = self.script(agent).iter().find(|other| *other != text)?;
+        Some(ArgumentText::parse(other).value)
     }
 }
 
-/// The first words have the colour of the first key, and other words that of the second.
-const fn role(is_changed: bool) -> StyleRole {
-    if is_changed { StyleRole::Title } else { StyleRole::Other }
+const fn words_role(is_reworded: bool) -> StyleRole {
+    if is_reworded { REWORDED_ROLE } else { ORIGINAL_ROLE }
 }
 
 /// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.
@@ -253,33 +275,31 @@ pub(super) fn split_call(words: &str) -> Option<(&str, &str)> {
     tool_of(words)?;
     let call = words.strip_suffix(')')?;
     let mut splits = call.match_indices(", ").map(|(index, comma)| (&call[..index], &call[index + comma.len()..]));
-    // After an odd number of quotes, the comma is inside a string.
-    splits.find(|(start, rest)| start.matches('"').count().is_multiple_of(2) && name_and_value(rest).0.is_some())
+    splits.find(|(before, after)| {
+        let is_comma_outside_quotes = before.matches('"').count().is_multiple_of(2);
+        is_comma_outside_quotes && ArgumentText::parse(after).name.is_some()
+    })
 }
 
-/// Splits a scripted text such as `description: "March invoice"`. Any other text is all value.
-fn name_and_value(words: &str) -> (Option<&str>, &str) {
-    match words.split_once(": ") {
-        Some((name, value)) if !name.contains([' ', '"']) => (Some(name), value),
-        _ => (None, words),
+/// The two parts of `description: "March invoice"`.
+struct ArgumentText<'a> {
+    name: Option<&'a str>,
+    value: &'a str,
+}
+
+impl<'a> ArgumentText<'a> {
+    /// Splits a scripted text. If it does not start with a name and a colon, all of it is the value.
+    fn parse(text: &'a str) -> Self {
+        match text.split_once(": ") {
+            Some((name, value)) if !name.contains([' ', '"']) => Self { name: Some(name), value },
+            _ => Self { name: None, value: text },
+        }
     }
-}
 
-/// The forms of `name: value`. The name is left out before the value is shortened, because the words are the point.
-fn argument_forms(appearance: Appearance, (name, value): (Option<&str>, &str), other: Option<&str>) -> Vec<String> {
-    let values = distinct(appearance, value, other);
-    let named = name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
-    named.into_iter().chain(values).collect()
-}
-
-/// Of a long string, only the part around its first difference from `other`. No row can show more, and formatting the
-/// whole string in every frame would be slow.
-fn near_difference(value: &Value, other: Option<&Value>) -> Value {
-    /// Far more than a row holds, so a character that is cut at either end is never shown.
-    const BLOCK_BYTES: usize = 512;
-    let Some(text) = value.as_str() else { return value.clone() };
-    let other = other.and_then(Value::as_str).unwrap_or_default();
-    let blocks = text.as_bytes().chunks(BLOCK_BYTES).zip(other.as_bytes().chunks(BLOCK_BYTES));
-    let start = blocks.take_while(|(own, other)| own == other).count().saturating_sub(2) * BLOCK_BYTES;
-    String::from_utf8_lossy(&text.as_bytes()[start..text.len().min(start + 4 * BLOCK_BYTES)]).into()
+    /// The name is dropped first. The value is then shortened so that it still shows how it differs from `other_value`.
+    fn forms(&self, appearance: Appearance, other_value: Option<&str>) -> Vec<String> {
+        let values = distinct(appearance, self.value, other_value);
+        let named = self.name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
+        named.into_iter().chain(values).collect()
+    }
 }

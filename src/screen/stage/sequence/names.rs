@@ -1,4 +1,10 @@
 //! The names of several agents on the stage: their operation IDs, or their numbers if two work on the same operation.
+//!
+//! | Agents | Name | If room is short |
+//! |---|---|---|
+//! | Only one | None | None |
+//! | Each has its own operation | `invoice-42` | `…-42`, or `#2` if the endings are equal |
+//! | Two share an operation | `agent 2:` | `#2` |
 
 use retryscope_core::model::AgentId;
 use retryscope_core::model::text::width;
@@ -11,8 +17,9 @@ use crate::widgets::lines::tail;
 
 /// The width of the Agent column's text from which agents go by `agent 2`, and not by `#2`.
 const FULL_NAMES_FROM: u16 = 34;
-/// The fewest and the most columns of an operation ID.
-const ID_COLUMNS: std::ops::RangeInclusive<usize> = 7..=24;
+/// With less room than this for an operation ID, agents go by their numbers.
+const ID_COLUMNS_MIN: usize = 7;
+const ID_COLUMNS_MAX: usize = 24;
 /// The columns of an operation ID that has to make room for the words after it, most first.
 const ID_ENDING_COLUMNS: [usize; 3] = [4, 3, 2];
 
@@ -24,58 +31,73 @@ impl Stage<'_> {
             return self.label();
         }
         let number = format!("#{}", agent.index() + 1);
-        match self.operation_name(agent) {
-            Some(id) => {
-                let ending = |room| self.distinct_id(agent, room).unwrap_or_else(|| number.clone());
-                let label = self.label().with(StyleRole::Text, [id]);
-                ID_ENDING_COLUMNS.into_iter().map(ending).fold(label, Label::or_as_last_resort)
-            }
-            None if self.has_full_agent_names() => self.label().with(StyleRole::Text, [format!("{agent}:")]),
-            None => self.label().with(StyleRole::Text, [number]),
+        let Some(id) = self.operation_name(agent) else {
+            let name = if self.has_full_agent_names() { format!("{agent}:") } else { number };
+            return self.label().with(StyleRole::Text, [name]);
+        };
+
+        let mut label = self.label().with(StyleRole::Text, [id]);
+        for columns in ID_ENDING_COLUMNS {
+            let ending = self.distinct_id(agent, columns).unwrap_or_else(|| number.clone());
+            label = label.or_as_last_resort(ending);
         }
+        label
     }
 
     pub(super) fn has_full_agent_names(&self) -> bool {
         self.scene.trace.agents().len() > 1 && self.columns.agent_text().width >= FULL_NAMES_FROM
     }
 
-    /// The agent's operation ID, if the IDs tell the agents apart in the room that there is.
+    /// The operation ID that names an agent. `None` if IDs cannot tell the agents apart in the available width.
     pub(super) fn operation_name(&self, agent: AgentId) -> Option<String> {
-        operation_of(self.scene.trace, agent)?;
-        // In one of several runs side by side, an ID would be cut to a fragment.
-        if self.columns.area.width < COLUMNS_MIN {
-            return None;
-        }
-        let room = self.columns.agent_text().width / 2 + 1;
-        let room = usize::from(room).min(*ID_COLUMNS.end());
-        if !ID_COLUMNS.contains(&room) {
-            return None;
-        }
-        // An ellipsis that saves only one column is not worth the two letters that it hides.
         let trace = self.scene.trace;
-        let almost_fit = trace.agents().all(|other| width(&trace.task_of(other).id) <= room + 1);
-        self.distinct_id(agent, room + usize::from(almost_fit))
+        let each_has_own_operation = operation_of(trace, agent).is_some();
+        // In one of several runs side by side, an ID would be cut to a fragment.
+        let is_narrow_run = self.columns.area.width < COLUMNS_MIN;
+        if !each_has_own_operation || is_narrow_run {
+            return None;
+        }
+
+        // The ID may take just over half of the Agent column.
+        let columns = usize::from(self.columns.agent_text().width / 2 + 1).min(ID_COLUMNS_MAX);
+        if columns < ID_COLUMNS_MIN {
+            return None;
+        }
+
+        // An ellipsis that saves only one column is not worth the two letters that it hides.
+        let all_fit_in_one_more = trace.agents().all(|other| width(&trace.task_of(other).id) <= columns + 1);
+        self.distinct_id(agent, if all_fit_in_one_more { columns + 1 } else { columns })
     }
 
-    /// The agent's operation ID in at most `room` columns, unless two agents would then have the same name.
-    fn distinct_id(&self, agent: AgentId, room: usize) -> Option<String> {
+    /// The agent's operation ID in at most `columns`. `None` if two agents would then have the same name.
+    fn distinct_id(&self, agent: AgentId, columns: usize) -> Option<String> {
         let trace = self.scene.trace;
-        // Related IDs, such as `invoice-7` and `invoice-8`, differ at their ends, so the start is cut.
-        let name = |agent| match &*trace.task_of(agent).id {
-            id if width(id) <= room => id.to_owned(),
-            id => format!("{}{}", self.scene.appearance.glyph(Glyph::Ellipsis), tail(id, room - 1)),
-        };
-        let mut names: Vec<String> = trace.agents().map(name).filter(|name| width(name) <= room).collect();
+        let shortened = trace.agents().map(|other| self.shortened_operation_id(other, columns));
+        // An ID with double-width characters can still be too wide.
+        let mut names: Vec<String> = shortened.filter(|name| width(name) <= columns).collect();
         names.sort_unstable();
         names.dedup();
-        (names.len() == trace.agents().len()).then(|| name(agent))
+
+        let each_has_own_name = names.len() == trace.agents().len();
+        if each_has_own_name { Some(self.shortened_operation_id(agent, columns)) } else { None }
+    }
+
+    /// Related IDs, such as `invoice-7` and `invoice-8`, differ at their ends, so a long ID loses its start.
+    pub(super) fn shortened_operation_id(&self, agent: AgentId, columns: usize) -> String {
+        let id = &self.scene.trace.task_of(agent).id;
+        if width(id) <= columns {
+            return id.to_string();
+        }
+        format!("{}{}", self.scene.appearance.glyph(Glyph::Ellipsis), tail(id, columns - 1))
     }
 
     /// Adds the ID of an agent's operation, if another agent has a different one and the agents go by their numbers.
     pub(super) fn with_operation(&self, label: Label, agent: AgentId) -> Label {
         let trace = self.scene.trace;
-        let has_others = trace.agents().any(|other| trace.task_id_of(other) != trace.task_id_of(agent));
-        let is_unnamed = has_others && self.operation_name(agent).is_none();
-        label.with_optional(Rank::Medium, StyleRole::Text, is_unnamed.then(|| trace.task_of(agent).id.to_string()))
+        let has_several_operations = trace.agents().any(|other| trace.task_id_of(other) != trace.task_id_of(agent));
+        if !has_several_operations || self.operation_name(agent).is_some() {
+            return label;
+        }
+        label.with_optional(Rank::Medium, StyleRole::Text, [trace.task_of(agent).id.to_string()])
     }
 }

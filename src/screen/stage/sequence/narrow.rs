@@ -13,7 +13,8 @@
 //!            2 charges          1 charge
 //! ```
 //!
-//! An arrow lands on the row of its arrival, so no entry needs a time of its own.
+//! The *gutter* at the left holds the times. Each run is a [`Stage`] whose [`Diagram`] has the same rows as the others.
+//! An arrow lands on the row of its arrival, so a ledger entry never has to show a time.
 //!
 //! A run takes the model's words from its trace, as [the stage](super) does. A reworded retry then has
 //! two more rows: that the model rewords, and which words the harness sends.
@@ -29,6 +30,7 @@ mod words;
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
+use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::outcome;
 use retryscope_core::model::Time;
 use retryscope_core::trace::OutcomeKind;
@@ -48,6 +50,10 @@ use crate::widgets::pane::{Border, fill};
 /// The width of a run, with its borders.
 const COLUMNS_MIN: u16 = 13;
 const COLUMNS_MAX: u16 = 40;
+/// [`capacity`] assumes the narrowest gutter. A wider gutter may squeeze the runs, but only down to this width.
+const SQUEEZED_COLUMNS_MIN: u16 = COLUMNS_MIN - 2;
+/// The two corners of a run's top border, and a space on each side of its title.
+const AROUND_TITLE_COLUMNS: usize = 4;
 /// The width from which runs have a gap between them.
 const SPACED_FROM: u16 = 24;
 /// The width of the time axis of a short run in a narrow terminal.
@@ -65,6 +71,61 @@ pub(crate) struct Run<'a> {
     pub(crate) scene: Scene<'a>,
 }
 
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
+    let Some(longest) = runs.iter().map(|run| &run.scene).max_by_key(|scene| scene.until) else { return };
+    let area = Rect { height: area.height.min(ROWS_MAX), ..area };
+    let height = usize::from(area.height.saturating_sub(FRAME_ROWS));
+    if height == 0 {
+        return;
+    }
+
+    let Aligned { axis, runs: diagrams } = aligned_diagrams(runs, height, longest.world.at);
+    let top = first_row_in_view(&axis, height, longest.world.at);
+
+    // In a window of medium width, the time axis gives two columns of its margins to the runs.
+    let gutter_columns = axis::width(&axis, longest, area.width);
+    let gutter_columns = gutter_columns - if (ROOMY_FROM..WIDE_FROM).contains(&area.width) { 2 } else { 0 };
+    let run_columns = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(COLUMNS_MAX);
+    if run_columns < SQUEEZED_COLUMNS_MIN {
+        return;
+    }
+
+    // Leave out the title and the count. A stage does not draw its diagram in its own first and last rows, which here
+    // hold `Agent   Ledger` and the bottom border.
+    let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
+    let is_scrolled = top > 0 || axis.earlier.is_some();
+    let axis_stage = Stage::showing(axis, top, Columns::new(stage_area, gutter_columns), longest);
+
+    let [_, mut remaining] = split(area, gutter_columns);
+    for (run, diagram) in runs.iter().zip(diagrams) {
+        let [run_area, others] = split(remaining, run_columns);
+        remaining = others;
+        let run_area =
+            if run_columns >= SPACED_FROM { Rect { width: run_area.width - 1, ..run_area } } else { run_area };
+        let inside = draw_frame(frame, run_area, run);
+
+        // A run has no gutter of its own.
+        let columns = Columns::new(Rect { y: stage_area.y, height: stage_area.height, ..inside }, 0);
+        let stage = Stage::showing(diagram, top, columns, &run.scene);
+        stage.draw_narrow_rows(frame);
+        stage.dim_future(frame);
+
+        let last_row = skip_rows(run_area, usize::from(run_area.height) - 1);
+        draw_count(frame, last_row, &run.scene);
+    }
+
+    axis_stage.draw_axis(frame, area.x + gutter_columns);
+    // The band highlights the row of the present across all runs.
+    axis_stage.draw_band(
+        frame,
+        Rect { width: gutter_columns + run_columns * capped_u16(runs.len()), ..axis_stage.columns.rows() },
+    );
+    if is_scrolled {
+        let appearance = longest.appearance;
+        put(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));
+    }
+}
+
 /// How many runs fit side by side.
 pub(crate) const fn capacity(columns: u16) -> u16 {
     columns.saturating_sub(GUTTER_MIN) / COLUMNS_MIN
@@ -77,110 +138,40 @@ pub(crate) fn shows_every_effect(rows: u16, runs: &[Run<'_>]) -> bool {
     if height == 0 {
         return false;
     }
-    let Aligned { axis, runs: diagrams } = aligned(runs, height, end);
+    let Aligned { axis, runs: diagrams } = aligned_diagrams(runs, height, end);
     let top = first_row_in_view(&axis, height, end);
     diagrams.iter().all(|diagram| diagram.earlier_than(top).is_none_or(|earlier| earlier.effects == 0))
 }
 
-fn aligned(runs: &[Run<'_>], height: usize, now: Time) -> Aligned {
+fn aligned_diagrams(runs: &[Run<'_>], height: usize, now: Time) -> Aligned {
     let scripted: Vec<_> = runs.iter().map(|run| (run.scene.trace, script(&run.scene))).collect();
     Aligned::fitted(&scripted, height, now)
 }
 
+/// Scrolls so that the clock stays near the bottom of the view, but not beyond the end of the runs.
 fn first_row_in_view(axis: &Diagram, height: usize, now: Time) -> usize {
-    let end = if axis.continues { usize::MAX } else { axis.rows.len() };
-    (axis.front(now) + ROWS_AHEAD.min(height / 4)).min(end).saturating_sub(height)
-}
-
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
-    let Some(longest) = runs.iter().map(|run| &run.scene).max_by_key(|scene| scene.until) else { return };
-    let area = Rect { height: area.height.min(ROWS_MAX), ..area };
-    let height = usize::from(area.height.saturating_sub(FRAME_ROWS));
-    if height == 0 {
-        return;
-    }
-
-    let Aligned { axis, runs: diagrams } = aligned(runs, height, longest.world.at);
-    let top = first_row_in_view(&axis, height, longest.world.at);
-
-    // In a window of medium width, the time axis gives two columns of its margins to the runs.
-    let gutter_columns = axis::width(&axis, longest, area.width);
-    let gutter_columns = gutter_columns - if (ROOMY_FROM..WIDE_FROM).contains(&area.width) { 2 } else { 0 };
-    let each = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(COLUMNS_MAX);
-    if each < COLUMNS_MIN - 2 {
-        return;
-    }
-
-    // A stage has one row above its diagram and one below. Here, they hold the names of the sides and the border.
-    let band = Rect { y: area.y + 1, height: area.height - 2, ..area };
-    let is_scrolled = top > 0 || axis.earlier.is_some();
-    let shared = Stage::showing(axis, top, Columns::new(band, gutter_columns), longest);
-
-    let [_, mut rest] = split(area, gutter_columns);
-    for (run, diagram) in runs.iter().zip(diagrams) {
-        let [own, others] = split(rest, each);
-        rest = others;
-        let own = Rect { width: own.width - u16::from(each >= SPACED_FROM), ..own };
-        let inside = draw_frame(frame, own, run);
-        let columns = Columns::new(Rect { y: band.y, height: band.height, ..inside }, 0);
-        let stage = Stage::showing(diagram, top, columns, &run.scene);
-        stage.draw_narrow_rows(frame);
-        stage.dim_future(frame);
-        draw_count(frame, skip_rows(own, usize::from(own.height) - 1), &run.scene);
-    }
-
-    shared.draw_axis(frame, area.x + gutter_columns);
-    shared.draw_band(frame, Rect { width: gutter_columns + each * capped_u16(runs.len()), ..shared.columns.rows() });
-    if is_scrolled {
-        let appearance = longest.appearance;
-        put(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));
-    }
+    let wanted_bottom = axis.front(now) + ROWS_AHEAD.min(height / 4);
+    let bottom = if axis.continues { wanted_bottom } else { wanted_bottom.min(axis.rows.len()) };
+    bottom.saturating_sub(height)
 }
 
 /// Draws the border, the title and the names of the two sides. Returns the area inside the border.
 fn draw_frame(frame: &mut Frame<'_>, area: Rect, run: &Run<'_>) -> Rect {
     let appearance = run.scene.appearance;
-    let title = best_fit(appearance, &run.titles, usize::from(area.width) - 4);
+    let title = best_fit(appearance, &run.titles, usize::from(area.width) - AROUND_TITLE_COLUMNS);
     let inside = Border::new(appearance, &title).draw(frame, Rect { height: area.height - 1, ..area });
     if run.is_selected {
         let tab = format!("[{title}]");
         put(frame, (inside.x, area.y), &tab, inside.width.into(), appearance.style(StyleRole::Key));
     }
+
     let text = inside.inner(Margin::new(rows::padding(inside), 0));
-    let [agent, ledger] = if text.width > 11 { ["Agent", "Ledger"] } else { ["", "Ledger"] };
+    let agent = if usize::from(text.width) >= "Agent Ledger".len() { "Agent" } else { "" };
+    let ledger = "Ledger";
     let style = appearance.style(StyleRole::Dim);
     put(frame, (text.x, text.y), agent, agent.len(), style);
     put(frame, (text.right() - capped_u16(ledger.len()), text.y), ledger, ledger.len(), style);
     inside
-}
-
-/// The ways to say how many effects there are so far, longest first.
-fn count_forms(scene: &Scene<'_>) -> Vec<String> {
-    if let Some(forms) = scene.uneven_counts() {
-        return forms;
-    }
-
-    let effect = scene.trace.scenario().task.effect();
-    let total = scene.world.charged();
-    let mut forms = vec![scene.counted()];
-    if let operations @ 2.. = scene.operations() {
-        forms.push(format!("{total} for {operations} operations"));
-    }
-    forms.extend([effect.counted_each(&scene.world.charged_each()), effect.counted(total), total.to_string()]);
-    forms
-}
-
-/// The same, after the symbol of the run's outcome.
-fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String> {
-    let mut forms = count_forms(scene);
-    // `1 charge` looks right even if the agent reported "failed", so such an outcome is named too.
-    if kind != OutcomeKind::Right && !scene.world.is_duplicate() {
-        let labelled = outcome::words(kind).labels.map(|label| format!("{}: {label}", forms[0]));
-        forms.splice(..0, labelled);
-    }
-
-    let symbol = scene.appearance.glyph(outcome_style(beside_report(kind)).glyph);
-    forms.iter().map(|form| format!("{symbol} {form}")).collect()
 }
 
 /// The number of effects so far. It is on a solid colour, with the outcome's symbol, once the run can be judged.
@@ -207,24 +198,57 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
         None => count_forms(scene),
     };
     let texts = match caveat {
+        Some(caveat) => count_forms_with_caveat(scene, &counts[0], caveat),
         None => counts,
-        Some(caveat) => {
-            let count = &counts[0];
-            let [long, short] = caveat.labels();
-            let forms = [
-                format!("{count}: {long}"),
-                format!("{count}: {short}"),
-                short.to_owned(),
-                world.charged().to_string(),
-            ];
-            forms.map(|text| format!("{} {text}", appearance.glyph(WITH_CAVEAT.glyph))).into()
-        }
     };
 
-    // Adjacent bars of one colour would merge.
+    // Without a margin, the backgrounds of two adjacent counts would merge.
     let row = row.inner(Margin::new(1, 0));
     if kind.is_some() {
         fill(frame, row, " ", style);
     }
     centered(frame, row, &best_fit(*appearance, &texts, row.width.into()), style);
+}
+
+/// The ways to say how many effects there are so far, longest first.
+fn count_forms(scene: &Scene<'_>) -> Vec<String> {
+    // If one operation has a duplicate and another has no effect, the total could look right.
+    if let Some(forms) = scene.uneven_counts() {
+        return forms;
+    }
+
+    let effect = scene.trace.scenario().task.effect();
+    let total = scene.world.charged();
+    let mut forms = vec![scene.counted()];
+    if let operations @ 2.. = scene.operations() {
+        forms.push(format!("{total} for {operations} operations"));
+    }
+    forms.extend([effect.counted_each(&scene.world.charged_each()), effect.counted(total), total.to_string()]);
+    forms
+}
+
+/// The ways to say the count after the symbol of the run's outcome, such as `✓ 1 charge`.
+fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String> {
+    let mut forms = count_forms(scene);
+    // `1 charge` looks right even if the agent reported "failed", so such an outcome is named too.
+    if kind != OutcomeKind::Right && !scene.world.is_duplicate() {
+        let longest = &forms[0];
+        let labelled = outcome::words(kind).labels.map(|label| format!("{longest}: {label}"));
+        forms.splice(..0, labelled);
+    }
+
+    let symbol = scene.appearance.glyph(outcome_style(beside_report(kind)).glyph);
+    forms.iter().map(|form| format!("{symbol} {form}")).collect()
+}
+
+/// A *caveat* says why a count that looks right misleads, as in `1 charge: not the one intended`.
+fn count_forms_with_caveat(scene: &Scene<'_>, longest_count: &str, caveat: Caveat) -> Vec<String> {
+    let [long, short] = caveat.labels();
+    let forms = [
+        format!("{longest_count}: {long}"),
+        format!("{longest_count}: {short}"),
+        short.to_owned(),
+        scene.world.charged().to_string(),
+    ];
+    forms.map(|text| format!("{} {text}", scene.appearance.glyph(WITH_CAVEAT.glyph))).into()
 }

@@ -21,13 +21,14 @@ use crate::widgets::lines::{capped_u16, put};
 pub(super) const NUMBER_COLUMNS: u16 = 3;
 
 impl Stage<'_> {
-    /// Adds the numbers of the causes in a row and a column to its label.
+    /// Adds the numbers of the causes that happened in row `index` of a pane.
     pub(super) fn numbered(&self, label: Label, index: usize, pane: Pane) -> Label {
         let is_in_person_column = pane == Pane::Agent && self.is_person_row(index);
         if is_in_person_column { label } else { self.with_numbers(label, index, pane) }
     }
 
-    /// The same for the Person column, whose rows count as the agent's.
+    /// Adds the numbers to a label of the Person column. That column is not a `Pane`, so the cause is located in
+    /// `Pane::Agent`, where `numbered` skips it.
     pub(super) fn numbered_for_person(&self, label: Label, index: usize) -> Label {
         if self.is_person_row(index) { self.with_numbers(label, index, Pane::Agent) } else { label }
     }
@@ -38,6 +39,7 @@ impl Stage<'_> {
             .fold(label, |label, number| label.with_styled(Rank::Required, style, [format!(" {number} ")]))
     }
 
+    /// Whether a row has a person's decision, and the Person column shows it.
     fn is_person_row(&self, index: usize) -> bool {
         let entry = self.diagram.rows.get(index).and_then(|row| row.agent).map(|cell| cell.entry);
         self.columns.person.is_some() && matches!(entry, Some(AgentEntry::PersonDecides { .. }))
@@ -48,7 +50,7 @@ impl Stage<'_> {
     }
 
     /// Draws the number at the end of `words` again, after their row of the ledger was filled with one colour.
-    pub(super) fn restore_number(&self, frame: &mut Frame<'_>, line: Rect, words: &Line<'_>, index: usize) {
+    pub(super) fn redraw_cause_number(&self, frame: &mut Frame<'_>, line: Rect, words: &Line<'_>, index: usize) {
         if let Some(number) = self.numbers_in(index, Pane::Ledger).last() {
             let x = line.x + capped_u16(words.width()).saturating_sub(NUMBER_COLUMNS);
             let appearance = self.scene.appearance;
@@ -62,7 +64,7 @@ impl Stage<'_> {
         causes.filter(move |(cause, _)| self.locate(cause.place) == Some((index, pane))).map(|(_, number)| number)
     }
 
-    /// The row and the column of a place.
+    /// The index of the row that shows a place, and its pane. `None` if the diagram does not include the place.
     pub(super) fn locate(&self, place: Place) -> Option<(usize, Pane)> {
         let mut rows = self.diagram.rows.iter();
         let index = match place {

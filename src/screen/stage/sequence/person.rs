@@ -9,6 +9,8 @@
 //!
 //! A stage without room for the column has the person's rows in the Agent column.
 
+use std::ops::Range;
+
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::internal::spec::HasSpec as _;
@@ -19,13 +21,14 @@ use retryscope_core::trace::{EventKind, Report, Trace};
 use super::Stage;
 use super::columns::text_area;
 use super::diagram::{AgentEntry, Row, RowKind};
-use super::label::{Label, Rank};
+use super::label::{Label, Rank, padded_forms};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::widgets::lines::{put, time_left, write};
 use crate::widgets::pane::Border;
 
 pub(super) const ROLE: StyleRole = StyleRole::Unknown;
+const WAIT_LINE_INDENT: u16 = 2;
 
 /// Whether a person would be asked about an unknown outcome. Without a record, they have nothing to resolve.
 pub(super) fn takes_part(trace: &Trace) -> bool {
@@ -33,75 +36,36 @@ pub(super) fn takes_part(trace: &Trace) -> bool {
     spec.person_waits().is_some() && trace.agents().any(|agent| spec.key_of(agent).pin().is_some())
 }
 
-/// Adds a person's look or decision to a label outside the Person column.
-pub(super) fn named(label: Label, trace: &Trace, entry: AgentEntry) -> Label {
-    label.with_optional(Rank::High, StyleRole::Title, ["person"]).with(ROLE, words(trace, entry))
-}
-
-/// The words for a person's look or decision, longest first.
-fn words(trace: &Trace, entry: AgentEntry) -> Vec<String> {
-    let own = |forms: &[&str]| forms.iter().map(|form| (*form).to_owned()).collect();
-    match entry {
-        AgentEntry::PersonLooks(Some(effect)) => {
-            let id = trace.effect_id(effect);
-            vec![format!("finds {id}"), "finds it".to_owned()]
-        }
-        AgentEntry::PersonLooks(None) => own(&["finds nothing", "finds none", "looks"]),
-        AgentEntry::PersonDecides {
-            step: HarnessStep { what: StepKind::PersonDecides { found, is_accepted }, .. },
-            ..
-        } => {
-            let choice = if found.is_some() { "completed" } else { "failed" };
-            if is_accepted {
-                vec![
-                    format!("chooses \"{choice}\""),
-                    format!("says {choice}"),
-                    format!("\"{choice}\""),
-                    choice.to_owned(),
-                ]
-            } else {
-                vec![format!("\"{choice}\" is refused"), "is refused".to_owned(), "refused".to_owned()]
-            }
-        }
-        _ => Vec::new(),
-    }
-}
-
 impl Stage<'_> {
-    /// The Agent column's label in a row of the person.
-    pub(super) fn person_in_agent_column(&self, entry: AgentEntry) -> Option<Label> {
-        let runs_again = matches!(entry, AgentEntry::PersonDecides { runs_again: true, .. });
-        // The short form of their choice would read "person failed".
-        if self.columns.is_for_phone && runs_again {
-            return Some(self.label().with(StyleRole::Title, ["person"]).with(ROLE, ["reruns it", "reruns", "redo"]));
-        }
-        if self.columns.person.is_none() {
-            return Some(named(self.label(), self.scene.trace, entry));
-        }
-        runs_again.then(|| self.label().with(ROLE, ["runs the operation again", "runs it again", "again"]))
-    }
-
     pub(super) fn draw_person(&self, frame: &mut Frame<'_>) {
         let Some(column) = self.columns.person else { return };
         Border { role: ROLE, ..Border::new(self.scene.appearance, "Person") }.draw(frame, column);
+
+        let appearance = self.scene.appearance;
         let text = text_area(column);
         for (index, row) in self.rows() {
             let line = self.line_of(text, index);
-            let Some(label) = self.person_label(row) else {
-                if row.at <= self.scene.revealed() && self.person_waits_at(row.at) {
-                    let appearance = self.scene.appearance;
-                    let dots = appearance.stroke_of(Stroke::Dashed, UP | DOWN);
-                    put(frame, (line.x + 2, line.y), dots, 1, appearance.line_style(ROLE));
+            if let Some(label) = self.person_label(row) {
+                write(frame, line, &self.numbered_for_person(label, index).fit(text.width).line());
+                if let Some(target) = self.target_of_person_arrow(row) {
+                    self.draw_arrow_of_person(
+                        frame,
+                        Rect { x: target.right(), width: column.x - target.right(), ..line },
+                    );
                 }
-                continue;
-            };
-            write(frame, line, &self.numbered_for_person(label, index).fit(text.width).line());
-            let head = match row.agent_entry() {
-                Some(AgentEntry::PersonLooks(_)) => self.columns.ledger.right(),
-                Some(AgentEntry::PersonDecides { runs_again: true, .. }) => self.columns.agent.right(),
-                _ => continue,
-            };
-            self.draw_arrow_of_person(frame, Rect { x: head, width: column.x - head, ..line });
+            } else if row.at <= self.scene.revealed() && self.waits_of_person().any(|wait| wait.contains(&row.at)) {
+                let dashes = appearance.stroke_of(Stroke::Dashed, UP | DOWN);
+                put(frame, (line.x + WAIT_LINE_INDENT, line.y), dashes, 1, appearance.line_style(ROLE));
+            }
+        }
+    }
+
+    /// The column that a row's arrow points at, if the row has an arrow.
+    fn target_of_person_arrow(&self, row: &Row) -> Option<Rect> {
+        match row.agent_entry()? {
+            AgentEntry::PersonLooks(_) => Some(self.columns.ledger),
+            AgentEntry::PersonDecides { runs_again: true, .. } => Some(self.columns.agent),
+            _ => None,
         }
     }
 
@@ -119,20 +83,21 @@ impl Stage<'_> {
                     steps::at(trace, cell.agent, cell.at).any(|step| matches!(step.what, StepKind::PersonWaits(_)));
                 is_asked.then(|| self.label().with(ROLE, ["is asked to check", "is asked", "asked"]))
             }
-            AgentEntry::PersonLooks(_) => Some(self.label().with(StyleRole::Text, words(trace, cell.entry))),
+            AgentEntry::PersonLooks(_) => Some(self.label().with(StyleRole::Text, action_forms(trace, cell.entry))),
             AgentEntry::PersonDecides { .. } => {
-                let forms = words(trace, cell.entry);
-                let chips = forms.iter().map(|form| format!(" {form} ")).chain(forms.last().cloned());
-                Some(self.label().with_styled(Rank::Required, self.scene.appearance.filled(ROLE), chips))
+                let forms = action_forms(trace, cell.entry);
+                Some(self.label().with_styled(Rank::Required, self.scene.appearance.filled(ROLE), padded_forms(&forms)))
             }
             _ => None,
         }
     }
 
-    /// `waits 10 s`, in the first row of a person's wait that can have a label. `from` is the start of the row's wait.
-    fn person_wait_label(&self, row: &Row, from: Time) -> Option<Label> {
+    /// `waits 10 s`, for a row in the pause between two events that begins at `pause_start`.
+    ///
+    /// Other events can divide a person's wait into several such pauses. Only the first in view gets the label.
+    fn person_wait_label(&self, row: &Row, pause_start: Time) -> Option<Label> {
         let now = self.scene.revealed();
-        let (asked_at, until) = self.waits_of_person().find(|(asked_at, until)| (*asked_at..*until).contains(&from))?;
+        let Range { start: asked_at, end: until } = self.waits_of_person().find(|wait| wait.contains(&pause_start))?;
         let (_, labelled_row) = self
             .rows()
             .find(|(_, other)| other.wait().is_some_and(|wait| wait.is_labelled && wait.from >= asked_at))?;
@@ -145,17 +110,30 @@ impl Stage<'_> {
         Some(self.label().with(StyleRole::Title, [format!("waits {duration}"), duration]))
     }
 
-    /// Whether the Person column shows a wait at this time.
-    fn person_waits_at(&self, at: Time) -> bool {
-        self.columns.person.is_some() && self.waits_of_person().any(|(asked_at, until)| (asked_at..until).contains(&at))
-    }
-
     /// When each wait of a person starts and ends.
-    fn waits_of_person(&self) -> impl Iterator<Item = (Time, Time)> {
+    fn waits_of_person(&self) -> impl Iterator<Item = Range<Time>> {
         steps::all(self.scene.trace).iter().filter_map(|step| match step.what {
-            StepKind::PersonWaits(until) => Some((step.at, until)),
+            StepKind::PersonWaits(until) => Some(step.at..until),
             _ => None,
         })
+    }
+
+    /// The Agent column's label in a row of the person.
+    pub(super) fn person_in_agent_column(&self, entry: AgentEntry) -> Option<Label> {
+        let runs_again = matches!(entry, AgentEntry::PersonDecides { runs_again: true, .. });
+        // The short form of their choice would read "person failed".
+        if self.columns.is_for_phone && runs_again {
+            return Some(self.label().with(StyleRole::Title, ["person"]).with(ROLE, ["reruns it", "reruns", "redo"]));
+        }
+        if self.columns.person.is_none() {
+            return Some(with_action(self.label(), self.scene.trace, entry));
+        }
+
+        // The Person column has the words, so this column shows only what the agent does as a result.
+        if !runs_again {
+            return None;
+        }
+        Some(self.label().with(ROLE, ["runs the operation again", "runs it again", "again"]))
     }
 
     /// Draws an arrow from the person's border to the start of `span`. It passes behind the borders, and behind the
@@ -170,5 +148,39 @@ impl Stage<'_> {
         }
         put(frame, (span.x, span.y), appearance.arrowhead(LEFT), 1, style);
         put(frame, (span.right(), span.y), appearance.tee(Stroke::Light, LEFT), 1, style);
+    }
+}
+
+/// Adds words such as `person finds ch_1` to a label outside the Person column.
+pub(super) fn with_action(label: Label, trace: &Trace, entry: AgentEntry) -> Label {
+    label.with_optional(Rank::High, StyleRole::Title, ["person"]).with(ROLE, action_forms(trace, entry))
+}
+
+/// The words for a person's look or decision, longest first.
+fn action_forms(trace: &Trace, entry: AgentEntry) -> Vec<String> {
+    match entry {
+        AgentEntry::PersonLooks(Some(effect)) => {
+            let id = trace.effect_id(effect);
+            vec![format!("finds {id}"), "finds it".to_owned()]
+        }
+        AgentEntry::PersonLooks(None) => ["finds nothing", "finds none", "looks"].map(str::to_owned).into(),
+        AgentEntry::PersonDecides {
+            step: HarnessStep { what: StepKind::PersonDecides { found, is_accepted }, .. },
+            ..
+        } => {
+            // `found` is the effect that the person saw. The record refuses a decision about an outdated state.
+            let choice = if found.is_some() { "completed" } else { "failed" };
+            if is_accepted {
+                vec![
+                    format!("chooses \"{choice}\""),
+                    format!("says {choice}"),
+                    format!("\"{choice}\""),
+                    choice.to_owned(),
+                ]
+            } else {
+                vec![format!("\"{choice}\" is refused"), "is refused".to_owned(), "refused".to_owned()]
+            }
+        }
+        _ => Vec::new(),
     }
 }

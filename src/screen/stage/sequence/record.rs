@@ -11,6 +11,9 @@
 //! │ harness resends the saved call ├── key 25D8 ──▶
 //! │   acme  $49  "March invoice"   │
 //! ```
+//!
+//! The model's *words* are the argument that it rewords, here "March invoice". Each text is a [`Label`] with several
+//! *forms*, of which the longest that fits is drawn.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -21,23 +24,27 @@ use retryscope_core::model::{AgentId, ArgsId, Time};
 use super::diagram::{AgentEntry, ModelCall, Origin, RecordRow, Row};
 use super::label::{Label, Rank, argument_forms};
 use super::{Stage, script};
+use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::theme::{Glyph, StyleRole};
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{capped_u16, first_fitting, put, tail, write};
+use crate::widgets::lines::{capped_u16, first_fitting, put, write};
 use crate::widgets::pane::fill;
 
 /// The record has the colour of keys.
-pub(super) const ROLE: StyleRole = StyleRole::Other;
+pub(super) const RECORD_ROLE: StyleRole = StyleRole::Other;
 /// The columns that an operation ID leaves for the words before it.
-const BEFORE_ID: usize = 10;
+const COLUMNS_BEFORE_ID: usize = 10;
+/// An operation ID is not shortened to less than this.
+const ID_COLUMNS_MIN: usize = 10;
 /// The columns of the frame on both sides, with its padding.
 const FRAME_COLUMNS: usize = 4;
+/// The piece of line between a corner and the words on an edge, as in `┗━ under`. It keeps the frame recognisable.
+const EDGE_INDENT: u16 = 1;
 /// The widest record. The rest of a wider column stays empty.
 const COLUMNS_MAX: u16 = 56;
 
 impl Stage<'_> {
-    /// Whether the record is the page's point. The picture then leaves out what would compete with it.
+    /// Whether this lesson page is about the record. The stage then leaves out details such as the model's error text.
     pub(super) fn is_about_record(&self) -> bool {
         self.compares_keys() && script(self.scene).has_record
     }
@@ -45,7 +52,8 @@ impl Stage<'_> {
     /// The words of one of the record's rows, without its frame.
     pub(super) fn record_label(&self, agent: AgentId, at: Time, row: RecordRow) -> Label {
         match row {
-            RecordRow::Call(call) => self.written_label(agent, call, self.is_replaced(agent, at, call)),
+            RecordRow::Call(call) if self.is_replaced(agent, at, call) => self.ignored_call_label(agent, call),
+            RecordRow::Call(call) => self.written_call_label(agent, call),
             RecordRow::Top(_) => self.label().with(StyleRole::Title, ["harness saves", "saves"]),
             RecordRow::Saved(args) => self.saved_arguments_label(agent, args),
             RecordRow::Bottom => {
@@ -55,20 +63,21 @@ impl Stage<'_> {
         }
     }
 
-    /// Whether the picture shows the harness resending its record in place of a call with other words.
+    /// Whether the harness has resent its record in place of the reworded `call` that the model wrote at `at`.
     fn is_replaced(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
-        let own = self.diagram.rows.iter().filter_map(|row| row.agent).filter(|cell| cell.agent == agent);
-        let mut since_call = own.filter(|cell| (at..=self.scene.revealed()).contains(&cell.at));
-        let origin = since_call.find_map(|cell| match cell.entry {
+        let cells_of_agent = self.diagram.rows.iter().filter_map(|row| row.agent).filter(|cell| cell.agent == agent);
+        let mut since_call = cells_of_agent.filter(|cell| (at..=self.scene.revealed()).contains(&cell.at));
+        let origin_of_next_attempt = since_call.find_map(|cell| match cell.entry {
             AgentEntry::Attempt { origin, .. } => Some(origin),
             _ => None,
         });
-        matches!(origin, Some(Origin::Record { is_new: false, .. })) && self.is_reworded(agent, call)
+        let resends_record = matches!(origin_of_next_attempt, Some(Origin::Record { is_new: false, .. }));
+        resends_record && self.is_reworded(agent, call)
     }
 
-    /// An attempt that sends the record. `is_new` if that is drawn just above, with its key.
+    /// Adds the words of an attempt that sends the record. `is_new` means that the record was saved in the rows above.
     pub(super) fn sending_label(&self, label: Label, is_new: bool) -> Label {
-        let label = self.harness(label);
+        let label = self.with_word_harness(label);
         if is_new {
             label.with(StyleRole::Text, ["then sends it", "sends"])
         } else {
@@ -76,14 +85,10 @@ impl Stage<'_> {
         }
     }
 
-    /// Related IDs differ at their ends, so a long one loses its start.
+    /// The agent's operation ID, short enough to follow a word or two in the Agent column.
     pub(super) fn operation_id(&self, agent: AgentId) -> String {
-        let id = &self.scene.trace.task_of(agent).id;
-        let room = usize::from(self.columns.agent_text().width).saturating_sub(BEFORE_ID).max(BEFORE_ID);
-        if width(id) <= room {
-            return id.to_string();
-        }
-        format!("{}{}", self.scene.appearance.glyph(Glyph::Ellipsis), tail(id, room - 1))
+        let columns = usize::from(self.columns.agent_text().width).saturating_sub(COLUMNS_BEFORE_ID);
+        self.shortened_operation_id(agent, columns.max(ID_COLUMNS_MIN))
     }
 
     /// The saved arguments: those that the ledger shows too, and the model's first words.
@@ -95,6 +100,7 @@ impl Stage<'_> {
         let mut label = self.label();
         let mut first_argument_columns = None;
         for argument in Argument::all(trace.task_of(agent).effect(), args) {
+            // The words are added at the end, so they must not be listed here too.
             if words.first().is_some_and(|whole| is_same_text(whole, &argument.value)) {
                 continue;
             }
@@ -105,15 +111,18 @@ impl Stage<'_> {
             {
                 forms.push(whole_amount.to_owned());
             }
-            first_argument_columns = first_argument_columns.or(forms.last().map(|shortest| width(shortest) + 1));
+            if first_argument_columns.is_none() {
+                first_argument_columns = forms.last().map(|shortest| width(shortest) + " ".len());
+            }
             label = label.with_optional(Rank::High, StyleRole::Text, forms);
         }
 
-        // The words are what the retry changes, so they give way only to the first argument, such as a recipient.
+        // The words matter most, because the retry changes them. They are shortened to make room for the first
+        // argument, such as a recipient, but not for any other.
         let room = usize::from(self.columns.agent_text().width.min(COLUMNS_MAX)).saturating_sub(FRAME_COLUMNS);
         let beside_argument = words.iter().find(|form| width(form) + first_argument_columns.unwrap_or(0) <= room);
         let alone = first_fitting(&words, room);
-        label.with(ROLE, beside_argument.or(alone).or(words.last()))
+        label.with(RECORD_ROLE, beside_argument.or(alone).or(words.last()))
     }
 
     /// Draws a row of the record's frame with its words. Returns `false` for any other row.
@@ -122,39 +131,51 @@ impl Stage<'_> {
         let line = self.line_of(self.columns.agent_text(), index);
         let line = Rect { width: line.width.min(COLUMNS_MAX), ..line };
         let inside = line.inner(Margin::new(1, 0));
+        // The words have a space on each side.
         let room = inside.width.saturating_sub(2);
-        // A piece of line after the corner keeps the frame recognisable.
-        let [_, on_edge] = split(inside, 1);
+        let [_, on_edge] = split(inside, EDGE_INDENT);
 
         match row.agent_entry() {
             Some(AgentEntry::Record(RecordRow::Top(key))) => {
                 self.draw_record_edge(frame, line, DOWN);
+
+                // The key is fitted first, beside the shortest title. The title then takes the remaining columns.
                 let shortest_title = capped_u16(label.required_columns());
-                let chip = key.map_or_else(|| self.label(), |key| self.with_chip(self.label(), Rank::High, key));
-                let chip = chip.fit(room.saturating_sub(shortest_title + 1));
-                let chip_columns = capped_u16(chip.width());
-                write(frame, on_edge, &label.clone().fit(room.saturating_sub(chip_columns + 1)).padded().line());
-                write(frame, Rect { x: inside.right() - chip_columns, width: chip_columns, ..inside }, &chip.line());
+                let key_label = match key {
+                    Some(key) => self.with_chip(self.label(), Rank::High, key),
+                    None => self.label(),
+                };
+                let key_text = key_label.fit(room.saturating_sub(EDGE_INDENT + shortest_title));
+                let key_columns = capped_u16(key_text.width());
+                let title = label.clone().fit(room.saturating_sub(EDGE_INDENT + key_columns));
+                write(frame, on_edge, &title.padded().line());
+                write(frame, Rect { x: inside.right() - key_columns, width: key_columns, ..inside }, &key_text.line());
             }
             Some(AgentEntry::Record(RecordRow::Saved(_))) => {
                 for x in [line.x, inside.right()] {
-                    put(frame, (x, line.y), appearance.stroke_of(Stroke::Heavy, UP | DOWN), 1, appearance.style(ROLE));
+                    put(
+                        frame,
+                        (x, line.y),
+                        appearance.stroke_of(Stroke::Heavy, UP | DOWN),
+                        1,
+                        appearance.style(RECORD_ROLE),
+                    );
                 }
                 write(frame, inside, &label.clone().fit(room).padded().line());
             }
             Some(AgentEntry::Record(RecordRow::Bottom)) => {
                 self.draw_record_edge(frame, line, UP);
-                write(frame, on_edge, &label.clone().fit(room.saturating_sub(1)).padded().line());
+                write(frame, on_edge, &label.clone().fit(room.saturating_sub(EDGE_INDENT)).padded().line());
             }
             _ => return false,
         }
         true
     }
 
-    /// A horizontal edge, with corners that turn to the `vertical` side.
+    /// Draws the top edge if `vertical` is `DOWN`, the direction in which its corners turn, or the bottom edge if `UP`.
     fn draw_record_edge(&self, frame: &mut Frame<'_>, line: Rect, vertical: u8) {
         let appearance = self.scene.appearance;
-        let style = appearance.style(ROLE);
+        let style = appearance.style(RECORD_ROLE);
         fill(frame, line, appearance.stroke_of(Stroke::Heavy, LEFT | RIGHT), style);
         for (x, side) in [(line.x, RIGHT), (line.right() - 1, LEFT)] {
             put(frame, (x, line.y), appearance.stroke_of(Stroke::Heavy, vertical | side), 1, style);

@@ -1,18 +1,28 @@
-//! Draws the rows of a narrow run. The agent is at the left edge, the lanes follow, and the ledger is at the right
-//! edge.
+//! Draws the rows of a *narrow run*, which is one of several runs side by side.
 //!
-//! A *narrow run* is one of several that are drawn side by side. [`narrow`](super) has a sketch. A *lane* is the
-//! vertical path of a message in flight.
+//! ```text
+//! │ ●━┓ no key     │   the agent's side: a symbol at the left edge, and words to the right of the lanes
+//! │ ◷ ┃ timed out  │
+//! │ ●─┃─╮ no key   │
+//! │   ┃ ╰───▶ ch_1▌│   an arrival: an arrow from its lane to the ledger's entry at the right edge
+//! ```
+//!
+//! A *lane* is the vertical path of a message in flight. Its [`Track`] is the part that is drawn so far, with its `x`.
+//! An *outbound* message goes from the agent to the service.
+
+use std::ops::Range;
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use retryscope_core::internal::names;
-use retryscope_core::trace::{Message, Payload};
+use retryscope_core::trace::Message;
 
+use super::words::AgentSide;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::arrows::Track;
 use crate::stage::sequence::diagram::{Lane, Row, Wire};
+use crate::stage::sequence::messages::is_network_copy;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, capped_u16, put, replacing, write};
@@ -22,17 +32,22 @@ use crate::widgets::pane::fill;
 const ROOMY_FROM: u16 = 15;
 /// The width of the text from which words keep a distance from the right border.
 const WIDE_FROM: u16 = 19;
-/// The columns that the lanes leave for words. Further lanes share the last track.
+/// The columns that the lanes leave for words. Further lanes are drawn on top of the last one.
 const WORD_COLUMNS: u16 = 8;
 /// The most columns of a ledger entry, so that the arrow beside it can carry a name.
 const ENTRY_COLUMNS: u16 = 14;
+/// The distance to the words from the rightmost lane, or from the agent's symbol in a row without lanes.
+const WORDS_OFFSET: u16 = 2;
+/// This many lanes are drawn side by side even if the words then get less room.
+const LANES_MIN: u16 = 2;
 
+/// The blank columns between each border and the text: one if the area `inside` the borders is wide enough.
 pub(super) fn padding(inside: Rect) -> u16 {
     u16::from(inside.width >= ROOMY_FROM)
 }
 
 /// The parts of one row.
-struct Areas {
+struct RowAreas {
     /// The row without its padding.
     text: Rect,
     /// The part to the right of the lanes. It includes the padding if room is short.
@@ -46,38 +61,217 @@ impl Stage<'_> {
         let inside = self.columns.rows();
         let now = self.scene.revealed();
         let tracks = self.tracks(|lane| self.narrow_track_x(lane));
+        // The bar of the effects goes into the right padding.
         if padding(inside) > 0 {
             self.draw_effect_bars(frame, Rect { x: inside.right() - 1, width: 1, ..inside });
         }
 
         for index in self.in_view() {
-            let full = self.line_of(inside, index);
-            let text = full.inner(Margin::new(padding(inside), 0));
             let passing: Vec<&Track<'_>> = tracks.iter().filter(|track| track.passes(index)).collect();
-            let x = passing.iter().map(|track| track.x).fold(text.x, u16::max) + 2;
-            let right = if text.width >= WIDE_FROM { text.right() } else { full.right() };
-            let areas = Areas { text, words: Rect { x, width: right.saturating_sub(x), ..full }, index };
-
-            let row = self.diagram.rows.get(index).filter(|row| row.is_event() && row.at <= now);
-            let has_words = match row {
-                Some(row) => self.draw_narrow_row(frame, &areas, row),
+            let areas = self.narrow_row_areas(index, &passing);
+            let past_event = self.diagram.rows.get(index).filter(|row| row.is_event() && row.at <= now);
+            let is_used = match past_event {
+                Some(row) => self.draw_narrow_event(frame, &areas, row),
                 None => false,
             };
+
             // A copy that the network made can leave in its original's row, so it is named in the row below.
-            if !has_words && passing.iter().any(|track| self.is_below_start_of_late_copy(index, track.lane)) {
+            if !is_used && passing.iter().any(|track| self.is_below_start_of_late_copy(index, track.lane)) {
                 let label = self.label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
                 write(frame, areas.words, &label.fit(areas.words.width).line());
             }
-            self.draw_narrow_wait(frame, text, index);
-            self.draw_narrow_lanes(frame, text.y, index, row, &passing);
+            self.draw_narrow_wait(frame, areas.text, index);
+            self.draw_narrow_lanes(frame, &areas, past_event, &passing);
         }
         self.draw_note_on_end(frame, &tracks);
     }
 
+    fn narrow_row_areas(&self, index: usize, passing: &[&Track<'_>]) -> RowAreas {
+        let inside = self.columns.rows();
+        let line = self.line_of(inside, index);
+        let text = line.inner(Margin::new(padding(inside), 0));
+        let words_x = passing.iter().map(|track| track.x).fold(text.x, u16::max) + WORDS_OFFSET;
+        let words_right = if text.width >= WIDE_FROM { text.right() } else { line.right() };
+        RowAreas { text, words: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..line }, index }
+    }
+
+    /// Draws a row's arrow and words, and returns whether it has any.
+    fn draw_narrow_event(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row) -> bool {
+        let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
+        let lane = match row.wire {
+            Some(Wire::Departure(lane) | Wire::Landing(lane)) => Some(&self.diagram.lanes[lane]),
+            Some(Wire::Whole(_)) | None => None,
+        };
+        let is_departure = matches!(row.wire, Some(Wire::Departure(_)));
+
+        match (message, lane) {
+            // A message reaches the service.
+            (Some(message), _) if message.is_outbound() && !is_departure && row.agent.is_none() => {
+                self.draw_arrival(frame, areas, row, message, lane);
+            }
+            // A slow message leaves the service, and runs left to its lane.
+            (Some(message), Some(lane)) if !message.is_outbound() && is_departure => {
+                let (role, stroke) = self.lane_style(lane);
+                self.draw_arrow_shaft(frame, areas.text, self.narrow_track_x(lane)..areas.text.right(), role, stroke);
+            }
+            // The row has a ledger entry without a message, as when a key expires.
+            (None, _) if row.ledger.is_some() => {
+                self.draw_narrow_entry(frame, areas, row, areas.words.x - WORDS_OFFSET);
+            }
+            // Anything else is on the agent's side. A line joins the agent's symbol to the lane of its message.
+            _ => {
+                let Some(side) = self.agent_side(row, message) else { return false };
+                if let Some(lane) = lane {
+                    let (role, stroke) = self.lane_style(lane);
+                    let end = if is_departure { self.last_x_leaving_with(lane) } else { self.narrow_track_x(lane) };
+                    self.draw_arrow_shaft(frame, areas.text, areas.text.x..end, role, stroke);
+                }
+                self.draw_agent_side(frame, areas, side);
+            }
+        }
+        true
+    }
+
+    fn draw_agent_side(&self, frame: &mut Frame<'_>, areas: &RowAreas, side: AgentSide) {
+        let AgentSide { symbol, role, label } = if self.is_lit(areas.index) { side } else { side.faded() };
+        put(frame, (areas.text.x, areas.text.y), symbol, 1, self.scene.appearance.line_style(role));
+
+        // A key on a solid background starts with a space of its own, so it may use the gap after the lanes.
+        let label = label.whole_or_nothing();
+        let area_with_gap = Rect { x: areas.words.x - 1, width: areas.words.width + 1, ..areas.words };
+        let wider_line = label.clone().fit(area_with_gap.width).line();
+        if wider_line.spans.first().is_some_and(|span| span.content.starts_with(' ')) {
+            write(frame, area_with_gap, &wider_line);
+        } else {
+            write(frame, areas.words, &label.fit(areas.words.width).line());
+        }
+    }
+
+    /// The `x` of the rightmost lane that starts in the same row as `lane`, as a copy does with its original.
+    fn last_x_leaving_with(&self, lane: &Lane) -> u16 {
+        let together = self.diagram.lanes.iter().filter(|other| other.top == lane.top);
+        together.map(|other| self.narrow_track_x(other)).fold(0, u16::max)
+    }
+
+    /// Draws a message that reaches the service, and what the service does with it.
+    ///
+    /// ```text
+    /// ┗━┃━━ request 1 ━▶ ch_2
+    /// │  │             └ tip_x
+    /// │  └ after_lanes_x
+    /// └ start_x
+    /// ```
+    fn draw_arrival(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row, message: &Message, lane: Option<&Lane>) {
+        let appearance = self.scene.appearance;
+        let (role, stroke) = match lane {
+            Some(lane) => self.lane_style(lane),
+            None => (self.message_role(message), Stroke::Light),
+        };
+        let style = appearance.line_style(role);
+
+        // An arrow without a lane starts with a glyph in the first column of the words. The entry leaves room for that
+        // glyph and for the tip.
+        let start_x = lane.map_or(areas.words.x, |lane| self.narrow_track_x(lane));
+        let after_lanes_x = if lane.is_some() { areas.words.x - 1 } else { start_x };
+        let shortest_arrow_columns = if lane.is_some() { 1 } else { 2 };
+        let entry_x = self.draw_narrow_entry(frame, areas, row, after_lanes_x + shortest_arrow_columns);
+        let tip_x = entry_x.saturating_sub(1).max(after_lanes_x);
+
+        self.draw_arrow_shaft(frame, areas.text, start_x..tip_x, role, stroke);
+        put(frame, (tip_x, areas.text.y), appearance.arrowhead(RIGHT), 1, style);
+        if lane.is_none() {
+            put(frame, (start_x, areas.text.y), appearance.glyph(Glyph::More), 1, style);
+        }
+
+        // The name is centred on the arrow, between two spaces. It is shown whole or not at all, because an
+        // abbreviation would say less than the line, which leads back to the request.
+        let leftmost_x = after_lanes_x + 1;
+        let name_columns = tip_x.saturating_sub(leftmost_x + 2);
+        let name = self.scene.trace.message_label(message.id);
+        let name = self.label_of(message.agent).with(role, [name]).longest_line();
+        if name.width() <= name_columns.into() {
+            let x = leftmost_x + (name_columns - capped_u16(name.width())) / 2;
+            let padded = LineBuilder::new(appearance).text(role, " ").append(name).text(role, " ");
+            write(frame, Rect { x, width: tip_x - x, ..areas.text }, &padded.line());
+        }
+    }
+
+    /// Draws the ledger's entry at the right edge, after a space that is at `leftmost` or further right.
+    ///
+    /// Returns the `x` of that space, or the right edge if the row has no entry.
+    fn draw_narrow_entry(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row, leftmost: u16) -> u16 {
+        let right = areas.text.right();
+        let room = right.saturating_sub(leftmost + 1);
+        let is_beside_arrow = row.wire.is_some();
+        let Some(label) = self.narrow_entry(row).map(|label| self.toned(label, areas.index)) else { return right };
+
+        let words = label.fit(if is_beside_arrow { room.min(ENTRY_COLUMNS) } else { room }).line();
+        let start = right - capped_u16(words.width()).min(room);
+        write(frame, Rect { x: start, width: right - start, ..areas.text }, &words);
+        if self.is_duplicate(row) {
+            let area = Rect { x: start - 1, width: right + 1 - start, ..areas.text };
+            frame.buffer_mut().set_style(area, replacing(self.scene.appearance.style(StyleRole::Alarm)));
+        }
+        start - 1
+    }
+
+    /// Draws the lanes over any line that crosses them.
+    fn draw_narrow_lanes(
+        &self,
+        frame: &mut Frame<'_>,
+        areas: &RowAreas,
+        past_event: Option<&Row>,
+        passing: &[&Track<'_>],
+    ) {
+        let appearance = self.scene.appearance;
+        let index = areas.index;
+        let last_to_leave = passing.iter().filter(|track| track.lane.top == Some(index)).map(|track| track.x).max();
+        for track in passing {
+            let (role, stroke) = self.lane_style(track.lane);
+            let is_outbound = self.scene.trace.message(track.lane.message).is_outbound();
+            let (sender, receiver) = if is_outbound { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
+            let symbol = if track.lane.top == Some(index) {
+                // If several lanes start in one row, the rightmost has the corner, and the others branch off the line.
+                let is_branch = Some(track.x) != last_to_leave;
+                if is_branch { appearance.branch(stroke) } else { appearance.stroke_of(stroke, DOWN | sender) }
+            } else if track.lane.bottom == Some(index) && past_event.is_some() {
+                // The lane turns towards its receiver only once the clock has reached this row.
+                appearance.stroke_of(stroke, UP | receiver)
+            } else if index == track.end {
+                appearance.arrowhead(DOWN)
+            } else {
+                appearance.stroke_of(stroke, UP | DOWN)
+            };
+            put(frame, (track.x, areas.text.y), symbol, 1, appearance.line_style(role));
+        }
+    }
+
     fn is_below_start_of_late_copy(&self, index: usize, lane: &Lane) -> bool {
-        let is_copy =
-            matches!(self.scene.trace.message(lane.message).payload, Payload::Request { copy_of: Some(_), .. });
-        is_copy && lane.is_delayed && lane.top == index.checked_sub(1)
+        // Both sides are `None` in the first row, for a lane that starts above the diagram.
+        let starts_just_above = lane.top == index.checked_sub(1);
+        is_network_copy(self.scene.trace.message(lane.message)) && lane.is_delayed && starts_just_above
+    }
+
+    /// The lanes follow the agent's symbol at equal distances. `lane.track` counts them from 0.
+    fn narrow_track_x(&self, lane: &Lane) -> u16 {
+        let inside = self.columns.rows();
+        let symbol_x = inside.x + padding(inside);
+        let distance = 1 + padding(inside);
+        let lane_columns = inside.width.saturating_sub(padding(inside) + WORDS_OFFSET + WORD_COLUMNS);
+        let lanes_that_fit = (lane_columns / distance).max(LANES_MIN);
+        symbol_x + distance * (capped_u16(lane.track) + 1).min(lanes_that_fit)
+    }
+
+    /// Draws the bar of a wait below the agent's symbols.
+    fn draw_narrow_wait(&self, frame: &mut Frame<'_>, line: Rect, index: usize) {
+        let appearance = self.scene.appearance;
+        let Some(row) = self.diagram.rows.get(index).filter(|row| row.wait().is_some() && index <= self.reach()) else {
+            return;
+        };
+        if self.scene.trace.agents().any(|agent| row.agents.is_waiting(agent)) {
+            let bar = appearance.stroke_of(Stroke::Heavy, UP | DOWN);
+            put(frame, (line.x, line.y), bar, 1, appearance.line_style(StyleRole::Unknown));
+        }
     }
 
     /// Says when the run ended, if its attempts and effects have all scrolled out of view.
@@ -101,156 +295,9 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws the bar of a wait below the agent's symbols.
-    fn draw_narrow_wait(&self, frame: &mut Frame<'_>, line: Rect, index: usize) {
-        let appearance = self.scene.appearance;
-        let Some(row) = self.diagram.rows.get(index).filter(|row| row.wait().is_some() && index <= self.reach()) else {
-            return;
-        };
-        if self.scene.trace.agents().any(|agent| row.agents.is_waiting(agent)) {
-            let bar = appearance.stroke_of(Stroke::Heavy, UP | DOWN);
-            put(frame, (line.x, line.y), bar, 1, appearance.line_style(StyleRole::Unknown));
-        }
-    }
-
-    fn narrow_track_x(&self, lane: &Lane) -> u16 {
-        let inside = self.columns.rows();
-        let step = 1 + padding(inside);
-        let last = (inside.width.saturating_sub(padding(inside) + 2 + WORD_COLUMNS) / step).max(2);
-        inside.x + padding(inside) + step * (capped_u16(lane.track) + 1).min(last)
-    }
-
-    /// Draws a row's arrow and words, and returns whether it has any.
-    fn draw_narrow_row(&self, frame: &mut Frame<'_>, areas: &Areas, row: &Row) -> bool {
-        let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
-        let lane = match row.wire {
-            Some(Wire::Departure(lane) | Wire::Landing(lane)) => Some(&self.diagram.lanes[lane]),
-            Some(Wire::Whole(_)) | None => None,
-        };
-        let is_departure = matches!(row.wire, Some(Wire::Departure(_)));
-
-        match (message, lane) {
-            // A message reaches the service.
-            (Some(message), _) if message.is_outbound() && !is_departure && row.agent.is_none() => {
-                self.draw_arrival(frame, areas, row, message, lane);
-            }
-            // A slow message leaves the service, and runs left to its lane.
-            (Some(message), Some(lane)) if !message.is_outbound() && is_departure => {
-                let (role, stroke) = self.lane_style(lane);
-                self.draw_line(frame, areas.text, self.narrow_track_x(lane)..areas.text.right(), role, stroke);
-            }
-            // The row has a ledger entry without a message, as when a key expires.
-            (None, _) if row.ledger.is_some() => _ = self.draw_narrow_entry(frame, areas, row, areas.words.x - 2),
-            _ => {
-                let Some(words) = self.narrow_words(row, message) else { return false };
-                let words = if self.is_lit(areas.index) { words } else { words.faded() };
-                if let Some(lane) = lane {
-                    let (role, stroke) = self.lane_style(lane);
-                    let end = if is_departure { self.last_x_leaving_with(lane) } else { self.narrow_track_x(lane) };
-                    self.draw_line(frame, areas.text, areas.text.x..end, role, stroke);
-                }
-                put(frame, (areas.text.x, areas.text.y), words.symbol, 1, self.scene.appearance.line_style(words.role));
-
-                // A key on a solid background starts with a space of its own, so it may use the gap after the lanes.
-                let area = Rect { x: areas.words.x - 1, width: areas.words.width + 1, ..areas.words };
-                let with_gap = words.label.clone().whole_or_nothing().fit(area.width).line();
-                if with_gap.spans.first().is_some_and(|span| span.content.starts_with(' ')) {
-                    write(frame, area, &with_gap);
-                } else {
-                    write(frame, areas.words, &words.label.whole_or_nothing().fit(areas.words.width).line());
-                }
-            }
-        }
-        true
-    }
-
-    /// The rightmost lane that starts in the same row. A copy branches off from its original.
-    fn last_x_leaving_with(&self, lane: &Lane) -> u16 {
-        let together = self.diagram.lanes.iter().filter(|other| other.top == lane.top);
-        together.map(|other| self.narrow_track_x(other)).fold(0, u16::max)
-    }
-
-    /// Draws a message that reaches the service, and what the service does with it.
-    fn draw_arrival(&self, frame: &mut Frame<'_>, areas: &Areas, row: &Row, message: &Message, lane: Option<&Lane>) {
-        let appearance = self.scene.appearance;
-        let (role, stroke) = lane.map_or((self.message_role(message), Stroke::Light), |lane| self.lane_style(lane));
-        let style = appearance.line_style(role);
-        let free_x = areas.words.x - u16::from(lane.is_some());
-        let from = lane.map_or(areas.words.x, |lane| self.narrow_track_x(lane));
-        let tip = self.draw_narrow_entry(frame, areas, row, free_x + 1 + u16::from(lane.is_none())).max(free_x + 1) - 1;
-        self.draw_line(frame, areas.text, from..tip, role, stroke);
-        put(frame, (tip, areas.text.y), appearance.arrowhead(RIGHT), 1, style);
-        if lane.is_none() {
-            put(frame, (from, areas.text.y), appearance.glyph(Glyph::More), 1, style);
-        }
-
-        let room = tip.saturating_sub(free_x + 3);
-        // An abbreviated name would say less than the line, which leads back to the request.
-        let name = self.scene.trace.message_label(message.id);
-        let name = self.label_of(message.agent).with(role, [name]).fit(u16::MAX);
-        if name.width() <= room.into() {
-            let x = free_x + 1 + (room - capped_u16(name.width())) / 2;
-            let padded = LineBuilder::new(appearance).text(role, " ").append(name).text(role, " ");
-            write(frame, Rect { x, width: tip - x, ..areas.text }, &padded.line());
-        }
-    }
-
-    /// Draws the ledger's entry at the right edge, in `leftmost` or later. Returns the column of the space before it.
-    fn draw_narrow_entry(&self, frame: &mut Frame<'_>, areas: &Areas, row: &Row, leftmost: u16) -> u16 {
-        let right = areas.text.right();
-        let room = right.saturating_sub(leftmost + 1);
-        let is_beside_arrow = row.wire.is_some();
-        let Some(label) = self.narrow_entry(row).map(|label| self.toned(label, areas.index)) else { return right };
-        let words = label.fit(if is_beside_arrow { room.min(ENTRY_COLUMNS) } else { room }).line();
-        let start = right - capped_u16(words.width()).min(room);
-        write(frame, Rect { x: start, width: right - start, ..areas.text }, &words);
-        if self.is_duplicate(row) {
-            let area = Rect { x: start - 1, width: right + 1 - start, ..areas.text };
-            frame.buffer_mut().set_style(area, replacing(self.scene.appearance.style(StyleRole::Alarm)));
-        }
-        start - 1
-    }
-
-    fn draw_line(
-        &self,
-        frame: &mut Frame<'_>,
-        row: Rect,
-        columns: std::ops::Range<u16>,
-        role: StyleRole,
-        stroke: Stroke,
-    ) {
+    fn draw_arrow_shaft(&self, frame: &mut Frame<'_>, row: Rect, columns: Range<u16>, role: StyleRole, stroke: Stroke) {
         let appearance = self.scene.appearance;
         let area = Rect { x: columns.start, width: columns.end.saturating_sub(columns.start), ..row };
         fill(frame, area, appearance.stroke_of(stroke, LEFT | RIGHT), appearance.line_style(role));
-    }
-
-    /// Draws the lanes over any line that crosses them.
-    fn draw_narrow_lanes(
-        &self,
-        frame: &mut Frame<'_>,
-        y: u16,
-        index: usize,
-        row: Option<&Row>,
-        passing: &[&Track<'_>],
-    ) {
-        let appearance = self.scene.appearance;
-        let last_to_leave = passing.iter().filter(|track| track.lane.top == Some(index)).map(|track| track.x).max();
-        for track in passing {
-            let (role, stroke) = self.lane_style(track.lane);
-            let is_outbound = self.scene.trace.message(track.lane.message).is_outbound();
-            let (sender, receiver) = if is_outbound { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
-            let symbol = if track.lane.top == Some(index) {
-                let is_branch = Some(track.x) != last_to_leave;
-                if is_branch { appearance.branch(stroke) } else { appearance.stroke_of(stroke, DOWN | sender) }
-            } else if track.lane.bottom == Some(index) && row.is_some() {
-                // `row` is `None` until the clock reaches it, so the lane does not turn early.
-                appearance.stroke_of(stroke, UP | receiver)
-            } else if index == track.end {
-                appearance.arrowhead(DOWN)
-            } else {
-                appearance.stroke_of(stroke, UP | DOWN)
-            };
-            put(frame, (track.x, y), symbol, 1, appearance.line_style(role));
-        }
     }
 }

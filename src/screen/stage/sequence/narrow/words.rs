@@ -1,4 +1,4 @@
-//! The words of a narrow run: the stage's own, in their shortest forms.
+//! The words of a narrow run, such as `◷ timed out` on the agent's side and `ch_2 DUP` on the ledger's.
 //!
 //! A *narrow run* is one of several that are drawn side by side. [`narrow`](super) has a sketch. Each text is a
 //! [`Label`] with several *forms*, of which the longest that fits is drawn.
@@ -28,13 +28,13 @@ const NAMED_FROM: u16 = 28;
 
 /// The agent's side of a row: a symbol at the left edge, and words to the right of the lanes, which are the vertical
 /// lines of slow messages.
-pub(super) struct Words {
+pub(super) struct AgentSide {
     pub(super) symbol: &'static str,
     pub(super) role: StyleRole,
     pub(super) label: Label,
 }
 
-impl Words {
+impl AgentSide {
     /// The same words in grey, for a row in the past.
     pub(super) fn faded(self) -> Self {
         let role = if matches!(self.role, StyleRole::Request | StyleRole::Title) { StyleRole::Dim } else { self.role };
@@ -43,94 +43,104 @@ impl Words {
 }
 
 impl Stage<'_> {
-    /// `message` is the one that leaves or arrives in this row.
-    pub(super) fn narrow_words(&self, row: &Row, message: Option<&Message>) -> Option<Words> {
+    /// The agent's side of a row, if it has one. `message` is the one that leaves or arrives in this row.
+    pub(super) fn agent_side(&self, row: &Row, message: Option<&Message>) -> Option<AgentSide> {
         let agent = row.agent.map(|cell| cell.agent).or(message.map(|message| message.agent))?;
         let label = self.label_of(agent);
         if let Some(lost) = message.filter(|sent| is_lost(self.scene.trace, sent)) {
             let label = label.with(StyleRole::Lost, names::lost(self.scene.trace, lost));
-            return Some(Words { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
+            return Some(AgentSide { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
         }
 
-        let simple = |glyph, role, forms: &[&str]| Words {
-            symbol: self.scene.appearance.glyph(glyph),
-            role,
-            label: label.clone().with(role, forms.iter().copied()),
-        };
         Some(match (row.agent_entry(), message) {
             (Some(AgentEntry::Call { call, .. }), _) => {
-                if !self.is_reworded(agent, call) {
-                    simple(Glyph::More, StyleRole::Title, &["model retries", "retries"])
-                } else if self.has_words(agent, call) {
-                    simple(Glyph::Differs, StyleRole::Title, &["model rewords", "rewords"])
+                let (glyph, forms) = if !self.is_reworded(agent, call) {
+                    (Glyph::More, ["model retries", "retries"])
+                } else if self.is_prose(agent, call) {
+                    (Glyph::Differs, ["model rewords", "rewords"])
                 } else {
-                    simple(Glyph::Differs, StyleRole::Title, &["model changes it", "changes"])
-                }
+                    (Glyph::Differs, ["model changes it", "changes"])
+                };
+                self.side_with(label, glyph, StyleRole::Title, &forms)
             }
-            (Some(AgentEntry::Wording(sent)), _) => self.sent_words(label, agent, sent),
-            (Some(AgentEntry::Step(step)), _) => simple(Glyph::More, StyleRole::Other, step_words(step.what)),
+            (Some(AgentEntry::Wording(sent)), _) => self.sent_arguments_side(label, agent, sent),
+            (Some(AgentEntry::Step(step)), _) => {
+                self.side_with(label, Glyph::More, StyleRole::Other, step_words(step.what))
+            }
             (Some(entry @ (AgentEntry::PersonLooks(_) | AgentEntry::PersonDecides { .. })), _) => {
                 let symbol = self.scene.appearance.glyph(Glyph::More);
-                Words { symbol, role: person::ROLE, label: person::named(label, self.scene.trace, entry) }
+                AgentSide { symbol, role: person::ROLE, label: person::with_action(label, self.scene.trace, entry) }
             }
-            (Some(AgentEntry::Attempt { key, .. }), _) => self.sending(label, message, key),
+            (Some(AgentEntry::Attempt { key, .. }), _) => self.request_side(label, message, key),
             (Some(AgentEntry::Sent(_)) | None, Some(sent)) if sent.is_outbound() => match sent.payload {
                 Payload::Request { copy_of: Some(_), .. } => {
-                    simple(Glyph::More, StyleRole::Late, &names::of_message(sent.payload).forms())
+                    self.side_with(label, Glyph::More, StyleRole::Late, &names::of_message(sent.payload).forms())
                 }
-                Payload::Request { key, .. } => self.sending(label, message, key),
-                _ => simple(Glyph::OnItsWay, StyleRole::Request, &names::of_message(sent.payload).forms()),
+                Payload::Request { key, .. } => self.request_side(label, message, key),
+                _ => {
+                    self.side_with(label, Glyph::OnItsWay, StyleRole::Request, &names::of_message(sent.payload).forms())
+                }
             },
-            (Some(AgentEntry::Received(_)), Some(received)) => self.receiving(label, received),
+            (Some(AgentEntry::Received(_)), Some(received)) => self.response_side(label, received),
             (Some(AgentEntry::Event(event)), _) => {
-                let is_turn = matches!(event, any_event!(HarnessCrashed | HarnessResumed))
+                // If an agent runs its whole turn again, the trace records a crash, but `crashes` would mislead.
+                let is_repeated_turn = matches!(event, any_event!(HarnessCrashed | HarnessResumed))
                     && steps::repeats_turn(self.scene.trace, agent, row.at);
-                let (glyph, role, forms) = if is_turn { turn_words(event) } else { event_words(event)? };
-                simple(glyph, role, forms)
+                let (glyph, role, forms) = if is_repeated_turn { turn_words(event) } else { event_words(event)? };
+                self.side_with(label, glyph, role, forms)
             }
             (None, Some(response)) if self.is_unread(response) => {
-                simple(Glyph::Never, StyleRole::Dim, &["response unread", "unread"])
+                self.side_with(label, Glyph::Never, StyleRole::Dim, &["response unread", "unread"])
             }
             _ => return None,
         })
     }
 
-    /// Whether a retry sends the model's new words, or those of the first attempt.
-    fn sent_words(&self, label: Label, agent: AgentId, sent: ModelCall) -> Words {
+    /// A glyph and words in the same colour.
+    fn side_with(&self, label: Label, glyph: Glyph, role: StyleRole, forms: &[&str]) -> AgentSide {
+        AgentSide { symbol: self.scene.appearance.glyph(glyph), role, label: label.with(role, forms.iter().copied()) }
+    }
+
+    /// Says which arguments a retry sends: `sends new words`, or `resends old words` for those of the first attempt.
+    fn sent_arguments_side(&self, label: Label, agent: AgentId, sent: ModelCall) -> AgentSide {
         let trace = self.scene.trace;
         let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
         let (role, verb, age) =
             if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::Other, "resends", "old") };
         let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
-        let words = if self.has_words(agent, call) { self.value_forms(agent, call) } else { Vec::new() };
+
         let mut forms = Vec::new();
-        if let Some(whole) = words.first() {
-            forms.extend([format!("{verb} {whole}"), format!("{verb} {age} words"), format!("{age} words")]);
+        if self.is_prose(agent, call)
+            && let Some(quote) = self.value_forms(agent, call).first()
+        {
+            forms.extend([format!("{verb} {quote}"), format!("{verb} {age} words"), format!("{age} words")]);
         }
         forms.extend([format!("{age} args"), age.to_owned()]);
         // Forms must be longest first, but `sends "May"` is shorter than `sends new words`.
         forms.sort_by_key(|form| Reverse(width(form)));
-        Words { symbol: " ", role, label: label.with(role, forms) }
+        AgentSide { symbol: " ", role, label: label.with(role, forms) }
     }
 
-    fn sending(&self, mut label: Label, request: Option<&Message>, key: Option<Key>) -> Words {
+    /// A request that leaves: `key 8daa`, `no key`, or `sends` if the lesson has not introduced keys yet.
+    fn request_side(&self, label: Label, request: Option<&Message>, key: Option<Key>) -> AgentSide {
         let trace = self.scene.trace;
         let has_room = self.columns.rows().width >= NAMED_FROM;
-        // A prompt request is named in the next row, where it lands.
+        // Only a slow request is named here. A request that is on time is named in the next row, where it lands.
         let name = request
             .filter(|request| has_room && !trace.is_on_time(request))
             .map(|request| trace.message_label(request.id));
-        label = match key {
+
+        let label = match key {
             Some(key) => self.with_chip(label.with_optional(Rank::Medium, StyleRole::Request, name), Rank::High, key),
             None if self.scene.mentions_keys => {
                 label.with_optional(Rank::Medium, StyleRole::Request, name).with(StyleRole::Text, ["no key"])
             }
             None => label.with(StyleRole::Request, name.into_iter().chain(["sends".to_owned()])),
         };
-        Words { symbol: self.scene.appearance.glyph(Glyph::OnItsWay), role: StyleRole::Request, label }
+        AgentSide { symbol: self.scene.appearance.glyph(Glyph::OnItsWay), role: StyleRole::Request, label }
     }
 
-    fn receiving(&self, label: Label, message: &Message) -> Words {
+    fn response_side(&self, label: Label, message: &Message) -> AgentSide {
         let role = match message.payload {
             Payload::Response { answer: Response::Success { .. }, .. } | Payload::Finding { found: Some(_), .. } => {
                 StyleRole::Good
@@ -139,7 +149,7 @@ impl Stage<'_> {
             _ => StyleRole::Text,
         };
         let label = label.with(role, names::of_message(message.payload).forms());
-        Words { symbol: self.scene.appearance.arrowhead(LEFT), role, label }
+        AgentSide { symbol: self.scene.appearance.arrowhead(LEFT), role, label }
     }
 
     /// The ledger's side of a row.
@@ -147,6 +157,7 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let label = self.label();
         Some(match row.ledger_entry() {
+            // The effect was in the ledger before the run.
             Some(LedgerEntry::Event(EventKind::Stood { charge })) => label
                 .with(StyleRole::Text, [trace.effect_id(charge)])
                 .with_optional(Rank::High, StyleRole::Text, ["(old)"]),
@@ -164,12 +175,12 @@ impl Stage<'_> {
             Some(LedgerEntry::Event(EventKind::Failed { .. })) => {
                 label.with(StyleRole::Lost, [SERVER_ERROR.long, SERVER_ERROR.short])
             }
-            _ => self.ledger_label(row)?.whole_or_nothing(),
+            _ => self.non_effect_label(row)?.whole_or_nothing(),
         })
     }
 }
 
-/// `None` for an event that is not the agent's own.
+/// The glyph, the colour and the forms of an agent's event. `None` for any other event.
 const fn event_words(event: EventKind) -> Option<(Glyph, StyleRole, &'static [&'static str])> {
     Some(match event {
         EventKind::Reported(report) => {

@@ -1,0 +1,153 @@
+//! The arguments that a ledger entry shows after the ID of its effect, such as `acme $49.00`.
+//!
+//! Two values identify an effect, so they are the last to be dropped from a narrow column. One is its *amount*, here
+//! `$49.00`. The other is its *name*, which is the most important of the remaining values, here `acme`. An effect may
+//! lack either.
+
+use retryscope_core::internal::Argument;
+use retryscope_core::model::Effect;
+use retryscope_core::model::task::Args;
+use retryscope_core::model::text::width;
+
+use crate::stage::sequence::label::{Label, Rank, argument_forms};
+use crate::theme::{Appearance, StyleRole};
+use crate::widgets::lines::cut;
+
+/// Only the amount has this rank. Every other value is less important.
+const AMOUNT_RANK: Rank = Rank::High;
+/// Three letters and an ellipsis. Fewer letters would not identify anyone.
+const CUT_NAME_COLUMNS_MIN: usize = 4;
+
+#[derive(Clone)]
+pub(super) struct Values {
+    appearance: Appearance,
+    /// From left to right. An amount comes last.
+    list: Vec<Value>,
+}
+
+#[derive(Clone)]
+pub(super) struct Value {
+    rank: Rank,
+    /// Alternative texts, longest first, such as `$49.00` and `$49`.
+    pub(super) forms: Vec<String>,
+}
+
+impl Values {
+    pub(super) fn new(appearance: Appearance, effect: &Effect, args: &Args) -> Self {
+        let mut arguments = Argument::all(effect, args);
+        let amount = if args.amount_cents().is_some() { arguments.pop() } else { None };
+
+        let others = arguments.iter().filter(|argument| !argument.value.is_empty());
+        let mut list: Vec<Value> = others.map(|argument| Value::of_argument(appearance, argument)).collect();
+        if let Some(amount) = amount
+            && !amount.value.is_empty()
+        {
+            list.push(Value::of_amount(amount.value));
+        }
+        Self { appearance, list }
+    }
+
+    /// The values that fit in `columns`, with spaces between them.
+    ///
+    /// The operation's `first_call` decides which values are shown. A duplicate therefore lists the same arguments as
+    /// its original, even if a retry has made one of them longer.
+    pub(super) fn fitted_like(mut self, mut first_call: Self, columns: u16) -> String {
+        // The whole name says more than a shortened name and one more value.
+        if first_call.fits_whole_name_and_amount(columns) && self.fits_whole_name_and_amount(columns) {
+            first_call.keep_name_whole();
+            self.keep_name_whole();
+        }
+
+        if !first_call.fits_name_and_amount(columns) {
+            self.reduce_to_cut_name_and_amount(columns);
+        } else if self.list.len() == first_call.list.len() {
+            let mut is_shown_in_first_call = first_call.label().shown_in(columns).into_iter();
+            self.list.retain(|_| is_shown_in_first_call.next() == Some(true));
+        }
+        self.label().fit(columns).line().to_string()
+    }
+
+    /// Whether the name and the amount both fit in their shortest forms. A value that the effect lacks always fits.
+    pub(super) fn fits_name_and_amount(&self, columns: u16) -> bool {
+        let is_shown = self.label().shown_in(columns);
+        [self.amount_index(), self.name_index()].into_iter().flatten().all(|index| is_shown[index])
+    }
+
+    pub(super) fn fits_whole_name_and_amount(&self, columns: u16) -> bool {
+        let mut values = self.clone();
+        values.keep_name_whole();
+        values.fits_name_and_amount(columns)
+    }
+
+    pub(super) fn amount(&self) -> Option<&Value> {
+        self.list.get(self.amount_index()?)
+    }
+
+    pub(super) fn name(&self) -> Option<&Value> {
+        self.list.get(self.name_index()?)
+    }
+
+    fn amount_index(&self) -> Option<usize> {
+        self.list.iter().position(|value| value.rank == AMOUNT_RANK)
+    }
+
+    fn name_index(&self) -> Option<usize> {
+        let others = self.list.iter().enumerate().filter(|(_, value)| value.rank != AMOUNT_RANK);
+        // The most important rank sorts first.
+        others.min_by_key(|(_, value)| value.rank).map(|(index, _)| index)
+    }
+
+    fn label(&self) -> Label {
+        self.list.iter().fold(Label::new(self.appearance), |label, value| value.add_to(label))
+    }
+
+    /// Removes the shortened forms of the name.
+    fn keep_name_whole(&mut self) {
+        if let Some(index) = self.name_index() {
+            self.list[index].forms.truncate(1);
+        }
+    }
+
+    /// Drops every other value, and cuts the name to the columns that the amount leaves: `acm… $49`.
+    fn reduce_to_cut_name_and_amount(&mut self, columns: u16) {
+        let shortest_amount = self.amount().and_then(|amount| amount.forms.last());
+        let amount_columns = shortest_amount.map_or(0, |text| width(text) + " ".len());
+        let name = self.cut_name(usize::from(columns).saturating_sub(amount_columns));
+
+        self.list.retain(|value| value.rank == AMOUNT_RANK);
+        if let Some(name) = name {
+            self.list.insert(0, name);
+        }
+    }
+
+    /// `None` if there is no name, or too little of it would remain.
+    fn cut_name(&self, columns: usize) -> Option<Value> {
+        let name = self.name()?;
+        let whole = name.longest_form();
+        let short = cut(self.appearance, whole, columns);
+        let is_readable = width(&short) >= CUT_NAME_COLUMNS_MIN || width(&short) == width(whole);
+        if is_readable { Some(Value { rank: name.rank, forms: vec![short] }) } else { None }
+    }
+}
+
+impl Value {
+    /// An amount can lose its zero cents. It is never cut, because it would then be misread.
+    fn of_amount(text: String) -> Self {
+        let without_zero_cents = text.trim_end_matches(".00").to_owned();
+        Self { rank: AMOUNT_RANK, forms: vec![text, without_zero_cents] }
+    }
+
+    fn of_argument(appearance: Appearance, argument: &Argument) -> Self {
+        // A single word such as `acme` identifies an effect better than a sentence or a bare `1` does.
+        let identifies = !argument.value.contains(' ') && argument.is_recognisable();
+        Self { rank: if identifies { Rank::Medium } else { Rank::Low }, forms: argument_forms(appearance, argument) }
+    }
+
+    pub(super) fn longest_form(&self) -> &str {
+        &self.forms[0]
+    }
+
+    pub(super) fn add_to(&self, label: Label) -> Label {
+        label.with_optional(self.rank, StyleRole::Text, &self.forms)
+    }
+}

@@ -1,0 +1,224 @@
+//! Draws the extra parts of a lesson page that compares idempotency keys.
+//!
+//! ```text
+//! │    █ key of request 1 █     │
+//! ├────█     6 E 9 C      █────▶│   a *card*: the key in large type, on top of its arrow
+//! │    ████████████████████     │
+//! │     ≠  a different key      │   the *comparison* of two successive keys
+//! ├╌╌╌╌╌╌╌╌╌[ key ? ]           │   a *withheld* key, which would give away the answer to a question
+//! │        just leaving         │
+//! ```
+//!
+//! Either every key on a page has a card, or none has. Without cards, a key is part of its arrow's label.
+
+use ratatui::Frame;
+use ratatui::layout::{Margin, Rect};
+use ratatui::style::{Modifier, Style};
+use retryscope_core::internal::names;
+use retryscope_core::model::text::width;
+use retryscope_core::trace::Message;
+
+use super::{KeyRow, middle};
+use crate::explain::wording::key_name;
+use crate::stage::sequence::Stage;
+use crate::stage::sequence::columns::CARD_LANE_COLUMNS;
+use crate::stage::sequence::diagram::{CARD_MARGIN, SIGN_ROWS};
+use crate::stage::sequence::messages::is_network_copy;
+use crate::theme::StyleRole;
+use crate::theme::symbols::{LEFT, RIGHT, Stroke};
+use crate::widgets::geometry::{centered_columns, split};
+use crate::widgets::key_type::{self, NOT_EQUAL};
+use crate::widgets::lines::{best_fit, capped_u16, centered, first_fitting, put, replacing, skip_rows};
+use crate::widgets::pane::{Border, fill};
+
+/// The width of a card: four large characters and their padding.
+const CARD_COLUMNS: u16 = 27;
+/// A caption leaves a corner and a space free on each side.
+const CAPTION_COLUMNS: u16 = CARD_COLUMNS - 4;
+/// The columns between a large `=` or `≠` and its words.
+const SIGN_GAP: u16 = 2;
+const WITHHELD_NOTE: &str = "just leaving";
+
+/// The ways to state the result of a comparison.
+struct Comparison {
+    role: StyleRole,
+    large_sign: char,
+    beside_large_sign: &'static str,
+    /// Alternative texts for a single row, longest first.
+    one_line: &'static [&'static str],
+}
+
+const SAME: Comparison = Comparison {
+    role: StyleRole::Other,
+    large_sign: '=',
+    beside_large_sign: "the same key",
+    one_line: &["= the same key", "= same key", "same key"],
+};
+const DIFFERENT: Comparison = Comparison {
+    role: StyleRole::Title,
+    large_sign: NOT_EQUAL,
+    beside_large_sign: "a different key",
+    // In normal type, `≠ a different key` would read as "not a different key".
+    one_line: &["a different key", "different key", "other key"],
+};
+
+impl Stage<'_> {
+    pub(in crate::stage::sequence) fn draw_keys(&self, frame: &mut Frame<'_>) {
+        let mut previous: Option<KeyRow<'_>> = None;
+        for row in self.key_rows().filter(|row| self.diagram.rows[row.index].at <= self.scene.revealed()) {
+            let is_withheld = self.is_withheld(row.message);
+            if self.has_large_keys() && is_withheld {
+                self.draw_withheld_card(frame, row);
+            } else if self.has_large_keys() {
+                self.draw_card(frame, row);
+            } else if is_withheld {
+                self.draw_withheld_key(frame, row.index);
+            }
+
+            // A slow request has one row where it leaves and one where it lands. Only the first is compared.
+            let first_of_request = self.key_rows().find(|other| other.message.id == row.message.id);
+            let is_first_of_request = first_of_request.is_some_and(|first| first.index == row.index);
+            if let Some(previous) = previous
+                && is_first_of_request
+                && !is_withheld
+            {
+                self.draw_key_comparison(frame, previous, row);
+            }
+            previous = Some(row);
+        }
+    }
+
+    /// Whether the page has several keys to compare, and its whole picture is in view.
+    pub(in crate::stage::sequence) fn has_room_for_cards(&self) -> bool {
+        let is_wide = self.columns.in_flight.width >= CARD_LANE_COLUMNS;
+        let is_scrolled = self.top > 0;
+        is_wide && !is_scrolled && self.rows_with_cards().is_some_and(|rows| rows <= self.in_view().len())
+    }
+
+    /// The height of the picture with its cards, up to the end of the lesson page or else of the run. `None` if the
+    /// picture gets no cards.
+    fn rows_with_cards(&self) -> Option<usize> {
+        let end = self.scene.page_end.unwrap_or(self.scene.until);
+        let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
+        // A lane is the vertical line of a slow message.
+        let would_hide_lane = !self.diagram.lanes.is_empty();
+        if rows.len() < 2 || would_hide_lane || rows.iter().any(|row| is_network_copy(row.message)) {
+            return None;
+        }
+
+        // The last card may end below the last event.
+        let below_last_card = rows.last()?.index + CARD_MARGIN + 1;
+        Some(self.diagram.rows_until(end).max(below_last_card))
+    }
+
+    /// A card is centred on the arrow in row `index`, and covers `CARD_MARGIN` rows above and below it.
+    fn card_area(&self, index: usize) -> Rect {
+        let column = self.columns.in_flight_rows();
+        let top = self.line_of(column, index - CARD_MARGIN);
+        Rect { x: card_x(top), y: top.y, width: CARD_COLUMNS, height: capped_u16(2 * CARD_MARGIN + 1) }
+            .intersection(column)
+    }
+
+    fn draw_card(&self, frame: &mut Frame<'_>, KeyRow { index, message, key }: KeyRow<'_>) {
+        let card = self.card_area(index);
+        let style = replacing(self.chip_style(key).remove_modifier(Modifier::UNDERLINED));
+        fill(frame, card, " ", style);
+        self.draw_card_text(frame, card, message, &key_name(self.scene.trace, key), style);
+    }
+
+    /// Draws an outline with a large question mark. Its bottom border is one row below the card, and has the note.
+    fn draw_withheld_card(&self, frame: &mut Frame<'_>, KeyRow { index, message, .. }: KeyRow<'_>) {
+        let appearance = self.scene.appearance;
+        let column = self.columns.in_flight_rows();
+        let card = self.card_area(index);
+        let outline = Rect { height: card.height + 1, ..card }.intersection(column);
+        let bottom_border = skip_rows(outline, card.height.into());
+
+        self.draw_stub(frame, self.line_of(column, index), card.x);
+        Border { role: StyleRole::Request, ..Border::new(appearance, "") }.draw(frame, outline);
+        centered(frame, bottom_border, &format!(" {WITHHELD_NOTE} "), appearance.style(StyleRole::Text));
+        self.draw_card_text(frame, card, message, "?", appearance.style(StyleRole::Title));
+    }
+
+    /// Draws the caption `key of request 1`, and `text` in large type below it.
+    fn draw_card_text(&self, frame: &mut Frame<'_>, card: Rect, request: &Message, text: &str, style: Style) {
+        let appearance = self.scene.appearance;
+        let captions: Vec<String> = self.message_words(request).iter().map(|name| format!("key of {name}")).collect();
+        let caption = best_fit(appearance, &captions, CAPTION_COLUMNS.into());
+        centered(frame, card, &format!(" {caption} "), style);
+
+        let margin = card.width.saturating_sub(key_type::columns(text)) / 2;
+        key_type::draw(frame, skip_rows(card, 1).inner(Margin::new(margin, 0)), appearance, text, style);
+    }
+
+    /// Draws `[ key ? ]` in place of the arrow in row `index`.
+    fn draw_withheld_key(&self, frame: &mut Frame<'_>, index: usize) {
+        let appearance = self.scene.appearance;
+        let column = self.columns.in_flight_rows();
+        let line = self.line_of(column, index);
+        let mark = best_fit(appearance, &["[ key ? ]", "[?]"], line.width.saturating_sub(2).into());
+
+        self.draw_stub(frame, line, centered_columns(line, capped_u16(width(&mark))).x);
+        centered(frame, line, &mark, appearance.style(StyleRole::Title));
+        if width(WITHHELD_NOTE) <= line.width.into() {
+            centered(frame, self.line_of(column, index + 1), WITHHELD_NOTE, appearance.style(StyleRole::Text));
+        }
+    }
+
+    /// The dashed start of an arrow, from the Agent column up to `x`.
+    fn draw_stub(&self, frame: &mut Frame<'_>, line: Rect, x: u16) {
+        let appearance = self.scene.appearance;
+        let style = appearance.line_style(StyleRole::Request);
+        let [stub, _] = split(line, x - line.x);
+        fill(frame, stub, appearance.stroke_of(Stroke::Dashed, LEFT | RIGHT), style);
+        put(frame, (line.x - 1, line.y), appearance.tee(Stroke::Dashed, RIGHT), 1, style);
+    }
+
+    /// Says whether two requests have the same key, in the middle of the free rows between them.
+    fn draw_key_comparison(&self, frame: &mut Frame<'_>, first: KeyRow<'_>, second: KeyRow<'_>) {
+        let trace = self.scene.trace;
+        let comparison = if trace.key_text(first.key) == trace.key_text(second.key) { &SAME } else { &DIFFERENT };
+        let style = self.scene.appearance.line_style(comparison.role).add_modifier(Modifier::BOLD);
+
+        let margin = if self.has_large_keys() { CARD_MARGIN } else { 0 };
+        let between = first.index + margin + 1..second.index - margin;
+        let free_lines: Vec<Rect> = between.filter_map(|index| self.free_part(index)).collect();
+        if self.has_large_keys()
+            && let Some([top, ..]) = middle(free_lines.windows(SIGN_ROWS).filter(|lines| are_adjacent(lines)))
+        {
+            return self.draw_large_comparison(frame, top.y, comparison, style);
+        }
+
+        let Some(line) = middle(free_lines.iter().copied()) else { return };
+        // If the network copies a request, the copy's arrow branches off about an eighth of the way across. An indent
+        // of a sixth keeps the words clear of that branch. A resend by the SDK is a repeat too, with the same indent.
+        let indent = if names::is_repeat(trace, second.message.id) { line.width / 6 + 1 } else { 0 };
+        let [_, line] = split(line, indent);
+        let clear_of_border = Rect { width: line.width.saturating_sub(1), ..line };
+        if let Some(text) = first_fitting(comparison.one_line, clear_of_border.width.into()) {
+            centered(frame, clear_of_border, text, style);
+        }
+    }
+
+    /// Draws the sign in large type from row `y` of the screen, in line with the cards, and the words beside it.
+    fn draw_large_comparison(&self, frame: &mut Frame<'_>, y: u16, comparison: &Comparison, style: Style) {
+        // A stage with cards does not scroll, so its first row is in view.
+        let first_line = self.line_of(self.columns.in_flight_rows(), 0);
+        let area = Rect { x: card_x(first_line), y, width: first_line.width, height: key_type::ROWS };
+        let sign = comparison.large_sign.to_string();
+        let [sign_area, words_area] = split(area, key_type::columns(&sign) + SIGN_GAP);
+
+        key_type::draw(frame, sign_area, self.scene.appearance, &sign, style);
+        let columns = usize::from(self.columns.in_flight.right() - words_area.x);
+        put(frame, (words_area.x, words_area.y + 1), comparison.beside_large_sign, columns, style);
+    }
+}
+
+/// The left edge of a card that is centred in `line`.
+const fn card_x(line: Rect) -> u16 {
+    line.x + line.width.saturating_sub(CARD_COLUMNS) / 2
+}
+
+fn are_adjacent(lines: &[Rect]) -> bool {
+    lines.iter().zip(lines.iter().skip(1)).all(|(above, below)| below.y == above.y + 1)
+}

@@ -1,0 +1,190 @@
+//! The words of the ledger entries that are not effects, such as `key 25D8 seen before` or `goes down`.
+//!
+//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn. A *chip* is a short text on
+//! a solid background, such as `key 25D8`.
+
+use retryscope_core::internal::names::{self, SERVER_ERROR};
+use retryscope_core::model::contract::StoredOutcomes;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::{AgentId, SimDuration};
+use retryscope_core::trace::{ChargeId, EventKind, Expiry, MessageId, Payload};
+
+use super::SEEN_BEFORE_COLUMNS;
+use crate::stage::sequence::Stage;
+use crate::stage::sequence::diagram::{Cell, LedgerEntry, Row, Wire};
+use crate::stage::sequence::label::{Label, Rank};
+use crate::theme::{Glyph, StyleRole};
+
+impl Stage<'_> {
+    /// The words of an entry that is not an effect.
+    pub(in crate::stage::sequence) fn non_effect_label(&self, row: &Row) -> Option<Label> {
+        let Some(Cell { at, agent, entry }) = row.ledger else { return self.unobserved_label(row) };
+        if at > self.scene.revealed() {
+            return None;
+        }
+        let label = self.label();
+        Some(match entry {
+            LedgerEntry::Event(event) => self.decision_label(event),
+            // `Seen` is a person's look at the ledger, with the effect that they found, if any.
+            LedgerEntry::Seen(Some(id)) => {
+                let id = self.scene.trace.effect_id(id);
+                label.with(StyleRole::Text, [format!("shows {id}"), id])
+            }
+            LedgerEntry::Seen(None) => {
+                let noun = &self.scene.trace.task_of(agent).effect().noun;
+                label.with(StyleRole::Text, [&*format!("no {noun} yet"), "nothing yet", "nothing", "none"])
+            }
+            LedgerEntry::Expired(Expiry::Key(key)) => {
+                self.with_chip(label, Rank::High, key).with(StyleRole::Title, ["expires"])
+            }
+            LedgerEntry::Expired(Expiry::Lock(_)) => label.with(StyleRole::Title, ["the lock expires", "unlocks"]),
+            LedgerEntry::OutageStarts => label.with(StyleRole::Lost, self.with_glyph(Glyph::Down, ["goes down"])),
+            LedgerEntry::OutageEnds => {
+                label.with(StyleRole::Text, self.with_glyph(Glyph::Resumed, ["is up again", "is up"]))
+            }
+        })
+    }
+
+    /// How the service handled a message without committing an effect.
+    pub(super) fn decision_label(&self, event: EventKind) -> Label {
+        let trace = self.scene.trace;
+        let contract = &trace.scenario().contract;
+        let label = self.label();
+
+        match event {
+            EventKind::Replayed { charge: Some(charge), request } => {
+                let is_narrow = self.columns.ledger.width < SEEN_BEFORE_COLUMNS;
+                let forms: &[&str] = if is_narrow { &["seen before", "seen"] } else { &["seen before"] };
+                self.label_with_key(request).with(self.replay_role(request, charge), forms.iter().copied())
+            }
+            // The service had saved the key without an effect.
+            EventKind::Replayed { charge: None, request } => self.with_fault(
+                self.label_with_key(request),
+                Glyph::Trouble,
+                &["returns a false success", "empty success"],
+            ),
+            EventKind::Refused { refusal, .. } => {
+                self.with_fault(label, Glyph::Trouble, &names::of_refusal(refusal).forms())
+            }
+            EventKind::Began { request, .. } => match self.key_of(request) {
+                Some(key) if trace.knows_contract() && contract.locks_keys() => self
+                    .with_chip(label.with(StyleRole::Text, ["claims"]), Rank::High, key)
+                    .with_optional(Rank::Medium, StyleRole::Text, ["and starts", "starts"]),
+                Some(key) if trace.knows_contract() && contract.stores_keys() => {
+                    self.with_chip(label, Rank::High, key).with(StyleRole::Text, ["not found: starts", "starts"])
+                }
+                _ => label.with(StyleRole::Text, ["starts processing", "starts"]),
+            },
+            // Another request has claimed the key, so this one waits.
+            EventKind::Held { request, until } => {
+                let forms = if until.is_some() { ["is claimed: waits", "waits"] } else { ["waits for ever", "stuck"] };
+                self.label_with_key(request).with(StyleRole::Text, forms)
+            }
+            EventKind::Failed { request, replayed: true } => {
+                self.with_fault(self.label_with_key(request), Glyph::Trouble, &["returns the old error", "old error"])
+            }
+            EventKind::Failed { request, .. } => {
+                let stores_errors =
+                    trace.knows_contract() && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
+                let label = self.with_fault(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]);
+                if stores_errors && self.key_of(request).is_some() {
+                    label.with_optional(Rank::High, StyleRole::Text, ["stored"])
+                } else {
+                    label
+                }
+            }
+            EventKind::ReadFailed { lookup, .. } => {
+                self.with_fault(label, Glyph::Trouble, &names::of_message(Payload::LookupFailed { to: lookup }).forms())
+            }
+            EventKind::ServiceCrashed { request, key_recorded } => {
+                let label = self.with_fault(label, Glyph::Crashed, &["crashes"]);
+                if self.key_of(request).is_none() {
+                    return label;
+                }
+                let state = if key_recorded { "(key saved)" } else { "(key unsaved)" };
+                label.with_optional(Rank::High, StyleRole::Text, [state])
+            }
+            EventKind::Unheard { .. } => self.with_fault(label, Glyph::Lost, &["is down: dropped", "dropped"]),
+            EventKind::Read { lookup, found, lag, .. } => self.lookup_label(lookup, found, lag),
+            EventKind::Ended { never_landed } => {
+                let messages = counted(never_landed, "message");
+                label.with(
+                    StyleRole::Text,
+                    [format!("run ends without {messages}"), "the run ends".to_owned(), "end".to_owned()],
+                )
+            }
+            _ => label,
+        }
+    }
+
+    /// The result of a lookup that read data which was `lag` old.
+    fn lookup_label(&self, lookup: MessageId, found: Option<ChargeId>, lag: SimDuration) -> Label {
+        let trace = self.scene.trace;
+        let forms: &[&str] = match found {
+            Some(charge) => {
+                let id = trace.effect_id(charge);
+                &[&format!("the lookup finds {id}"), &format!("finds {id}"), "match"]
+            }
+            None if lag.is_zero() => {
+                let noun = &trace.task_of(trace.message(lookup).agent).effect().noun;
+                &[&format!("no {noun} yet"), "nothing yet", "no match", "nothing", "none"]
+            }
+            None => &[&format!("no match in data {} old", lag.human()), "no match (stale)", "no match", "stale"],
+        };
+        self.label().with(StyleRole::Text, forms.iter().copied())
+    }
+
+    /// `no new charge`, the line below `seen before`.
+    pub(super) fn no_new_effect_label(&self, agent: AgentId, request: MessageId, returned: ChargeId) -> Label {
+        let noun = &self.scene.trace.task_of(agent).effect().noun;
+        let mut forms = vec![format!("no new {noun}"), "nothing new".into(), "not new".into(), "same".into()];
+        let role = self.replay_role(request, returned);
+        if role == StyleRole::Bad {
+            forms.insert(0, format!("{} no new {noun}", self.scene.appearance.glyph(Glyph::Failed)));
+        }
+        self.label().with(role, forms)
+    }
+
+    /// The colour of `seen before`. It is bad if, say, invoice-8 gets back the charge of invoice-7, and so is not
+    /// charged.
+    pub(in crate::stage::sequence) fn replay_role(&self, request: MessageId, returned: ChargeId) -> StyleRole {
+        let trace = self.scene.trace;
+        // The trace of a real client does not say to which operation a replayed request belongs.
+        if trace.observed().is_some() {
+            return StyleRole::Good;
+        }
+        let operation = trace.task_id_of(trace.message(request).agent);
+        if trace.ledger()[returned.index()].task == Some(operation) { StyleRole::Good } else { StyleRole::Bad }
+    }
+
+    /// Marks a request whose effect a log does not record.
+    pub(super) fn unobserved_label(&self, row: &Row) -> Option<Label> {
+        let trace = self.scene.trace;
+        // A slow request has two rows, and is marked only in the one where it lands.
+        if matches!(row.wire?, Wire::Departure(_)) {
+            return None;
+        }
+        let id = self.diagram.message_in(row)?;
+        let message = trace.message(id);
+        // Either the log has only one end of the message, or the message arrived and the log has no ledger.
+        let is_unobserved = trace.is_unseen(id) || (message.arrives_at().is_some() && !trace.knows_ledger());
+        let is_shown_request = row.at <= self.scene.revealed() && matches!(message.payload, Payload::Request { .. });
+        if !is_unobserved || !is_shown_request {
+            return None;
+        }
+        Some(self.label().with(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"])))
+    }
+
+    /// Starts a label with the key of a request, if it has one.
+    fn label_with_key(&self, request: MessageId) -> Label {
+        match self.key_of(request) {
+            Some(key) => self.with_chip(self.label(), Rank::High, key),
+            None => self.label(),
+        }
+    }
+
+    /// Adds a glyph and words in the colour of faults.
+    fn with_fault(&self, label: Label, glyph: Glyph, forms: &[&str]) -> Label {
+        label.with(StyleRole::Lost, self.with_glyph(glyph, forms.iter().copied()))
+    }
+}

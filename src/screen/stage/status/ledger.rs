@@ -1,0 +1,208 @@
+//! The status bar below the Ledger pane, which counts the effects: `2 charges, $98.00`.
+//!
+//! The [`CountState`] decides its colour and its words. Each list of texts holds alternatives, of which the bar shows
+//! the first that fits.
+
+use retryscope_core::internal::Currency;
+use retryscope_core::internal::caveat::Caveat;
+use retryscope_core::lesson::Pane;
+use retryscope_core::trace::Verdict;
+
+use super::StatusBar;
+use crate::stage::pending::Pending;
+use crate::stage::scene::Scene;
+use crate::theme::{Glyph, StyleRole};
+use crate::widgets::outcome::WITH_CAVEAT;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Placement {
+    /// `meant 1, got 2` is beside the bar, and already says what is wrong with a single operation.
+    BesideComparison,
+    Alone,
+}
+
+/// What can be said about the ledger's count at the current time.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CountState {
+    /// An effect is duplicated or missing. Holds the worst verdict of all operations.
+    Wrong(Verdict),
+    /// The count looks right, but misleads: `1 charge, not the one intended`.
+    WithCaveat(Caveat),
+    /// The count may still change, and the bar says so: `1 charge so far`.
+    Provisional,
+    /// The count may still change, but the bar does not say so: `1 charge`.
+    Open,
+    /// Nothing is wrong or pending: `1 charge, $49.00`.
+    Settled,
+}
+
+impl CountState {
+    fn of(scene: &Scene<'_>) -> Self {
+        let world = &scene.world;
+        let worst_verdict = world.charged_each().into_iter().filter_map(|count| scene.wrong(count)).max();
+        if let Some(verdict) = worst_verdict {
+            return Self::Wrong(verdict);
+        }
+        if let Some(caveat) = scene.caveat() {
+            return Self::WithCaveat(caveat);
+        }
+        let hides_messages = scene.staging.hide.contains(&Pane::Wire);
+        if Pending::in_scene(scene).is_none() && !hides_messages {
+            return Self::Settled;
+        }
+
+        // "So far" would hint at a question's answer, or at a message that the page does not show.
+        let may_hint = !scene.is_question && !hides_messages && scene.staging.chat.is_none();
+        let has_progress = world.charged() > 0 || world.report.is_some();
+        if may_hint && has_progress { Self::Provisional } else { Self::Open }
+    }
+}
+
+pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
+    if scene.staging.hide.contains(&Pane::Ledger) {
+        return StatusBar::undecided(StyleRole::Unknown, vec!["?".to_owned()], Vec::new());
+    }
+    if let Some(reason) = scene.trace.unknown_verdict_reason() {
+        let texts = vec![format!("unknown: {reason}"), "unknown".to_owned()];
+        return StatusBar::undecided(StyleRole::Unknown, texts, vec!["unknown".to_owned(), "?".to_owned()]);
+    }
+    // One operation has a duplicate and another has no effect, so the total could look right.
+    if let Some(texts) = scene.uneven_counts() {
+        return StatusBar { banner_texts: texts.clone(), texts, role: StyleRole::Bad, is_final: true, is_wrong: true };
+    }
+
+    let state = CountState::of(scene);
+    let has_charges = scene.world.charged() > 0;
+    let has_report = scene.world.report.is_some();
+    let role = match state {
+        CountState::Wrong(_) => StyleRole::Bad,
+        CountState::WithCaveat(_) => WITH_CAVEAT.role,
+        CountState::Provisional if has_report => StyleRole::Late,
+        CountState::Provisional | CountState::Open if has_charges => StyleRole::Title,
+        CountState::Provisional | CountState::Open => StyleRole::Dim,
+        CountState::Settled if has_charges => StyleRole::Good,
+        CountState::Settled => StyleRole::Title,
+    };
+    let is_final = match state {
+        CountState::Wrong(_) => true,
+        CountState::Provisional | CountState::Open => false,
+        CountState::WithCaveat(_) | CountState::Settled => has_report || scene.world.ended,
+    };
+
+    let texts = match state {
+        CountState::Wrong(verdict) => problem_texts(scene, verdict, placement),
+        CountState::WithCaveat(caveat) => caveat_texts(scene, caveat),
+        CountState::Provisional => count_texts(scene).iter().map(|text| format!("{text} so far")).collect(),
+        CountState::Open => count_texts(scene).into(),
+        CountState::Settled => settled_texts(scene),
+    };
+    let banner_texts = if is_final || has_charges { banner_texts(scene, state) } else { Vec::new() };
+    StatusBar { texts, banner_texts, role, is_final, is_wrong: role == StyleRole::Bad }
+}
+
+/// The count in three lengths: `3 charges for 2 operations`, `3 charges` and `3`.
+fn count_texts(scene: &Scene<'_>) -> [String; 3] {
+    let charges = scene.world.charged();
+    let effect = scene.trace.scenario().task.effect();
+    [scene.counted(), effect.counted(charges), charges.to_string()]
+}
+
+/// The count with its amount, if it has one, and then without: `2 charges, $98.00`, `2 charges, $98`, `2 charges`.
+fn amount_texts(scene: &Scene<'_>) -> Vec<String> {
+    let mut texts = Vec::new();
+    if let Some(amount) = total_amount(scene) {
+        let with_cents = format!("{}, {amount}", scene.counted());
+        let without_zero_cents = with_cents.trim_end_matches(".00").to_owned();
+        texts.extend([with_cents, without_zero_cents]);
+    }
+    texts.extend(count_texts(scene));
+    texts
+}
+
+/// Entries from before the run take precedence over the amount: `1 charge, 2 pre-existing`.
+fn settled_texts(scene: &Scene<'_>) -> Vec<String> {
+    let mut texts = Vec::new();
+    let pre_existing = scene.world.ledger.len() - scene.world.charged();
+    if pre_existing > 0 {
+        texts.push(format!("{}, {pre_existing} pre-existing", scene.counted()));
+    }
+    texts.extend(amount_texts(scene));
+    texts
+}
+
+/// The count with what it hides, from `1 charge, not the one intended` down to `differs`.
+fn caveat_texts(scene: &Scene<'_>, caveat: Caveat) -> Vec<String> {
+    let [long_count, _, number] = count_texts(scene);
+    let [long_label, short_label] = caveat.labels();
+    vec![
+        format!("{long_count}, {long_label}"),
+        format!("{long_count}, {short_label}"),
+        format!("{number}, {short_label}"),
+        short_label.to_owned(),
+    ]
+}
+
+/// The count with what is wrong: `2 charges, DUPLICATE`, or `3 charges, order-2 DUPLICATE` for several operations.
+fn problem_texts(scene: &Scene<'_>, verdict: Verdict, placement: Placement) -> Vec<String> {
+    let counts = scene.world.charged_each();
+    let has_several_operations = counts.len() > 1;
+    if placement == Placement::BesideComparison && !has_several_operations {
+        return amount_texts(scene);
+    }
+
+    let problem = verdict.word();
+    let mut texts = Vec::new();
+    if has_several_operations {
+        // A count alone would not say which operation went wrong.
+        let tasks = scene.trace.scenario().tasks();
+        let affected = tasks.iter().zip(counts).filter(|(_, count)| scene.wrong(*count) == Some(verdict));
+        let names = affected.map(|(task, _)| task.id.to_string()).collect::<Vec<_>>().join(", ");
+        let [long_count, short_count, _] = count_texts(scene);
+        texts.push(format!("{long_count}, {names} {problem}"));
+        texts.push(format!("{short_count}, {names} {problem}"));
+        texts.push(format!("{names} {problem}"));
+    }
+    texts.extend(amount_texts(scene).iter().map(|text| format!("{text}, {problem}")));
+    // Only the last text has the cross: after an amount, it would read as a multiplication sign.
+    texts.push(format!("{} {problem}", scene.appearance.glyph(Glyph::Failed)));
+    texts
+}
+
+/// The texts for block letters.
+///
+/// Several operations with at most one charge each read `2 of 3`, because `2 charges` would look like a duplicate.
+fn banner_texts(scene: &Scene<'_>, state: CountState) -> Vec<String> {
+    let counts = scene.world.charged_each();
+    let operations = counts.len();
+    let is_at_most_one_each = operations > 1 && !scene.world.is_duplicate() && scene.world.charged() <= operations;
+    let missing = counts.into_iter().filter(|&count| count == 0 && scene.wrong(count).is_some()).count();
+    let [_, short_count, number] = count_texts(scene);
+
+    if state == CountState::Provisional {
+        vec![format!("{number} so far"), number]
+    } else if !is_at_most_one_each {
+        vec![short_count, number]
+    } else if missing > 0 {
+        vec![format!("{missing} missing"), format!("{number} of {operations}"), number]
+    } else {
+        vec![format!("{number} of {operations}"), number]
+    }
+}
+
+/// The sum of the amounts charged so far, if every charge has one in the same currency.
+fn total_amount(scene: &Scene<'_>) -> Option<String> {
+    // Skip the entries from before the run, which come first.
+    let charges = &scene.world.ledger[scene.world.ledger.len() - scene.world.charged()..];
+    let currency = Currency::of(scene.trace.args_of(charges.first()?));
+
+    let mut total_cents = 0_u64;
+    for equal_charges in charges.chunk_by(|one, next| one.args == next.args) {
+        let args = scene.trace.args_of(&equal_charges[0]);
+        let cents = args.amount_cents()?;
+        if Currency::of(args) != currency {
+            return None;
+        }
+        total_cents = total_cents.checked_add(cents.checked_mul(equal_charges.len() as u64)?)?;
+    }
+    Some(currency.format(total_cents))
+}

@@ -1,0 +1,123 @@
+//! The status bar below the Agent pane, which says what the agents have reported.
+//!
+//! | Situation | Longest text |
+//! |---|---|
+//! | No agent has reported | `Reported: nothing yet` |
+//! | The agent has reported | `Reported: completed` |
+//! | Two operations differ | `Reported: invoice-7 completed, invoice-8 nothing yet` |
+//! | A person has decided | `Reported: unknown; the person chose "failed"` |
+//!
+//! Each list of texts holds alternatives, of which the bar shows the first that fits.
+
+use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_core::internal::{names, outcome};
+use retryscope_core::lesson::Pane;
+use retryscope_core::trace::{OutcomeKind, Report};
+
+use super::StatusBar;
+use crate::explain::wording::operation_of;
+use crate::stage::scene::Scene;
+use crate::theme::StyleRole;
+use crate::widgets::lines::join_values;
+use crate::widgets::outcome::{outcome_style, reported};
+
+pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
+    // An agent that has not reported has `None`.
+    let reports: Vec<Option<Report>> =
+        scene.agents_so_far().map(|agent| scene.world.report_of(agent).map(|(_, report)| report)).collect();
+    let missing = missing_report_text(scene);
+    let short = join_values(reports.iter().map(|report| report.map_or(missing, names::of_report).to_owned()));
+    // Any other report is worse than "completed". `None` if no agent has reported.
+    let worst = reports.iter().flatten().max_by_key(|report| **report != Report::Completed);
+    let choice = choice_of_person(scene);
+
+    // Only a false "failed" is flagged here. A duplicate or a missing effect is flagged in the ledger's bar.
+    let is_wrong = scene.outcome() == Some(OutcomeKind::FalseFailure) && !scene.staging.hide.contains(&Pane::Ledger);
+    let (role, texts) = if is_wrong {
+        let [label, short_label] = outcome::words(OutcomeKind::FalseFailure).labels;
+        let texts = vec![
+            format!("Reported: {short}, {label}"),
+            format!("{short}, {label}"),
+            format!("{short}, {short_label}"),
+            short_label.to_owned(),
+        ];
+        (outcome_style(OutcomeKind::FalseFailure).role, texts)
+    } else {
+        let role = worst.map(|report| reported(*report)).map_or(StyleRole::Dim, |(role, _glyph)| role);
+        (role, report_texts(scene, &reports, &short, choice))
+    };
+
+    // These are drawn in block letters. The last of each list fits the smallest window, so that no banner is empty.
+    let banner_texts: &[&str] = match worst {
+        None if scene.misses_report() => &["?"],
+        None => &["not yet", "..."],
+        Some(_) if choice.is_some() => &["resolved", "?"],
+        Some(Report::Completed) if reports.contains(&None) => &["not all", "..."],
+        Some(Report::Completed) => &["completed", "done"],
+        Some(Report::UnknownEscalate) => &[&short, "unknown", "?"],
+        Some(Report::Failed | Report::FailedBecause(_)) => &[&short, "failed", "fail"],
+    };
+    let banner_texts = banner_texts.iter().map(|text| (*text).to_owned()).collect();
+    StatusBar { texts, banner_texts, role, is_final: worst.is_some(), is_wrong }
+}
+
+fn missing_report_text(scene: &Scene<'_>) -> &'static str {
+    if scene.misses_report() { "not observed" } else { "nothing yet" }
+}
+
+/// The ways to state the agents' reports, from the longest down to `short`. `choice` is a person's later decision.
+fn report_texts(scene: &Scene<'_>, reports: &[Option<Report>], short: &str, choice: Option<&str>) -> Vec<String> {
+    let missing = missing_report_text(scene);
+    let reports_differ = reports.iter().any(|report| *report != reports[0]);
+    let mut texts = if reports_differ && let Some(named) = named_reports(scene, missing) {
+        named
+    } else {
+        let full = join_values(reports.iter().map(|report| match report {
+            None => missing.to_owned(),
+            Some(Report::UnknownEscalate) => "unknown, asks a person".to_owned(),
+            Some(report) => report.to_string(),
+        }));
+        vec![format!("Reported: {full}"), format!("Reported: {short}")]
+    };
+    texts.push(short.to_owned());
+
+    // The decision replaces the longest text, which may still say "asks a person".
+    if let Some(choice) = choice {
+        let with_choice = [
+            format!("Reported: {short}; the person chose \"{choice}\""),
+            format!("Reported: {short}; person: {choice}"),
+            format!("{short}; person: {choice}"),
+        ];
+        texts.splice(..1, with_choice);
+    }
+    texts
+}
+
+/// The reports of several operations, each with its ID. The shorter forms leave out those that are still missing.
+/// `None` if IDs cannot name the agents, as when two workers share one operation.
+fn named_reports(scene: &Scene<'_>, missing: &str) -> Option<Vec<String>> {
+    let mut all = Vec::new();
+    let mut made = Vec::new();
+    for agent in scene.agents_so_far() {
+        let id = operation_of(scene.trace, agent)?;
+        let report = scene.world.report_of(agent).map(|(_, report)| names::of_report(report));
+        all.push(format!("{id} {}", report.unwrap_or(missing)));
+        made.extend(report.map(|report| format!("{id} {report}")));
+    }
+    let [all, made] = [all, made].map(|reports| reports.join(", "));
+    Some(vec![format!("Reported: {all}"), format!("Reported: {made}"), made])
+}
+
+/// A person's decision about a report that still says unknown. It is shown beside that report, and does not change it.
+fn choice_of_person(scene: &Scene<'_>) -> Option<&'static str> {
+    for agent in scene.trace.agents() {
+        if let Some((reported_at, Report::UnknownEscalate)) = scene.world.report_of(agent)
+            && let Some(decision) = steps::decision(scene.trace, agent, scene.settled())
+            && let StepKind::PersonDecides { found: effect_in_ledger, is_accepted: true } = decision.what
+            && reported_at <= decision.at
+        {
+            return Some(if effect_in_ledger.is_some() { "completed" } else { "failed" });
+        }
+    }
+    None
+}
