@@ -31,7 +31,7 @@ pub(crate) enum Reply {
     Ask(RunChange),
     /// The runs side by side have changed, so the clock must fit their length.
     RunsChanged,
-    /// The editor holds another run, which must be simulated.
+    /// The editor's run or the game's position has changed, so the app must show the new run.
     Edited,
     Message(StatusMessage),
     Save(SaveRequest),
@@ -58,6 +58,7 @@ pub(crate) enum Target {
     NextChallenge,
     Lesson,
     Chapter(usize),
+    /// The list of prepared answers to questions from the audience.
     PreparedAnswers,
     /// The chapter that answers a question from the audience.
     Answer(usize),

@@ -1,4 +1,7 @@
-//! The state of the Compare screen: the runs of one row or column of the grid of strategies and faults.
+//! The state of the Compare screen: every strategy under one fault, or one strategy under every fault.
+//!
+//! The *grid* has a *cell* for each pair of a strategy and a fault. Each compared run is a [`Row`], although the screen
+//! draws the runs side by side.
 
 use rayon::prelude::*;
 use retryscope_core::internal::names;
@@ -8,7 +11,7 @@ use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::{Cell, Grid};
 use crate::runs::side_by_side::{Row, Runs};
 
-/// The dimension that varies between the rows.
+/// The dimension that varies between the compared runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CompareBy {
     /// The strategies, under one fault.
@@ -26,17 +29,18 @@ pub struct Compare {
 }
 
 impl Compare {
-    /// Compares the runs in the row or column of `base`. If the open run was recorded from a real client
-    /// (`shows_seen`), it comes first.
+    /// Compares the runs that share the fault or the strategy of `base`. If the open run was recorded from a real
+    /// client, it comes first.
     pub fn new(grid: &Grid, base: Cell, by: CompareBy) -> Self {
         let cells: Vec<Cell> = match by {
             CompareBy::Strategies => (0..grid.strategies.len()).map(|strategy| Cell { strategy, ..base }).collect(),
             CompareBy::Faults => (0..grid.faults.len()).map(|fault| Cell { fault, ..base }).collect(),
         };
-        let selected = if grid.shows_seen { 0 } else { cells.iter().position(|cell| *cell == base).unwrap_or(0) };
+        let has_recorded_run = grid.shows_seen;
+        let selected = if has_recorded_run { 0 } else { cells.iter().position(|cell| *cell == base).unwrap_or(0) };
 
         let mut rows = Vec::new();
-        if grid.shows_seen {
+        if has_recorded_run {
             rows.push(Row::of("as recorded", "the recorded run", grid.open()));
         }
         // Simulating long runs is slow enough to do in parallel.
@@ -49,7 +53,7 @@ impl Compare {
         self.runs.rows[self.runs.row].cell.unwrap_or(self.base)
     }
 
-    /// The neighbouring cell along the dimension that all rows share.
+    /// The cell with the adjacent fault if strategies are compared, or with the adjacent strategy if faults are.
     pub fn neighbour(&self, grid: &Grid, way: StepDirection) -> Cell {
         let cell = self.base();
         match self.by {
@@ -72,7 +76,7 @@ fn simulated_row(grid: &Grid, cell: Cell, by: CompareBy) -> Row {
     };
 
     // The fault "none" needs quotes, or "goes wrong under none" would read as "never goes wrong".
-    let is_none = by == CompareBy::Faults && fault.plan.is_empty();
-    let subject = if is_none { format!("\"{name}\"") } else { name.clone() };
+    let needs_quotes = by == CompareBy::Faults && fault.plan.is_empty();
+    let subject = if needs_quotes { format!("\"{name}\"") } else { name.clone() };
     Row { name, subject, note, cell: Some(cell), trace: grid.run(cell).cloned() }
 }

@@ -16,8 +16,8 @@ use crate::widgets::lines::{LineBuilder, beside, columns_in};
 const HEADING_COLUMNS: usize = 10;
 /// Wider paragraphs are hard to read.
 const COLUMNS_MAX: usize = 110;
-/// These topics start a new subject, after a blank row if there is room.
-const SUBJECTS: [Topic; 3] = [Topic::Fault, Topic::Strategy, Topic::Service];
+/// These topics start a new section, after a blank row if there is room.
+const SECTION_STARTS: [Topic; 3] = [Topic::Fault, Topic::Strategy, Topic::Service];
 
 pub(crate) struct DetailsInput<'a> {
     pub(crate) run: &'a Trace,
@@ -44,24 +44,26 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
         let role = if *topic == Topic::Warning { StyleRole::Late } else { StyleRole::Text };
         paragraphs.push(beside(heading, HEADING_COLUMNS, role, text, columns));
     }
-    let needed: usize = paragraphs.iter().map(Vec::len).sum();
-    let body = chrome::headline(frame, body, appearance, &details::headline(trace), needed);
+    let text_rows: usize = paragraphs.iter().map(Vec::len).sum();
+    let body = chrome::headline(frame, body, appearance, &details::headline(trace), text_rows);
 
-    // Spare rows separate the subjects, from the top down.
-    let mut spare = usize::from(body.height).saturating_sub(needed);
+    // Spare rows separate the sections, from the top down.
+    let mut spare_rows = usize::from(body.height).saturating_sub(text_rows);
     let mut lines = Vec::new();
     for ((topic, _), paragraph) in visible.iter().zip(paragraphs) {
-        if spare > 0 && !lines.is_empty() && SUBJECTS.contains(topic) {
+        if spare_rows > 0 && !lines.is_empty() && SECTION_STARTS.contains(topic) {
             lines.push(Line::default());
-            spare -= 1;
+            spare_rows -= 1;
         }
         lines.extend(paragraph);
     }
 
-    let hidden = lines.len().saturating_sub(body.height.into());
-    if hidden > 0 {
+    let excess_lines = lines.len().saturating_sub(body.height.into());
+    if excess_lines > 0 {
+        // The count takes the last row, and so hides one more line.
         lines.truncate(usize::from(body.height) - 1);
-        lines.push(Line::styled(format!("{} more lines", hidden + 1), appearance.style(StyleRole::Key)));
+        lines.push(Line::styled(format!("{} more lines", excess_lines + 1), appearance.style(StyleRole::Key)));
     }
-    preview::below(frame, body, appearance, &lines, (hidden == 0 && content.shows_outcome).then_some(trace));
+    let shows_stage = excess_lines == 0 && content.shows_outcome;
+    preview::below(frame, body, appearance, &lines, shows_stage.then_some(trace));
 }

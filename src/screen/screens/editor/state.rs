@@ -5,26 +5,22 @@
 //! `/strategy/maxAttempts`, and parses the document again. If it is invalid, the run stays as it was, and `refused`
 //! holds the error.
 
+mod document;
 mod form;
 mod key_options;
 mod steps;
 
-use std::collections::BTreeSet;
-
-use form::NUMBERED;
+use form::NUMBERING_FIELDS;
 pub use form::{Row, RowKind, ValueKind, rows, shown};
-use retryscope_core::internal::spec::{Policy, RunSpec};
-use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::json::Errors;
-use retryscope_core::model::{Contract, Fault, FaultPlan, Scenario};
-use serde_json::{Map, Value, json};
+use retryscope_core::model::{FaultPlan, Scenario};
+use serde_json::{Value, json};
 
 use crate::keys::step::StepDirection;
 
-/// The suffix for the name of a modified strategy, fault or contract.
-const EDITED: &str = "-edited";
-/// The parts of a scenario that have names of their own.
-const NAMED: [&str; 3] = ["strategy", "fault", "contract"];
+/// How many numbers are tried for a new entry of the fault plan.
+const ENTRY_NUMBER_MAX: u64 = 100;
 
 /// Why a change was not applied.
 enum EditError {
@@ -34,21 +30,21 @@ enum EditError {
 
 #[derive(Debug)]
 pub struct Edit {
-    /// A JSON pointer to the editable part. Empty for the whole scenario.
+    /// A JSON pointer to the editable part, such as `/strategy` in a challenge. Empty for the whole scenario.
     part: &'static str,
-    /// The original document.
-    first: Value,
-    /// The undo history. Entries after `now` can be redone.
+    original_document: Value,
+    /// The undo history. Entries after `current` can be redone.
     history: Vec<RunSpec>,
-    now: usize,
-    /// Custom values by JSON pointer, kept so that cycling through the presets returns to them.
-    custom_values: Vec<(String, Value)>,
+    current: usize,
+    custom_values: steps::CustomValues,
     rows: Vec<Row>,
+    /// The index of the selected row.
     pub cursor: usize,
     /// The text of the field, while the user is typing it.
     pub typed: Option<String>,
     /// Whether `typed` is still the old value, which the next character replaces.
-    pub(crate) is_selected: bool,
+    pub(crate) is_text_selected: bool,
+    /// The error message if the last change was not applied.
     pub refused: Option<String>,
 }
 
@@ -63,19 +59,19 @@ impl Edit {
     }
 
     pub(crate) fn of(spec: &RunSpec, part: &'static str) -> Self {
-        let first = spec.to_expanded_json();
-        let rows = rows_of(&first, part);
+        let original_document = spec.to_expanded_json();
+        let rows = editable_rows(&original_document, part);
         let history = vec![spec.clone()];
         Self {
             part,
-            first,
+            original_document,
             history,
-            now: 0,
-            custom_values: Vec::new(),
+            current: 0,
+            custom_values: steps::CustomValues::default(),
             rows,
             cursor: 0,
             typed: None,
-            is_selected: false,
+            is_text_selected: false,
             refused: None,
         }
     }
@@ -86,32 +82,36 @@ impl Edit {
     }
 
     pub(crate) fn spec(&self) -> &RunSpec {
-        &self.history[self.now]
+        &self.history[self.current]
     }
 
     pub fn rows(&self) -> &[Row] {
         &self.rows
     }
 
+    /// The selected row.
     pub fn row(&self) -> &Row {
         &self.rows[self.cursor.min(self.rows.len() - 1)]
     }
 
     /// The number of changed values.
     pub fn changes(&self) -> usize {
-        let now = self.spec().to_expanded_json();
-        let [first, now] = [&self.first, &now].map(|document| document.pointer(self.part).unwrap_or(&Value::Null));
-        differences(first, now)
+        let current = self.spec().to_expanded_json();
+        document::count_differences(
+            self.original_document.pointer(self.part).unwrap_or(&Value::Null),
+            current.pointer(self.part).unwrap_or(&Value::Null),
+        )
     }
 
-    /// The original value of a changed field; `null` if it was absent.
+    /// The original value of a changed field, which is `null` if the field was absent. `None` if it is unchanged, and
+    /// for objects, lists, set members and "add" buttons.
     pub fn original_value(&self, row: &Row) -> Option<Value> {
-        let has_parts = matches!(row.value, Some(Value::Object(_) | Value::Array(_)));
-        if has_parts || matches!(row.kind, RowKind::Addition | RowKind::Member(_)) {
+        let is_composite = matches!(row.value, Some(Value::Object(_) | Value::Array(_)));
+        if is_composite || matches!(row.kind, RowKind::Addition | RowKind::Member(_)) {
             return None;
         }
-        let first = self.first.pointer(&row.pointer).or(row.default.as_ref());
-        (first != row.value.as_ref().or(row.default.as_ref())).then(|| first.cloned().unwrap_or_default())
+        let original = self.original_document.pointer(&row.pointer).or(row.default.as_ref());
+        if original == row.value_or_default() { None } else { Some(original.cloned().unwrap_or(Value::Null)) }
     }
 
     pub fn move_to(&mut self, row: usize) {
@@ -121,51 +121,56 @@ impl Edit {
     /// Moves to the next or previous top-level section, wrapping around.
     pub fn move_to_part(&mut self, way: StepDirection) {
         let cursor = self.cursor;
-        let mut parts = (0..self.rows.len()).filter(|row| self.rows[*row].depth == 0);
-        let part = match way {
-            StepDirection::Forward => parts.find(|row| *row > cursor),
-            StepDirection::Back => parts.clone().rfind(|row| *row < cursor).or(parts.next_back()),
+        let mut sections = (0..self.rows.len()).filter(|row| self.rows[*row].depth == 0);
+        let section = match way {
+            StepDirection::Forward => sections.find(|row| *row > cursor),
+            StepDirection::Back => sections.clone().rfind(|row| *row < cursor).or(sections.next_back()),
         };
-        self.move_to(part.unwrap_or(0));
+        self.move_to(section.unwrap_or(0));
     }
 
     /// Changes the field to its next or previous valid value.
     pub fn step(&mut self, way: StepDirection) {
         let mut row = self.row().clone();
         match &row.kind {
-            RowKind::Addition if way == StepDirection::Forward => return self.add(&row),
-            RowKind::Member(word) => return self.toggle(&row, word),
+            RowKind::Addition if way == StepDirection::Forward => return self.add_item(&row),
+            RowKind::Member(word) => return self.toggle_member(&row, word),
             _ => {}
         }
-        // Presets appear by name among the accepted values.
+
+        // The field accepts presets by name, so step from `"naive-retry"` and not from the object with its settings.
         row.value = self.spec().to_json_with_names().pointer(&row.pointer).cloned().or(row.value);
-        steps::keep(&mut self.custom_values, &mut row);
-        let tried = steps::ahead(&row, way).into_iter().map(|value| match value {
-            Value::Null => self.without(&row.pointer),
-            value => self.with(&row.pointer, |target| *target = value),
+        self.custom_values.remember(&row);
+        row.accepts = self.custom_values.accepted_by(&row);
+
+        let candidates = steps::candidates(&row, way).into_iter().map(|value| match value {
+            Value::Null => self.spec_without(&row.pointer),
+            value => self.spec_with(&row.pointer, |target| *target = value),
         });
-        let found = first_valid(tried);
-        self.apply_result(found);
+        let edited = first_valid(candidates);
+        self.apply_result(edited);
     }
 
     /// Starts text input with the current value, unless that is an object. Typing replaces it, and Backspace edits it.
     pub fn start_typing(&mut self) {
-        let row = self.row();
-        let now = row.value.as_ref().or(row.default.as_ref());
-        self.typed = Some(now.filter(|now| !now.is_object()).map(shown).unwrap_or_default());
-        self.is_selected = true;
+        self.typed = Some(match self.row().value_or_default() {
+            None | Some(Value::Object(_)) => String::new(),
+            Some(value) => shown(value),
+        });
+        self.is_text_selected = true;
     }
 
     /// Applies the typed text and returns whether it is valid. Invalid text stays for correction.
     pub fn enter(&mut self) -> bool {
         let Some(text) = self.typed.clone() else { return false };
         let row = self.row().clone();
-        let found = self.with(&row.pointer, |target| *target = steps::typed(&row, &text));
-        if found.is_ok() {
+        let edited = self.spec_with(&row.pointer, |target| *target = steps::parse_typed(&row, &text));
+        let is_valid = edited.is_ok();
+        if is_valid {
             self.typed = None;
         }
-        self.apply_result(found);
-        self.typed.is_none()
+        self.apply_result(edited);
+        is_valid
     }
 
     /// Removes a list item or an optional field.
@@ -175,111 +180,88 @@ impl Edit {
             self.refused = Some("This field cannot be removed.".to_owned());
             return;
         }
-        let found = self.without(&row.pointer);
-        self.apply_result(found);
+        let edited = self.spec_without(&row.pointer);
+        self.apply_result(edited);
     }
 
     /// Returns whether there was a change to undo.
     pub fn undo(&mut self) -> bool {
-        self.go_to(self.now.checked_sub(1))
+        self.go_to_history_entry(self.current.checked_sub(1))
     }
 
     pub fn redo(&mut self) -> bool {
-        self.go_to(Some(self.now + 1))
+        self.go_to_history_entry(Some(self.current + 1))
     }
 
     /// Forgets the oldest changes, so that at most `steps` can be undone.
     pub(crate) fn limit_undo(&mut self, steps: usize) {
-        let forgotten = self.now.saturating_sub(steps);
+        let forgotten = self.current.saturating_sub(steps);
         self.history.drain(..forgotten);
-        self.now -= forgotten;
+        self.current -= forgotten;
     }
 
-    fn go_to(&mut self, index: Option<usize>) -> bool {
+    fn go_to_history_entry(&mut self, index: Option<usize>) -> bool {
         let Some(index) = index.filter(|index| *index < self.history.len()) else {
             self.refused = Some("Nothing more to undo or redo.".to_owned());
             return false;
         };
-        self.now = index;
+        self.current = index;
         self.refresh_rows();
         true
     }
 
-    fn add(&mut self, row: &Row) {
+    fn add_item(&mut self, row: &Row) {
         let Some(ValueKind::Composite(sample)) = row.accepts.first() else { return };
         // A new fault names its call by number. Try call 1, call 2 and so on, until one is not taken.
-        let tried = (1..=100_u64).map(|n| {
-            self.with(&row.pointer, |list| match list {
-                Value::Array(list) => list.push(numbered(sample, n)),
-                none => *none = json!([numbered(sample, n)]),
+        let candidates = (1..=ENTRY_NUMBER_MAX).map(|n| {
+            self.spec_with(&row.pointer, |list| match list {
+                Value::Array(list) => list.push(numbered_item(sample, n)),
+                absent => *absent = json!([numbered_item(sample, n)]),
             })
         });
-        let found = first_valid(tried);
-        self.apply_result(found);
+        let edited = first_valid(candidates);
+        self.apply_result(edited);
     }
 
-    /// Applies a valid scenario or records the error.
-    fn apply_result(&mut self, found: Result<RunSpec, EditError>) {
-        match found {
-            Ok(spec) => self.apply(spec),
-            Err(EditError::Invalid(errors)) => self.refused = Some(errors.without_lines().to_string()),
-            Err(EditError::NoMoreValues) => self.refused = Some("No more values in this direction.".to_owned()),
-        }
-    }
-
-    fn toggle(&mut self, row: &Row, word: &str) {
-        let default = self.rows.iter().find(|one| one.pointer == row.pointer).and_then(|list| list.default.clone());
-        let found = self.with(&row.pointer, |list| {
+    /// Adds `word` to its set, or removes it. A set that the document omits starts from its default.
+    fn toggle_member(&mut self, row: &Row, word: &str) {
+        // The members share their pointer with the row of the whole set, which comes before them.
+        let set_row = self.rows.iter().find(|other| other.pointer == row.pointer);
+        let default = set_row.and_then(|set_row| set_row.default.clone());
+        let edited = self.spec_with(&row.pointer, |list| {
             if list.is_null() {
                 *list = default.unwrap_or_else(|| json!([]));
             }
             let Some(list) = list.as_array_mut() else { return };
-            match list.iter().position(|one| form::is_member(one, word)) {
+            match list.iter().position(|item| form::is_member(item, word)) {
                 Some(index) => _ = list.remove(index),
                 None => list.push(word.into()),
             }
         });
-        self.apply_result(found);
+        self.apply_result(edited);
     }
 
-    /// The scenario with the value at `pointer` changed.
-    fn with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<RunSpec, EditError> {
+    /// The run with the value at `pointer` changed.
+    fn spec_with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<RunSpec, EditError> {
         let mut document = self.spec().to_expanded_json();
-        if let Some(target) = value_at(&mut document, pointer) {
+        if let Some(target) = document::get_or_insert(&mut document, pointer) {
             change(target);
         }
-        self.read(document)
+        self.parse_edited(document)
     }
 
-    fn without(&self, pointer: &str) -> Result<RunSpec, EditError> {
+    fn spec_without(&self, pointer: &str) -> Result<RunSpec, EditError> {
         let mut document = self.spec().to_expanded_json();
-        let (around, name) = pointer.rsplit_once('/').unwrap_or_default();
-        match document.pointer_mut(around) {
-            Some(Value::Object(object)) => _ = object.remove(name),
-            Some(Value::Array(list)) => _ = name.parse().map(|index: usize| list.remove(index)),
-            _ => {}
-        }
-        self.read(document)
+        document::remove(&mut document, pointer);
+        self.parse_edited(document)
     }
 
-    /// Validates a document like a scenario file, after renaming its modified parts. For example, `naive-retry` with
-    /// another timeout becomes `naive-retry-edited`, and gets its name back if the timeout is restored.
-    fn read(&self, mut document: Value) -> Result<RunSpec, EditError> {
-        key_options::adapt(&mut document, self.spec());
+    /// Updates the fields that depend on the edited one, and then validates the document like a scenario file.
+    fn parse_edited(&self, mut document: Value) -> Result<RunSpec, EditError> {
+        key_options::update_after_edit(&mut document, self.spec());
         // A challenge edits only one `part`, which keeps its name.
-        let renamable: &[&str] = if self.part.is_empty() { &NAMED } else { &[] };
-        for &part in renamable {
-            let now = &mut document[part];
-            let called = now["name"].as_str().unwrap_or_default();
-            let called = called.strip_suffix(EDITED).unwrap_or(called).to_owned();
-            let first = Some(&self.first[part]).filter(|first| first["name"] == called.as_str());
-            let first = first.cloned().unwrap_or_else(|| preset(part, &called, self.spec()));
-            if first.is_object() {
-                now["name"] = called.as_str().into();
-                if *now != first {
-                    now["name"] = (called + EDITED).into();
-                }
-            }
+        if self.part.is_empty() {
+            document::rename_edited_parts(&mut document, &self.original_document, self.spec());
         }
         RunSpec::from_json(&document.to_string()).map_err(EditError::Invalid)
     }
@@ -291,10 +273,11 @@ impl Edit {
 
     /// Replaces the run without adding an undo step.
     pub(crate) fn show_as(&mut self, spec: RunSpec) {
-        self.history[self.now] = spec;
+        self.history[self.current] = spec;
         self.refresh_rows();
     }
 
+    /// Replaces the fault plan as one undo step.
     pub fn set_plan(&mut self, plan: FaultPlan) {
         self.apply(self.spec().with(|parts| parts.plain.fault.plan = plan));
     }
@@ -310,10 +293,19 @@ impl Edit {
         self.apply(spec);
     }
 
+    /// Applies a valid scenario or records the error.
+    fn apply_result(&mut self, edited: Result<RunSpec, EditError>) {
+        match edited {
+            Ok(spec) => self.apply(spec),
+            Err(EditError::Invalid(errors)) => self.refused = Some(errors.without_lines().to_string()),
+            Err(EditError::NoMoreValues) => self.refused = Some("No more values in this direction.".to_owned()),
+        }
+    }
+
     fn apply(&mut self, spec: RunSpec) {
         if spec != *self.spec() {
-            self.now += 1;
-            self.history.truncate(self.now);
+            self.current += 1;
+            self.history.truncate(self.current);
             self.history.push(spec);
             self.refresh_rows();
         }
@@ -321,86 +313,44 @@ impl Edit {
 
     fn refresh_rows(&mut self) {
         self.refused = None;
-        self.rows = rows_of(&self.spec().to_expanded_json(), self.part);
+        self.rows = editable_rows(&self.spec().to_expanded_json(), self.part);
         self.cursor = self.cursor.min(self.rows.len() - 1);
     }
 }
 
-/// Counts the differences between two values. A list item counts once.
-fn differences(first: &Value, now: &Value) -> usize {
-    match (first, now) {
-        (Value::Object(one), Value::Object(other)) => {
-            let names: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
-            names.into_iter().map(|name| differences(&first[name], &now[name])).sum()
-        }
-        (Value::Array(one), Value::Array(other)) => {
-            let only = |one: &[Value], other: &[Value]| one.iter().filter(|item| !other.contains(item)).count();
-            only(one, other).max(only(other, one))
-        }
-        // The automatic suffix is not a change of its own.
-        (Value::String(first), Value::String(now)) if *now == format!("{first}{EDITED}") => 0,
-        _ => usize::from(first != now),
-    }
-}
-
-fn rows_of(document: &Value, part: &str) -> Vec<Row> {
-    let within =
-        |row: &Row| row.pointer.strip_prefix(part).is_some_and(|rest| rest.starts_with('/') && rest != "/name");
+/// The rows below the pointer `part`, except its name, or all rows if `part` is empty.
+fn editable_rows(document: &Value, part: &str) -> Vec<Row> {
     let mut rows = rows(document);
-    if !part.is_empty() {
-        rows.retain(within);
-        for row in &mut rows {
-            row.depth -= 1;
-        }
+    if part.is_empty() {
+        return rows;
+    }
+    rows.retain(|row| row.pointer.strip_prefix(part).is_some_and(|field| field.starts_with('/') && field != "/name"));
+    for row in &mut rows {
+        row.depth -= 1;
     }
     rows
 }
 
-/// The JSON that a preset has in this run, or `null` if none has that name.
-fn preset(part: &str, name: &str, run: &RunSpec) -> Value {
-    match part {
-        "strategy" => match Policy::named(name) {
-            Some(preset) => run.with_preset(&preset.strategy).to_expanded_json()["strategy"].take(),
-            None => Value::Null,
-        },
-        "fault" => json!(Fault::named(name)),
-        _ => json!(Contract::named(name)),
+/// The first valid candidate, or else the first candidate's error.
+fn first_valid(mut candidates: impl Iterator<Item = Result<RunSpec, EditError>>) -> Result<RunSpec, EditError> {
+    match candidates.next() {
+        Some(Ok(spec)) => Ok(spec),
+        Some(Err(first_error)) => candidates.find_map(Result::ok).ok_or(first_error),
+        None => Err(EditError::NoMoreValues),
     }
 }
 
-/// The first valid candidate, or else the first candidate's error.
-fn first_valid(mut tried: impl Iterator<Item = Result<RunSpec, EditError>>) -> Result<RunSpec, EditError> {
-    let first = tried.next().unwrap_or(Err(EditError::NoMoreValues));
-    first.or_else(|refused| tried.find_map(Result::ok).ok_or(refused))
-}
-
-/// A fault plan entry for the n-th call, lookup, pause or outage.
-fn numbered(sample: &Value, n: u64) -> Value {
+/// A copy of `sample` for the n-th call, lookup or pause. An outage has no number, so it lasts n times 30 s instead.
+fn numbered_item(sample: &Value, n: u64) -> Value {
     let mut item = sample.clone();
-    for counted in NUMBERED {
-        if let Some(number) = item.get_mut(counted) {
+    for field in NUMBERING_FIELDS {
+        if let Some(number) = item.get_mut(field) {
             *number = n.into();
         }
     }
-    if let Some(down) = item.get_mut("down") {
-        down["until"] = format!("{}s", 30 * n).into();
-        down["from"] = "0s".into();
+    if let Some(outage) = item.get_mut("down") {
+        outage["until"] = format!("{}s", 30 * n).into();
+        outage["from"] = "0s".into();
     }
     item
-}
-
-/// The value at `pointer`, creating missing objects on the way.
-fn value_at<'a>(document: &'a mut Value, pointer: &str) -> Option<&'a mut Value> {
-    let mut target = document;
-    for step in pointer.split('/').skip(1) {
-        if target.is_null() {
-            *target = Value::Object(Map::new());
-        }
-        target = match target {
-            Value::Object(object) => object.entry(step).or_insert(Value::Null),
-            Value::Array(list) => list.get_mut(step.parse::<usize>().ok()?)?,
-            _ => return None,
-        };
-    }
-    Some(target)
 }

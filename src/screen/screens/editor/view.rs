@@ -1,4 +1,12 @@
 //! The scenario editor: its fields, and a stage that updates with each change.
+//!
+//! ```text
+//!  These settings end in 2 charges: …          headline
+//!  Strategy        naive-retry-edited          fields
+//! ▸  Attempts      3  was 2
+//!  …                                           panel: the field's help, or why a change was refused
+//!  ╭ Agent ──╮   In flight   ╭ Ledger ──╮      stage, which is on the right in a wide terminal
+//! ```
 
 pub(crate) mod labels;
 
@@ -8,7 +16,7 @@ use ratatui::text::Line;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::Text;
 
-use super::state::{Edit, RowKind, shown};
+use super::state::{Edit, Row, RowKind, shown};
 use crate::explain::wording;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
@@ -22,22 +30,28 @@ use crate::widgets::list;
 use crate::widgets::outcome::charged;
 
 /// The width from which the fields and the stage are side by side.
-const WIDE: u16 = 118;
+const SIDE_BY_SIDE_COLUMNS: u16 = 118;
 /// The width of the fields in that layout.
-const FIELDS: u16 = 56;
+const FIELDS_COLUMNS: u16 = 56;
 /// The width of a label, including its indent.
-const LABEL: usize = 30;
+const LABEL_COLUMNS: usize = 30;
 /// The headline gets blank rows around it only if this many rows remain for the fields and the stage.
 pub(crate) const ROWS_MIN: usize = 20;
 /// The height of the field's help text.
 const PANEL_ROWS: u16 = 3;
+/// The stage's share of the height if it is below the fields.
+const STAGE_PERCENT: u16 = 50;
+/// A headline has a space on each side.
+const HEADLINE_PADDING: usize = 2;
+
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewInput<'_>) {
     let appearance = input.appearance;
     let title = format!("Editor  {}", titles::run_name(appearance, input.trace()));
     let body = chrome::page(frame, area, input, &title, &format!("{}{}", edit_count(edit), titles::playback(input)));
-    let body = chrome::headline(frame, body, appearance, &outcome(input, columns_in(body) - 2), ROWS_MIN);
+    let headline = outcome(input, columns_in(body) - HEADLINE_PADDING);
+    let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
 
-    let [list, stage] = list_and_stage(body, 50);
+    let [list, stage] = list_and_stage(body, STAGE_PERCENT);
     let list_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(list_rows), Constraint::Fill(1)]).areas(list);
     draw_fields(frame, fields, appearance, edit, |value, _| value);
@@ -49,10 +63,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
     preview::draw_current(frame, stage, &Scene::of(input, input.trace()));
 }
 
-/// The list and the stage are side by side if the area is wide. Otherwise the stage gets this share of the rows.
+/// The list and the stage are side by side if the area is wide. Otherwise the stage gets `stage_percent` of the rows.
 pub(crate) fn list_and_stage(area: Rect, stage_percent: u16) -> [Rect; 2] {
-    if area.width >= WIDE {
-        Layout::horizontal([Constraint::Length(FIELDS), Constraint::Fill(1)]).spacing(1).areas(area)
+    if area.width >= SIDE_BY_SIDE_COLUMNS {
+        Layout::horizontal([Constraint::Length(FIELDS_COLUMNS), Constraint::Fill(1)]).spacing(1).areas(area)
     } else {
         Layout::vertical([Constraint::Fill(1), Constraint::Percentage(stage_percent)]).areas(area)
     }
@@ -66,16 +80,16 @@ pub(crate) fn edit_count(edit: &Edit) -> String {
     }
 }
 
-/// Draws the list of fields. `word` can reword a value for display, such as `escalate` as "ask a person".
+/// Draws the list of fields. `reword` can change a value for display, such as `escalate` as "ask a person".
 pub(crate) fn draw_fields(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
     edit: &Edit,
-    word: fn(String, &Edit) -> String,
+    reword: fn(String, &Edit) -> String,
 ) {
-    list::draw(frame, area, appearance, (edit.cursor, edit.rows().len()), |index, room| {
-        field(appearance, edit, index, room, word)
+    list::draw(frame, area, appearance, (edit.cursor, edit.rows().len()), |index, columns| {
+        field_line(appearance, edit, index, columns, reword)
     });
 }
 
@@ -90,66 +104,83 @@ pub(crate) fn draw_panel(
     let rows = usize::from(area.height).saturating_sub(lines.len());
     lines.extend(styled(appearance, role, wrap_to_rows(appearance, text, columns_in(area), rows)));
     // A blank row sets the text off from the list, if one is left.
-    paragraph(frame, skip_rows(area, usize::from(lines.len() < usize::from(area.height))), &lines);
+    let has_spare_row = lines.len() < usize::from(area.height);
+    paragraph(frame, if has_spare_row { skip_rows(area, 1) } else { area }, &lines);
 }
 
-fn field(
+/// A field's label and value, followed by its original value if it has changed.
+fn field_line(
     appearance: Appearance,
     edit: &Edit,
     index: usize,
     columns: usize,
-    word: fn(String, &Edit) -> String,
+    reword: fn(String, &Edit) -> String,
 ) -> LineBuilder {
     let row = &edit.rows()[index];
+    let line = padded_label(appearance, row, columns);
+    if index == edit.cursor
+        && let Some(typed) = &edit.typed
+    {
+        let cursor = "_";
+        let visible = tail(typed, columns.saturating_sub(line.width() + cursor.len()));
+        let style = if edit.is_text_selected {
+            appearance.filled(StyleRole::Title)
+        } else {
+            appearance.style(StyleRole::Title)
+        };
+        return line.styled_text(visible.to_owned(), style).text(StyleRole::Title, cursor);
+    }
+
+    let (role, value) = value_text(row);
+    // Values from a file may contain control characters, and `Text` makes them safe to print.
+    let value = Text::new(&labels::in_text(&reword(value, edit)));
+    let line = line.cut(role, &value, columns.saturating_sub(1));
+
+    let Some(original) = edit.original_value(row) else { return line };
+    let original = if original.is_null() { "none".to_owned() } else { shown(&original) };
+    let remark = format!("  was {}", Text::new(&labels::in_text(&original)));
+    line.cut(StyleRole::Late, &remark, columns.saturating_sub(2))
+}
+
+/// The indented label, padded to the column of the values. It takes at most three fifths of `columns`.
+fn padded_label(appearance: Appearance, row: &Row, columns: usize) -> LineBuilder {
     let indent = " ".repeat(1 + 2 * row.depth);
-    let label = format!("{indent}{}", Text::new(&labels::of(row)));
-    let label_columns = LABEL.min(columns * 3 / 5);
+    let label = format!("{indent}{}", Text::new(&labels::row_label(row)));
+    let label_columns = LABEL_COLUMNS.min(columns * 3 / 5);
     let role = match (row.depth, &row.kind) {
         (0, _) => StyleRole::Title,
         (_, RowKind::Addition) => StyleRole::Dim,
         _ => StyleRole::Text,
     };
-    let words = LineBuilder::new(appearance).cut(role, &label, label_columns).pad_to(label_columns + 1);
-    if index == edit.cursor
-        && let Some(typed) = &edit.typed
-    {
-        let typed = tail(typed, columns.saturating_sub(words.width() + 1));
-        let style =
-            if edit.is_selected { appearance.filled(StyleRole::Title) } else { appearance.style(StyleRole::Title) };
-        return words.styled_text(typed.to_owned(), style).text(StyleRole::Title, "_");
+    LineBuilder::new(appearance).cut(role, &label, label_columns).pad_to(label_columns + 1)
+}
+
+/// The row's value or, if the field is absent, its default in a dim style.
+fn value_text(row: &Row) -> (StyleRole, String) {
+    if row.kind == RowKind::Addition {
+        return (StyleRole::Dim, String::new());
     }
-    let (role, value) = match (&row.value, &row.default) {
-        _ if row.kind == RowKind::Addition => (StyleRole::Dim, String::new()),
-        // An object's fields have their own rows.
-        (Some(value), _) if value.is_object() && row.accepts.len() == 1 => (StyleRole::Text, String::new()),
-        (Some(value), _) => {
-            let value = shown(value);
-            (StyleRole::Text, value.strip_prefix(&row.label).map_or(value.clone(), |rest| rest.trim_start().to_owned()))
-        }
-        (None, Some(default)) => (StyleRole::Dim, shown(default)),
-        (None, None) => (StyleRole::Dim, "none".to_owned()),
+    let Some(value) = &row.value else {
+        return (StyleRole::Dim, row.default.as_ref().map_or_else(|| "none".to_owned(), shown));
     };
-    let value = word(value, edit);
-    // Values from a file may contain control characters.
-    let words = words.cut(role, &Text::new(&labels::in_text(&value)), columns.saturating_sub(1));
-    match edit.original_value(row) {
-        None => words,
-        Some(former) => {
-            let former = if former.is_null() { "none".to_owned() } else { shown(&former) };
-            words.cut(
-                StyleRole::Late,
-                &format!("  was {}", Text::new(&labels::in_text(&former))),
-                columns.saturating_sub(2),
-            )
-        }
+    // If a field can only be an object, the rows of that object's fields say everything.
+    if value.is_object() && row.accepts.len() == 1 {
+        return (StyleRole::Text, String::new());
+    }
+
+    // A list item's text can start with its label, such as `call 1`. Do not repeat the label.
+    let text = shown(value);
+    match text.strip_prefix(&row.label) {
+        Some(after_label) => (StyleRole::Text, after_label.trim_start().to_owned()),
+        None => (StyleRole::Text, text),
     }
 }
 
 /// The outcome of the edited run, in one row.
 fn outcome(input: &ViewInput<'_>, columns: usize) -> String {
     let trace = input.trace();
-    let ledger = charged(trace);
+    let effect_count = charged(trace);
     let outcome = wording::outcome_of(trace);
-    let texts = [format!("These settings end in {ledger}: {outcome}."), format!("{ledger}: {outcome}.")];
+    let texts = [format!("These settings end in {effect_count}: {outcome}."), format!("{effect_count}: {outcome}.")];
     best_fit(input.appearance, &texts, columns)
 }

@@ -20,7 +20,7 @@ use super::state::{FindingEntry, ListState, Severity};
 use crate::frame::chrome;
 use crate::frame::window::{SIZE_MIN, replace_non_ascii, too_small};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, beside, columns_in, paragraph, tail, write};
+use crate::widgets::lines::{LineBuilder, beside, columns_in, first_fitting, paragraph, tail, write};
 use crate::widgets::list;
 
 const LABEL_COLUMNS: usize = 10;
@@ -34,42 +34,51 @@ const FULL_KIND_COLUMNS: u16 = 76;
 const HEADLINE_COLUMNS_MAX: usize = 64;
 /// The narrowest column in which a location is worth showing.
 const LOCATION_COLUMNS_MIN: usize = 16;
+/// The width of a finding's symbol and the space after it.
+const SYMBOL_COLUMNS: usize = 2;
+const COLUMN_GAP: usize = 2;
+const DIVIDER_ROWS: usize = 1;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, state: &ListState) {
     let area = frame.area();
     let appearance = state.appearance;
     frame.buffer_mut().set_style(area, appearance.background());
-    if area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 {
+    let (width_min, height_min) = SIZE_MIN;
+    if area.width < width_min || area.height < height_min {
         return too_small(frame, area, appearance);
     }
+
     let rows = [Constraint::Length(1), Constraint::Fill(1), Constraint::Length(1)];
     let [title, body, footer] = Layout::vertical(rows).areas(area);
     let count = state.entries.len();
-    let body = chrome::headline(frame, body, appearance, &state.title, count.min(LIST_ROWS_MIN) + 1 + DETAIL_ROWS);
-    let [list_area, rule, details_area] = list::above(body, count, DETAIL_ROWS, LIST_ROWS_MIN);
+    let rows_needed = count.min(LIST_ROWS_MIN) + DIVIDER_ROWS + DETAIL_ROWS;
+    let body = chrome::headline(frame, body, appearance, &state.title, rows_needed);
+    let [list_area, divider, details_area] = list::above(body, count, DETAIL_ROWS, LIST_ROWS_MIN);
     let details = state.entries.get(state.selected).map(|entry| details(state, entry, columns_in(details_area)));
     let details = details.unwrap_or_default();
 
     chrome::bar(frame, title, appearance, "Findings", "");
     let columns = Columns::new(&state.entries, list_area);
-    list::draw(frame, list_area, appearance, (state.selected, count), |index, room| {
-        row(appearance, &state.entries[index], columns, room)
+    list::draw(frame, list_area, appearance, (state.selected, count), |index, row_width| {
+        row(appearance, &state.entries[index], columns, row_width)
     });
+
     let position = format!("Finding {} of {count}", (state.selected + 1).min(count));
-    chrome::rule(frame, rule, appearance, &[(0, &position)], Glyph::Horizontal);
+    chrome::rule(frame, divider, appearance, &[(0, &position)], Glyph::Horizontal);
     paragraph(frame, details_area, &details);
+
     let can_scroll = state.first_detail > 0 || details.len() > usize::from(details_area.height);
-    write(frame, footer, &keys(appearance, can_scroll));
+    write(frame, footer, &key_bar(appearance, can_scroll));
     replace_non_ascii(frame, appearance);
 }
 
-/// Where the columns of the list start.
+/// The layout of the list. Each row has a symbol, a kind, a headline and a location.
 #[derive(Clone, Copy)]
 struct Columns {
     is_narrow: bool,
-    headline: usize,
-    /// `None` if there is no room for it.
-    location: Option<usize>,
+    headline_start: usize,
+    /// `None` if there is no space for the locations.
+    location_start: Option<usize>,
 }
 
 impl Columns {
@@ -77,15 +86,13 @@ impl Columns {
         /// Measuring more would slow down a long list.
         const MEASURED_MAX: usize = 500;
         let is_narrow = area.width < FULL_KIND_COLUMNS;
-        let kinds = entries.iter().map(|entry| kind(entry, is_narrow).len());
-        let headline = kinds.max().unwrap_or(0) + 4;
-        let headlines = entries.iter().take(MEASURED_MAX).map(|entry| width(&entry.headline));
-        let location = headline + headlines.max().unwrap_or(0).min(HEADLINE_COLUMNS_MAX) + 2;
-        Self {
-            is_narrow,
-            headline,
-            location: (location + LOCATION_COLUMNS_MIN + 2 <= usize::from(area.width)).then_some(location),
-        }
+        let widest_kind = entries.iter().map(|entry| kind(entry, is_narrow).len()).max().unwrap_or(0);
+        let headline_start = SYMBOL_COLUMNS + widest_kind + COLUMN_GAP;
+
+        let widest_headline = entries.iter().take(MEASURED_MAX).map(|entry| width(&entry.headline)).max().unwrap_or(0);
+        let location_start = headline_start + widest_headline.min(HEADLINE_COLUMNS_MAX) + COLUMN_GAP;
+        let location_fits = location_start + LOCATION_COLUMNS_MIN <= columns_in(area);
+        Self { is_narrow, headline_start, location_start: location_fits.then_some(location_start) }
     }
 }
 
@@ -93,7 +100,7 @@ fn kind(entry: &FindingEntry, is_narrow: bool) -> &str {
     if is_narrow { entry.kind.split(' ').next().unwrap_or_default() } else { &entry.kind }
 }
 
-fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, room: usize) -> LineBuilder {
+fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, row_width: usize) -> LineBuilder {
     let (role, glyph) = match entry.severity {
         Severity::Duplicate => (StyleRole::Bad, Glyph::Failed),
         Severity::Possible => (StyleRole::Late, Glyph::Unsure),
@@ -102,16 +109,24 @@ fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, room: usi
     let line = LineBuilder::new(appearance)
         .glyph(role, glyph)
         .text(role, format!(" {}", kind(entry, columns.is_narrow)))
-        .pad_to(columns.headline);
-    let Some(location) = columns.location else { return line.cut(StyleRole::Text, &entry.headline, room) };
-    // The file's name says more than its directory.
-    let place = entry.short_location.as_deref().unwrap_or(&entry.location);
-    let place = match room.saturating_sub(location + 1) {
-        available if width(&entry.location) <= available => entry.location.clone(),
-        available if width(place) <= available => place.to_owned(),
-        available => format!("{}{}", appearance.glyph(Glyph::Ellipsis), tail(place, available)),
+        .pad_to(columns.headline_start);
+    let Some(location_start) = columns.location_start else {
+        return line.cut(StyleRole::Text, &entry.headline, row_width);
     };
-    line.cut(StyleRole::Text, &entry.headline, location - 2).pad_to(location).cut(StyleRole::Dim, &place, room)
+
+    let line = line.cut(StyleRole::Text, &entry.headline, location_start - COLUMN_GAP).pad_to(location_start);
+    // One column is kept for an ellipsis.
+    let location = fitting_location(appearance, entry, row_width.saturating_sub(location_start + 1));
+    line.cut(StyleRole::Dim, &location, row_width)
+}
+
+fn fitting_location(appearance: Appearance, entry: &FindingEntry, columns: usize) -> String {
+    let short = entry.short_location.as_deref().unwrap_or(&entry.location);
+    match first_fitting([entry.location.as_str(), short], columns) {
+        Some(location) => location.to_owned(),
+        // Keep the end, because the file's name says more than its directory.
+        None => format!("{}{}", appearance.glyph(Glyph::Ellipsis), tail(short, columns)),
+    }
 }
 
 fn details(state: &ListState, entry: &FindingEntry, columns: usize) -> Vec<Line<'static>> {
@@ -125,25 +140,28 @@ fn details(state: &ListState, entry: &FindingEntry, columns: usize) -> Vec<Line<
     paragraphs.collect()
 }
 
-/// Arguments and results are often JSON without a space, whose end would be cut off.
+/// Puts spaces into words that are wider than `columns`, so that they wrap instead of being cut off. Arguments and
+/// results are often JSON without a space.
 fn break_long_words(text: &str, columns: usize) -> String {
     let mut parts = Vec::new();
     for mut word in text.split(' ') {
-        while let start = fit(word, columns, "")
-            && !start.is_empty()
+        while let prefix = fit(word, columns, "")
+            && !prefix.is_empty()
         {
-            word = &word[start.len()..];
-            parts.push(start);
+            word = &word[prefix.len()..];
+            parts.push(prefix);
         }
     }
     parts.join(" ")
 }
 
-fn keys(appearance: Appearance, can_scroll: bool) -> Line<'static> {
+fn key_bar(appearance: Appearance, can_scroll: bool) -> Line<'static> {
     let arrows = if appearance.ascii { "Down" } else { "↑↓" };
     let scroll = can_scroll.then_some(("Tab", "more"));
     let keys = [(arrows, "select"), ("Enter", "open")].into_iter().chain(scroll).chain([("q", "quit")]);
-    let start = LineBuilder::new(appearance).text(StyleRole::Text, " ");
-    keys.fold(start, |line, (key, label)| line.text(StyleRole::Key, key).text(StyleRole::Text, format!(" {label}  ")))
-        .line()
+    let mut bar = LineBuilder::new(appearance).text(StyleRole::Text, " ");
+    for (key, label) in keys {
+        bar = bar.text(StyleRole::Key, key).text(StyleRole::Text, format!(" {label}  "));
+    }
+    bar.line()
 }

@@ -1,4 +1,7 @@
 //! Actions in a game.
+//!
+//! Enter (`Open`) and the digits (`Nth`) make moves. `Event(Forward)` skips ahead to the next timer or report, `Play`
+//! shows the fix after a win, and `Check` claims that no moves can win.
 
 use retryscope_core::internal::challenge::{Game, Move, Stop};
 use retryscope_core::sim::TooManyEvents;
@@ -20,11 +23,14 @@ pub(crate) fn context(state: &GameState) -> Context {
 pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
     match action {
         Action::Open | Action::Nth(_) => return make_move(state, action),
-        Action::Event(Forward) => return go_on(state, state.game().after_running_on(), None),
+        Action::Event(Forward) => return advance(state, state.game().after_running_on(), None),
         Action::Undo | Action::Remove => state.undo(),
         Action::Redo => state.redo(),
         Action::Start => state.restart(),
-        Action::Play => return state.fix().map_or(Reply::Handled, |fix| Reply::Play(fix.spec.clone())),
+        Action::Play => {
+            let Some(fix) = state.fix() else { return Reply::Handled };
+            return Reply::Play(fix.spec.clone());
+        }
         Action::PageForward => return Reply::Go(Target::NextChallenge),
         Action::Export => return Reply::Save(SaveRequest::Scenario),
         _ => return Reply::Ignored,
@@ -43,29 +49,29 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
         Action::Play if state.fix().is_none() => "There is no fix to watch.",
         Action::PageForward if !state.is_solved() => "This challenge is not solved yet. Press j for the list.",
         Action::Hint | Action::Check if state.is_solved() => "This challenge is solved.",
-        // `Check` claims that no moves can win. The player has to try before claiming that.
-        Action::Check if !state.has_finished() && state.tricks_before_claim == 0 => {
+        Action::Check if !state.may_claim_impossible() && state.tricks_before_claim == 0 => {
             "Try first: play one game to its end."
         }
-        Action::Check if !state.has_finished() => "Try first: use a trick, and play that game to its end.",
+        Action::Check if !state.may_claim_impossible() => "Try first: use a trick, and play that game to its end.",
         _ => return None,
     })
 }
 
 fn make_move(state: &mut GameState, action: Action) -> Reply {
-    let Some(made) = state.game().moves().into_iter().find(|made| buttons::action_of(*made) == action) else {
+    let Some(chosen) = state.game().moves().into_iter().find(|offered| buttons::action_of(*offered) == action) else {
         return Reply::Message(StatusMessage::Elsewhere("No button has that number now.".to_owned()));
     };
-    if let Move::Trick(trick) = made {
-        state.learn(trick);
+    if let Move::Trick(trick) = chosen {
+        state.mark_as_tried(trick);
     }
-    go_on(state, state.game().after(made), Some(made))
+    advance(state, state.game().after(chosen), Some(chosen))
 }
 
-fn go_on(state: &mut GameState, next: Result<Game, TooManyEvents>, made: Option<Move>) -> Reply {
+/// Makes `next` the current position. `reached_by` is `None` if the player has skipped ahead.
+fn advance(state: &mut GameState, next: Result<Game, TooManyEvents>, reached_by: Option<Move>) -> Reply {
     match next {
         Ok(next) => {
-            state.push(next, made);
+            state.push(next, reached_by);
             Reply::Edited
         }
         Err(error) => Reply::Message(StatusMessage::Problem(format!("This move cannot be made: {error}."))),

@@ -1,7 +1,7 @@
 //! What the player can do now, as data. The view draws these buttons, and a click on one is a press of its key.
 //!
 //! A *stop* is a moment at which the game waits for a move, such as when a message is halfway. A held message is in one
-//! of the player's *hands*, which are numbered from 0.
+//! of the player's *hands*, which are numbered from 0. A *switch* turns a circumstance on or off before the run starts.
 
 use retryscope_core::internal::challenge::{Game, Move, Stop, Trick};
 
@@ -20,41 +20,43 @@ pub struct Button {
     pub(crate) action: Action,
 }
 
+/// The buttons of the current position: the moves, and then controls such as undo.
 pub(crate) fn of(state: &GameState) -> Vec<Button> {
     let game = state.game();
+    let has_moved = state.can_undo();
 
     let mut buttons = Vec::new();
     match state.phase() {
         Phase::Playing => {
-            buttons.extend(game.moves().into_iter().map(|made| of_move(game, made)));
-            if state.can_undo() && matches!(game.stop(), Stop::Message(_)) {
+            buttons.extend(game.moves().into_iter().map(|game_move| move_button(game, game_move)));
+            if has_moved && matches!(game.stop(), Stop::Message(_)) {
                 buttons.push(control("]", "skip ahead", Action::Event(Forward)));
             }
         }
         Phase::Lost => {
-            if state.can_undo() {
+            if has_moved {
                 buttons.push(control("Home", "try again", Action::Start));
             }
         }
         Phase::Won | Phase::Proved => {
-            buttons.push(next());
+            buttons.push(next_level_button());
             if state.fix().is_some() {
                 buttons.push(control("space", "watch the fix", Action::Play));
             }
-            if state.can_undo() {
+            if has_moved {
                 buttons.push(control("Home", "play again", Action::Start));
             }
         }
     }
-    if state.can_undo() {
+    if has_moved {
         buttons.push(control("u", "undo", Action::Undo));
     }
     buttons
 }
 
-/// The buttons of a fix that is solved.
+/// The buttons of a solved level in which the player had to fix an agent.
 pub(crate) fn after_fix() -> Vec<Button> {
-    vec![next(), control("space", "watch it", Action::Play), control("←", "change it", Action::Start)]
+    vec![next_level_button(), control("space", "watch it", Action::Play), control("←", "change it", Action::Start)]
 }
 
 /// The button that has ended the game, with its index among the buttons of its stop.
@@ -62,11 +64,12 @@ pub(crate) fn of_final_move(state: &GameState) -> Option<(usize, Button)> {
     if !matches!(state.phase(), Phase::Won | Phase::Lost) {
         return None;
     }
-    let (before, made) = state.last_move()?;
-    Some((before.moves().iter().position(|offered| *offered == made)?, of_move(before, made)))
+    let (before, game_move) = state.last_move()?;
+    let index = before.moves().iter().position(|offered| *offered == game_move)?;
+    Some((index, move_button(before, game_move)))
 }
 
-fn next() -> Button {
+fn next_level_button() -> Button {
     control("→", "next", Action::PageForward)
 }
 
@@ -74,18 +77,18 @@ fn control(key: &str, label: &str, action: Action) -> Button {
     Button { key: key.to_owned(), label: label.to_owned(), is_move: false, action }
 }
 
-fn of_move(game: &Game, made: Move) -> Button {
-    let key = number_of(made).map_or_else(|| "Enter".to_owned(), |number| number.to_string());
-    Button { key, label: label(game, made), is_move: true, action: action_of(made) }
+fn move_button(game: &Game, game_move: Move) -> Button {
+    let key = digit_of(game_move).map_or_else(|| "Enter".to_owned(), |digit| digit.to_string());
+    Button { key, label: move_label(game, game_move), is_move: true, action: action_of(game_move) }
 }
 
-pub(super) fn action_of(made: Move) -> Action {
-    number_of(made).map_or(Action::Open, |number| Action::Nth(number - 1))
+pub(super) fn action_of(game_move: Move) -> Action {
+    digit_of(game_move).map_or(Action::Open, |digit| Action::Nth(digit - 1))
 }
 
-/// A move has the same digit at every stop and in every level. Enter proceeds.
-const fn number_of(made: Move) -> Option<usize> {
-    Some(match made {
+/// A move has the same digit at every stop and in every level. `None` for `Proceed`, whose key is Enter.
+const fn digit_of(game_move: Move) -> Option<usize> {
+    Some(match game_move {
         Move::Proceed => return None,
         Move::Trick(Trick::Lose) => 1,
         Move::Trick(Trick::Hold) => 2,
@@ -95,14 +98,14 @@ const fn number_of(made: Move) -> Option<usize> {
         Move::Trick(Trick::SecondWorker) => 7,
         Move::Trick(Trick::Reword) => 8,
         Move::Trick(Trick::SecondOperation) => 9,
-        // A switch turns a circumstance on or off before the run starts. No trick is offered then, so digits are free.
+        // No trick is offered before the run starts, so the switches can reuse the digits.
         Move::Switch(index) => 1 + index,
     })
 }
 
-fn label(game: &Game, made: Move) -> String {
+fn move_label(game: &Game, game_move: Move) -> String {
     let trace = game.trace();
-    match made {
+    match game_move {
         Move::Proceed => match game.stop() {
             Stop::Opening => "start",
             Stop::Message(_) => "deliver",
@@ -115,15 +118,16 @@ fn label(game: &Game, made: Move) -> String {
             format!("release {}", game.held_in(hand).map(|held| message_name(trace, held)).unwrap_or_default())
         }
         Move::Switch(index) => {
-            let mark = if game.has_played(made) { "x" } else { " " };
+            let mark = if game.has_played(game_move) { "x" } else { " " };
             format!("[{mark}] {}", switch_clause(game, index))
         }
     }
 }
 
+/// The circumstance that a switch turns on, such as "the agent restarts".
 pub(super) fn switch_clause(game: &Game, index: usize) -> &'static str {
     let kind = game.challenge().rules().circumstances[index].kind();
-    let [_, short] = kind.clauses(&game.trace().scenario().task);
+    let [_long, short] = kind.clauses(&game.trace().scenario().task);
     short
 }
 

@@ -8,15 +8,15 @@ use retryscope_core::internal::spec::HasSpec as _;
 
 #[derive(Debug)]
 pub(crate) struct GameState {
-    /// From the first stop. Those after `current` can be redone.
+    /// Every position since the start. Those after `current` can be redone.
     positions: Vec<Position>,
     current: usize,
     phase: Phase,
     /// After a win, the change that would have prevented the player's harm, such as pinning the key.
     fix: Option<RunFix>,
-    /// Whether the player has finished a game with at least `tricks_before_claim` tricks. Only then may they claim that
-    /// the challenge is impossible.
-    has_finished: bool,
+    /// Whether the player may claim that no moves can win. They must first finish a game with at least
+    /// `tricks_before_claim` tricks.
+    may_claim_impossible: bool,
     pub(super) tricks_before_claim: usize,
     /// The tricks that no earlier challenge of the list has, and that the player has not tried yet.
     new_tricks: Vec<Trick>,
@@ -46,7 +46,7 @@ impl GameState {
             current: 0,
             phase: Phase::Playing,
             fix: None,
-            has_finished: false,
+            may_claim_impossible: false,
             tricks_before_claim,
             new_tricks,
         };
@@ -60,7 +60,9 @@ impl GameState {
 
     /// The previous position, and the move that was made there.
     pub(super) fn last_move(&self) -> Option<(&Game, Move)> {
-        Some((&self.positions[self.current.checked_sub(1)?].game, self.positions[self.current].reached_by?))
+        let previous = &self.positions[self.current.checked_sub(1)?];
+        let last_move = self.positions[self.current].reached_by?;
+        Some((&previous.game, last_move))
     }
 
     pub(crate) const fn phase(&self) -> Phase {
@@ -75,15 +77,15 @@ impl GameState {
         self.fix.as_ref()
     }
 
-    pub(crate) const fn has_finished(&self) -> bool {
-        self.has_finished
+    pub(crate) const fn may_claim_impossible(&self) -> bool {
+        self.may_claim_impossible
     }
 
     pub(super) fn is_new(&self, trick: Trick) -> bool {
         self.new_tricks.contains(&trick)
     }
 
-    pub(super) fn learn(&mut self, trick: Trick) {
+    pub(super) fn mark_as_tried(&mut self, trick: Trick) {
         self.new_tricks.retain(|new| *new != trick);
     }
 
@@ -98,7 +100,7 @@ impl GameState {
     pub(super) fn push(&mut self, game: Game, reached_by: Option<Move>) {
         self.positions.truncate(self.current + 1);
         self.positions.push(Position { game, reached_by });
-        self.redo();
+        self.go_to(self.current + 1);
     }
 
     /// Forgets the oldest positions except the first, so that at most `steps` can be undone.
@@ -127,17 +129,23 @@ impl GameState {
     fn go_to(&mut self, index: usize) {
         self.current = index;
         let game = &self.positions[index].game;
-        let is_won = || game.challenge().judge_game(game, None).is_some_and(|grade| grade.score.is_some());
         self.phase = if !game.is_over() {
             Phase::Playing
-        } else if is_won() {
+        } else if is_won(game) {
             Phase::Won
         } else {
             Phase::Lost
         };
-        self.has_finished |= game.is_over() && game.tricks() >= self.tricks_before_claim;
+        self.may_claim_impossible |= game.is_over() && game.tricks() >= self.tricks_before_claim;
 
+        // There is something to fix only if the run has a duplicate or a false report.
         let has_harm = self.phase == Phase::Won && !game.trace().worst().is_honest();
         self.fix = if has_harm { fix::find(game.trace().spec()) } else { None };
     }
+}
+
+fn is_won(game: &Game) -> bool {
+    // Only a solution gets a score, and it gets one whatever the par is.
+    let par = None;
+    game.challenge().judge_game(game, par).is_some_and(|grade| grade.score.is_some())
 }

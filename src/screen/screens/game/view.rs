@@ -10,8 +10,9 @@
 //!  Enter deliver   1 lose   2 hold   3 release request 1   u undo          buttons
 //! ```
 //!
-//! The game waits for a move at each *stop*, such as when a message is halfway. The move then *travels*: the stage
-//! plays on to the next stop, and `clock.position` is set meanwhile. [`win`] draws a solved game once that is over.
+//! The game waits for a move at each *stop*, such as when a message is halfway. After a move, the game's state is at
+//! the next stop at once, but the stage takes a moment to get there. `clock.position` is set during that animation.
+//! When the last animation of a solved game is over, [`win`] draws the screen instead.
 
 mod briefing;
 mod button_rows;
@@ -51,18 +52,17 @@ pub(crate) struct GameInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
     pub(crate) state: &'a GameState,
     pub(crate) title: String,
-    /// The fewest tricks that win.
-    /// `None` until it is known, and if the goal is impossible.
+    /// The fewest tricks that win. `None` until it is known, and if the goal is impossible.
     pub(crate) par: Option<usize>,
     pub(crate) grade: Option<&'a Grade>,
-    /// The ledger and reports that a diagnosis has to reproduce.
+    /// The ledger and reports that the player has to reproduce, in a level that asks for that.
     pub(crate) target: Option<String>,
     /// A hint, or the progress of a search. It replaces the question.
     pub(crate) notice: Option<(StyleRole, String)>,
 }
 
 impl GameInput<'_> {
-    /// The time on screen, which is before the game's stop while a move travels.
+    /// The time on screen, which is before the game's stop during an animation.
     fn now(&self) -> Time {
         self.view.clock.position.map_or_else(|| self.state.game().now(), |position| position.at)
     }
@@ -76,33 +76,36 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
 
     let held: Vec<MessageId> = game.held().map(|message| message.id).collect();
     let scene = scene(input, &held);
-    let is_travelling = view.clock.position.is_some();
-    let awaits_result = game.is_over() && is_travelling;
-    if state.is_solved() && !awaits_result {
-        return debrief::of(input).draw(frame, body, view, &scene);
+    let is_animating = view.clock.position.is_some();
+    let is_animating_last_move = game.is_over() && is_animating;
+    if state.is_solved() && !is_animating_last_move {
+        return debrief::win_screen(input).draw(frame, body, view, &scene);
     }
 
     let gap = u16::from(body.height >= ROOMY_FROM);
     let buttons = ButtonRows::new(buttons::of(state), view, body.width);
     let rows = [Constraint::Fill(1), Constraint::Length(buttons.height())];
-    let [rest, button_area] = Layout::vertical(rows).spacing(gap).areas(skip_rows(body, gap.into()));
-    let rest = briefing::draw(frame, rest, input, gap);
-    let prompt = if awaits_result { Vec::new() } else { prompt(input, columns_in(body)) };
+    let [above_buttons, button_area] = Layout::vertical(rows).spacing(gap).areas(skip_rows(body, gap.into()));
+    let below_briefing = briefing::draw(frame, above_buttons, input, gap);
+    let prompt = if is_animating_last_move { Vec::new() } else { prompt(input, columns_in(body)) };
     let rows = [Constraint::Fill(1), Constraint::Length(capped_u16(prompt.len().max(PROMPT_ROWS)))];
-    let [stage, prompt_area] = Layout::vertical(rows).spacing(gap).areas(rest);
+    let [stage, prompt_area] = Layout::vertical(rows).spacing(gap).areas(below_briefing);
 
     preview::draw_current(frame, stage, &scene);
-    if awaits_result {
+    if is_animating_last_move {
         return;
     }
     buttons.draw(frame, button_area, view);
     // The question is about the next stop, so it would be false on the way there.
-    if is_travelling {
+    if is_animating {
         return;
     }
+
+    // A screen reader hears the prompt too.
     let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == Phase::Lost);
     view.announce_lines(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
-    paragraph(frame, skip_rows(prompt_area, PROMPT_ROWS.saturating_sub(prompt.len())), &prompt);
+    let blank_rows = PROMPT_ROWS.saturating_sub(prompt.len());
+    paragraph(frame, skip_rows(prompt_area, blank_rows), &prompt);
 }
 
 /// The part of a large screen that a challenge uses.
@@ -113,8 +116,9 @@ pub(crate) fn content(body: Rect) -> Rect {
 /// The right side of the title bar: `tricks ●○  par 1  00:34`.
 fn score(input: &GameInput<'_>, area: Rect) -> String {
     let game = input.state.game();
-    let left = (game.challenge().rules().moves as usize).saturating_sub(game.tricks());
-    let tricks = input.view.appearance.tricks(game.tricks(), left);
+    let tricks_allowed = game.challenge().rules().moves as usize;
+    let tricks_left = tricks_allowed.saturating_sub(game.tricks());
+    let tricks = input.view.appearance.tricks(game.tricks(), tricks_left);
     let par = input.par.map_or_else(|| "?".to_owned(), |par| par.to_string());
     let gap = if area.width < NARROW { " " } else { "  " };
     format!("tricks {tricks}{gap}par {par}{gap}{}", input.now())
@@ -134,38 +138,45 @@ fn scene<'a>(input: &GameInput<'a>, held: &'a [MessageId]) -> Scene<'a> {
     }
 }
 
+/// The text above the buttons: a notice, the grader's feedback, the defeat, or else the question at this stop.
 fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
     let appearance = input.view.appearance;
-    let text = |role, text: &str| styled(appearance, role, wrap_to_rows(appearance, text, columns, PROMPT_ROWS_MAX));
+    let wrap = |role, text: &str| styled(appearance, role, wrap_to_rows(appearance, text, columns, PROMPT_ROWS_MAX));
     let game = input.state.game();
     if let Some((role, notice)) = &input.notice {
-        return text(*role, notice).collect();
+        return wrap(*role, notice).collect();
     }
     if let Some(grade) = input.grade {
-        return text(StyleRole::Late, &grade.told).collect();
+        return wrap(StyleRole::Late, &grade.told).collect();
     }
     if input.state.phase() == Phase::Lost {
-        return text(StyleRole::Late, &defeat(game)).collect();
+        return wrap(StyleRole::Late, &defeat_message(game)).collect();
     }
 
-    let mut lines: Vec<Line<'static>> = text(StyleRole::Title, &words::question(game)).collect();
-    let introduction = game.moves().into_iter().find_map(|made| match made {
+    let mut lines: Vec<Line<'static>> = wrap(StyleRole::Title, &words::question(game)).collect();
+    let introduction = game.moves().into_iter().find_map(|offered| match offered {
         Move::Trick(trick) if input.state.is_new(trick) => words::introduction(trick),
         _ => None,
     });
     if let Some(introduction) = introduction {
-        lines.extend(text(StyleRole::Honest, introduction));
+        lines.extend(wrap(StyleRole::Honest, introduction));
     }
     lines
 }
 
-fn defeat(game: &Game) -> String {
+/// For example: "Not this time: 1 charge. You made no trick."
+fn defeat_message(game: &Game) -> String {
     let trace = game.trace();
-    let result = if game.challenge().challenge().kind == Kind::Read {
+    let must_reproduce_result = game.challenge().challenge().kind == Kind::Read;
+    let result = if must_reproduce_result {
         facts(trace).iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     } else {
         charged(trace)
     };
-    let reason = words::near_miss(trace).or_else(|| (game.tricks() == 0).then(|| "You made no trick.".to_owned()));
-    format!("Not this time: {result}. {}", reason.unwrap_or_default()).trim_end().to_owned()
+    let reason = match words::result::near_miss(trace) {
+        Some(near_miss) => near_miss,
+        None if game.tricks() == 0 => "You made no trick.".to_owned(),
+        None => String::new(),
+    };
+    format!("Not this time: {result}. {reason}").trim_end().to_owned()
 }

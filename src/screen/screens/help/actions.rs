@@ -14,6 +14,7 @@ pub(crate) fn act(page: &mut usize, action: Action) -> Reply {
         Action::Close | Action::Help => return Reply::Close,
         _ => return Reply::Handled,
     };
+    // The number of pages depends on the terminal's size, so there is no limit here. The view wraps the index around.
     *page = clamped_step(*page, usize::MAX, way);
     Reply::Handled
 }

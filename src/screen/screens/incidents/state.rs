@@ -12,8 +12,9 @@ pub struct Cases {
     pub all: Vec<Trace>,
     /// The kinds of fault, in order of first appearance.
     kinds: Vec<Text>,
-    /// The filter, as an index into `kinds`.
-    kind: Option<usize>,
+    /// The filter, as an index into `kinds`. `None` lists every case.
+    filter: Option<usize>,
+    /// The index of the selected case among the listed ones.
     pub choice: usize,
 }
 
@@ -27,7 +28,7 @@ impl Default for Cases {
                 kinds.push(kind.clone());
             }
         }
-        Self { all, kinds, kind: None, choice: 0 }
+        Self { all, kinds, filter: None, choice: 0 }
     }
 }
 
@@ -36,8 +37,9 @@ fn kinds_of(case: &Trace) -> &[Text] {
 }
 
 impl Cases {
+    /// The kind of fault by which the list is filtered, if any.
     pub fn kind(&self) -> Option<&Text> {
-        self.kind.map(|kind| &self.kinds[kind])
+        self.filter.map(|index| &self.kinds[index])
     }
 
     pub fn listed(&self) -> impl Iterator<Item = &Trace> {
@@ -52,8 +54,11 @@ impl Cases {
     /// Cycles the filter. The selected case stays selected if it is still listed.
     pub fn turn_kind(&mut self, way: StepDirection) {
         let chosen = self.chosen().map(|case| case.scenario().name.clone());
-        let index = self.kind.map_or(0, |kind| kind + 1);
-        self.kind = wrapping_step(index, self.kinds.len() + 1, way).checked_sub(1);
+
+        // Position 0 of the cycle is "no filter", and the kinds follow from position 1.
+        let position = self.filter.map_or(0, |index| index + 1);
+        self.filter = wrapping_step(position, self.kinds.len() + 1, way).checked_sub(1);
+
         let index = self.listed().position(|case| Some(&case.scenario().name) == chosen.as_ref());
         self.choice = index.unwrap_or(0);
     }

@@ -1,6 +1,14 @@
-//! The browser for the built-in cases: each incident with its project, sources and outcome.
+//! The Incidents screen. A *case* is a publicly reported incident, simulated as a run.
 //!
-//! In a narrow terminal, the list is above the description.
+//! ```text
+//! Side by side                       Stacked, if the terminal is narrow
+//!
+//! ▸ × name       description         ▸ × name  project
+//!     project                          × name  project
+//!   × name       stage                legend ────────────
+//!     project                         description
+//!  legend
+//! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -27,6 +35,10 @@ const ROWS_MIN: usize = 18;
 const FULL_LEGEND_FROM: u16 = 24;
 /// With fewer rows, the description makes room for its sources: it omits the name, which the list shows.
 const FULL_DESCRIPTION_ROWS: usize = 14;
+/// A headline has a space on each side.
+const HEADLINE_PADDING: usize = 2;
+/// The space before a project.
+const GAP: &str = "  ";
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &ViewInput<'_>) {
     let appearance = input.appearance;
@@ -38,70 +50,75 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
     let body = chrome::page(frame, area, input, "Incidents", &filter);
     let short = format!("It happens: {} public reports.", cases.all.len());
     let long = format!("It happens: {} public reports, each simulated as a run.", cases.all.len());
-    let body = chrome::headline(
-        frame,
-        body,
-        appearance,
-        &best_fit(appearance, &[long, short], columns_in(body) - 2),
-        ROWS_MIN,
-    );
-    let legend = legend(appearance, &cases.all, body);
-    let [body, below] =
+    let headline = best_fit(appearance, &[long, short], columns_in(body) - HEADLINE_PADDING);
+    let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
+
+    let legend = bottom_legend(appearance, &cases.all, body);
+    let [body, legend_area] =
         Layout::vertical([Constraint::Fill(1), Constraint::Length(capped_u16(legend.len()))]).areas(body);
-    write_all(frame, below, &legend);
-    let [left, right] = chrome::list_and_description(frame, body, appearance);
-    // The list is beside the description, and not above it.
-    if left.y == right.y {
-        draw_tall_list(frame, left, appearance, &listed, cases.choice);
+    write_all(frame, legend_area, &legend);
+
+    let [list_area, description_area] = chrome::list_and_description(frame, body, appearance);
+    let is_side_by_side = list_area.y == description_area.y;
+    if is_side_by_side {
+        draw_tall_list(frame, list_area, appearance, &listed, cases.choice);
     } else {
-        list::draw(frame, left, appearance, (cases.choice, listed.len()), |n, room| {
-            let name = name(appearance, listed[n], room);
-            let project = project(appearance, listed[n], room.saturating_sub(name.width() + 2));
-            name.text(StyleRole::Dim, format!("  {project}"))
+        list::draw(frame, list_area, appearance, (cases.choice, listed.len()), |index, columns| {
+            let name = symbol_and_name(appearance, listed[index], columns);
+            let project = project(appearance, listed[index], columns.saturating_sub(name.width() + GAP.len()));
+            name.text(StyleRole::Dim, format!("{GAP}{project}"))
         });
-        // A low screen has no row to spare, so the line between the list and the description carries the legend.
-        let line = Rect { y: left.bottom(), height: 1, ..left }.intersection(body);
-        write(frame, line, &short_legend(appearance, &cases.all, columns_in(line)));
+        // This layout has no row to spare, so the divider between the list and the description carries the legend.
+        let divider = Rect { y: list_area.bottom(), height: 1, ..list_area }.intersection(body);
+        write(frame, divider, &short_legend(appearance, &cases.all, columns_in(divider)));
     }
+
     if let Some(case) = cases.chosen() {
-        let lines = words(appearance, case, columns_in(right), usize::from(right.height));
-        preview::below(frame, right, appearance, &lines, Some(case));
+        let lines = description(appearance, case, columns_in(description_area), usize::from(description_area.height));
+        preview::below(frame, description_area, appearance, &lines, Some(case));
     }
 }
 
-fn name(appearance: Appearance, case: &Trace, room: usize) -> LineBuilder {
-    outcome_label(appearance, case.worst(), "").cut(StyleRole::Text, &case.scenario().name, room)
+fn symbol_and_name(appearance: Appearance, case: &Trace, columns: usize) -> LineBuilder {
+    outcome_label(appearance, case.worst(), "").cut(StyleRole::Text, &case.scenario().name, columns)
 }
 
-/// The repository of a case's first source, such as `stripe/ai`, or only its owner if room is short.
-fn project(appearance: Appearance, case: &Trace, room: usize) -> String {
+/// The repository of a case's first source, such as `stripe/ai`, or only its owner if that does not fit.
+fn project(appearance: Appearance, case: &Trace, columns: usize) -> String {
     let source = case.scenario().about.as_ref().and_then(|about| about.sources.first());
     let path = source.and_then(|source| source.strip_prefix("https://github.com/")).unwrap_or_default();
     match path.split('/').collect::<Vec<_>>()[..] {
-        [owner, repository, ..] => best_fit(appearance, &[format!("{owner}/{repository}"), owner.to_owned()], room),
+        [owner, repository, ..] => best_fit(appearance, &[format!("{owner}/{repository}"), owner.to_owned()], columns),
         _ => String::new(),
     }
 }
 
 /// Draws each case in two rows: its name, and its project.
 fn draw_tall_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listed: &[&Trace], selected: usize) {
-    let is_cut = 2 * listed.len() > area.height.into();
-    let shown = list::window(selected, listed.len(), area.height.saturating_sub(is_cut.into()) / 2);
-    let room = columns_in(area);
-    let mut rest = area;
+    const ROWS_PER_CASE: u16 = 2;
+    // If the list scrolls, its last row counts the hidden cases.
+    let scrolls = usize::from(ROWS_PER_CASE) * listed.len() > area.height.into();
+    let list_rows = if scrolls { area.height.saturating_sub(1) } else { area.height };
+    let shown = list::window(selected, listed.len(), list_rows / ROWS_PER_CASE);
+
+    let columns = columns_in(area);
+    let mut free_area = area;
     for index in shown.clone() {
-        let project = format!("   {}", project(appearance, listed[index], room.saturating_sub(2)));
-        let first = LineBuilder::list_row(appearance, index == selected).append(name(appearance, listed[index], room));
-        let rows = Rect { height: rest.height.min(2), ..rest };
-        write_all(frame, rows, [first.line(), Line::styled(project, appearance.style(StyleRole::Dim))]);
+        let name = symbol_and_name(appearance, listed[index], columns);
+        let name_line = LineBuilder::list_row(appearance, index == selected).append(name).line();
+        let project = project(appearance, listed[index], columns.saturating_sub(GAP.len()));
+        let project_line = Line::styled(format!(" {GAP}{project}"), appearance.style(StyleRole::Dim));
+
+        let case_area = Rect { height: free_area.height.min(ROWS_PER_CASE), ..free_area };
+        write_all(frame, case_area, [name_line, project_line]);
         if index == selected {
-            frame.buffer_mut().set_style(indented(rows), replacing(appearance.filled(StyleRole::Key)));
+            frame.buffer_mut().set_style(indented(case_area), replacing(appearance.filled(StyleRole::Key)));
         }
-        rest = skip_rows(rest, 2);
+        free_area = skip_rows(free_area, ROWS_PER_CASE.into());
     }
-    if is_cut {
+    if scrolls {
         let hidden = format!(" {}", list::beyond(shown.start, listed.len() - shown.end));
-        paragraph(frame, rest, &[Line::styled(hidden, appearance.style(StyleRole::Dim))]);
+        paragraph(frame, free_area, &[Line::styled(hidden, appearance.style(StyleRole::Dim))]);
     }
 }
 
@@ -110,8 +127,8 @@ fn outcomes(cases: &[Trace]) -> Vec<OutcomeKind> {
     OutcomeKind::ALL.into_iter().rev().filter(|kind| cases.iter().any(|case| case.worst() == *kind)).collect()
 }
 
-/// The rows that explain the list's symbols, below the list and the description.
-fn legend(appearance: Appearance, cases: &[Trace], area: Rect) -> Vec<Line<'static>> {
+/// The rows that explain the list's symbols. The stacked layout has none.
+fn bottom_legend(appearance: Appearance, cases: &[Trace], area: Rect) -> Vec<Line<'static>> {
     if area.width < chrome::SIDE_BY_SIDE {
         Vec::new()
     } else if area.height < FULL_LEGEND_FROM {
@@ -126,41 +143,57 @@ fn legend(appearance: Appearance, cases: &[Trace], area: Rect) -> Vec<Line<'stat
     }
 }
 
-/// The legend in one row. Symbols with the same label share it.
+/// The legend in one row, with shorter labels and smaller gaps if it would not fit.
 fn short_legend(appearance: Appearance, cases: &[Trace], columns: usize) -> Line<'static> {
     let mut kinds = outcomes(cases);
-    kinds.sort_by_key(|kind| outcome::words(*kind).labels[0]);
-    let legend = |is_tight: bool| {
-        let mut line = LineBuilder::new(appearance).text(StyleRole::Text, " ");
-        for same in kinds.chunk_by(|one, other| outcome::words(*one).labels == outcome::words(*other).labels) {
-            for OutcomeStyle { role, glyph } in same.iter().map(|kind| outcome_style(*kind)) {
-                line = line.glyph(role, glyph);
-            }
-            let [label, short] = outcome::words(same[0]).labels;
-            // The short labels of the two false reports would not tell them apart.
-            let label = if is_tight && !is_wrong(same[0]) { short } else { label };
-            line =
-                line.text(StyleRole::Text, format!(" {}{}", label.to_lowercase(), if is_tight { " " } else { "   " }));
-        }
-        line
-    };
-    let roomy = legend(false);
-    if roomy.width() <= columns { roomy } else { legend(true) }.line()
+    kinds.sort_by_key(|kind| full_label(*kind));
+    let roomy = legend_row(appearance, &kinds, full_label, "   ");
+    if roomy.width() <= columns { roomy.line() } else { legend_row(appearance, &kinds, compact_label, " ").line() }
 }
 
-/// The description of a case, with blank lines if there is room.
-fn words(appearance: Appearance, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
+/// Adjacent outcomes with the same label share an entry, which shows all their symbols.
+fn legend_row(
+    appearance: Appearance,
+    kinds: &[OutcomeKind],
+    label: fn(OutcomeKind) -> &'static str,
+    gap: &str,
+) -> LineBuilder {
+    let mut line = LineBuilder::new(appearance).text(StyleRole::Text, " ");
+    for group in kinds.chunk_by(|one, other| outcome::words(*one).labels == outcome::words(*other).labels) {
+        for OutcomeStyle { role, glyph } in group.iter().map(|kind| outcome_style(*kind)) {
+            line = line.glyph(role, glyph);
+        }
+        line = line.text(StyleRole::Text, format!(" {}{gap}", label(group[0]).to_lowercase()));
+    }
+    line
+}
+
+fn full_label(kind: OutcomeKind) -> &'static str {
+    let [full, _short] = outcome::words(kind).labels;
+    full
+}
+
+fn compact_label(kind: OutcomeKind) -> &'static str {
+    let [full, short] = outcome::words(kind).labels;
+    // The short labels would not tell a false success from a false failure.
+    if is_wrong(kind) { full } else { short }
+}
+
+/// A case's name and outcome, its story and its sources, with blank lines between them if those fit.
+fn description(appearance: Appearance, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let wrap = |role, text: &str| wrapped(appearance, role, text, columns);
     let scenario = case.scenario();
     let kind = case.worst();
     let style = outcome_style(kind);
     let outcome = format!("{} {}: {}", appearance.glyph(style.glyph), charged(case), wording::outcome(kind));
     let name = if rows < FULL_DESCRIPTION_ROWS { Vec::new() } else { wrap(StyleRole::Title, &scenario.name) };
-    let mut parts = vec![[name, wrap(style.role, &outcome)].concat()];
+    let mut paragraphs = vec![[name, wrap(style.role, &outcome)].concat()];
     if let Some(about) = &scenario.about {
-        parts.push(wrap(StyleRole::Text, &about.what));
-        parts.push(about.sources.iter().flat_map(|source| wrap(StyleRole::Dim, source)).collect());
+        paragraphs.push(wrap(StyleRole::Text, &about.what));
+        paragraphs.push(about.sources.iter().flat_map(|source| wrap(StyleRole::Dim, source)).collect());
     }
-    let has_room = parts.iter().map(Vec::len).sum::<usize>() + parts.len() <= rows + 1;
-    parts.join(&[Line::default()][..usize::from(has_room)])
+
+    let text_rows: usize = paragraphs.iter().map(Vec::len).sum();
+    let blank_rows = paragraphs.len() - 1;
+    if text_rows + blank_rows <= rows { paragraphs.join(&Line::default()) } else { paragraphs.concat() }
 }

@@ -18,7 +18,7 @@ pub(crate) struct JoinInput<'a> {
     pub(crate) phones: &'a Phones,
     /// `None` if the phones only vote, and there is no workshop to join.
     pub(crate) workshop: Option<&'a JoinNotice>,
-    /// The request to confirm a fresh start.
+    /// Asks the host to confirm that a resumed workshop should start afresh.
     pub(crate) prompt: Option<&'a StatusMessage>,
 }
 
@@ -28,16 +28,22 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
     let [top, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let title = if input.workshop.is_some() { "Join with your phone" } else { "Vote with your phone" };
     chrome::bar(frame, top, appearance, title, &joined);
-    let text_below = instructions(appearance, input, body.width);
+
     // Use the largest code that fits, with the text below it or, on a short screen, beside it.
+    let text_below = instructions(appearance, input, body.width);
     for code in qr_code::sizes(appearance, &phones.address) {
-        let width = capped_u16(code[0].width());
-        if width <= body.width && capped_u16(code.len() + text_below.len()) <= body.height {
+        let code_width = capped_u16(code[0].width());
+        if code_width > body.width || capped_u16(code.len()) > body.height {
+            continue;
+        }
+        let text_fits_below = capped_u16(code.len() + text_below.len()) <= body.height;
+        if text_fits_below {
             return draw_centered(frame, body, [code, text_below].concat());
         }
-        if width.saturating_add(capped_u16(phones.address.len())) <= body.width && capped_u16(code.len()) <= body.height
-        {
-            let [left, right] = Layout::horizontal([Constraint::Length(width), Constraint::Fill(1)]).areas(body);
+
+        let address_fits_beside = code_width.saturating_add(capped_u16(phones.address.len())) <= body.width;
+        if address_fits_beside {
+            let [left, right] = Layout::horizontal([Constraint::Length(code_width), Constraint::Fill(1)]).areas(body);
             let text_beside = instructions(appearance, input, right.width);
             if capped_u16(text_beside.len()) <= body.height {
                 draw_centered(frame, left, code);
@@ -45,14 +51,16 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
             }
         }
     }
+
     let hint = wrapped(appearance, StyleRole::Dim, "Enlarge the window to show a QR code.", body.width.into());
     draw_centered(frame, body, [text_below, hint].concat());
 }
 
-/// The address is plain text on one line, so that it can be copied or clicked.
+/// The address, who can reach it, and the keys to press. The address is never wrapped, so it can be copied or clicked.
 fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> Vec<Line<'static>> {
     let JoinInput { phones, workshop, prompt } = input;
-    let columns = usize::from(columns.saturating_sub(2));
+    let margins = 2;
+    let columns = usize::from(columns.saturating_sub(margins));
     let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::Key))];
     lines.extend(wrapped(appearance, StyleRole::Text, phones.reach, columns));
     if let Some(next) = phones.address_choice.as_ref().and_then(AddressChoice::next) {

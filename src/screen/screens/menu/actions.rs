@@ -5,20 +5,24 @@ use crate::keys::{Action, Direction};
 use crate::screens::reply::{Reply, Target};
 
 pub(crate) fn act(selected: &mut usize, action: Action, contents: &Contents<'_>) -> Reply {
-    let screens = contents.screens();
+    let screen_count = contents.screens();
     match action {
+        // The screens are listed on the left, and the chapters on the right.
         Action::Move(Direction::Left) => *selected = 0,
         Action::Move(Direction::Right) => {
-            // Jump to the chapter of the lesson's current step (its `beat`).
-            *selected = contents.lesson.map_or(*selected, |lesson| screens + lesson.beat().chapter);
+            if let Some(lesson) = contents.lesson {
+                let current_chapter = lesson.beat().chapter;
+                *selected = screen_count + current_chapter;
+            }
         }
-        Action::Open if *selected >= screens => return Reply::Go(Target::Chapter(*selected - screens)),
+        Action::Open if *selected >= screen_count => return Reply::Go(Target::Chapter(*selected - screen_count)),
         Action::Open => return Reply::Go(Target::Screen(contents.entries[*selected].action)),
         Action::Close | Action::Menu => return Reply::Close,
         Action::Help | Action::Theme | Action::Blank => return Reply::Ignored,
         _ => {
-            let chapters = contents.lesson.map_or(0, |lesson| lesson.lesson.chapters.len());
-            if !action.move_selection(selected, screens + chapters) {
+            let chapter_count = contents.lesson.map_or(0, |lesson| lesson.lesson.chapters.len());
+            if !action.move_selection(selected, screen_count + chapter_count) {
+                // Any other key is a shortcut, such as `s` for the summary.
                 return Reply::Go(Target::Screen(action));
             }
         }

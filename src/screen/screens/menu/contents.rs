@@ -21,15 +21,11 @@ impl<'a> Contents<'a> {
     }
 
     pub(crate) fn of_workshop(lesson: &'a LessonState) -> Self {
+        // A workshop has its own entries for the lesson, the quizzes and the levels.
         let others =
             ENTRIES.iter().filter(|entry| !matches!(entry.action, Action::Lesson | Action::Quiz | Action::Challenges));
         let entries = WORKSHOP_ENTRIES.iter().chain(others).collect();
         Self { headline: "Open a part of the workshop. Phones follow you.", entries, lesson: Some(lesson) }
-    }
-
-    /// The number of entries before the chapters.
-    pub(crate) const fn screens(&self) -> usize {
-        self.entries.len()
     }
 
     pub(crate) fn of_seat() -> Self {
@@ -38,5 +34,10 @@ impl<'a> Contents<'a> {
             entries: ENTRIES.iter().filter(|entry| entry.action.works_in_seat()).collect(),
             lesson: None,
         }
+    }
+
+    /// The number of entries before the chapters.
+    pub(crate) const fn screens(&self) -> usize {
+        self.entries.len()
     }
 }

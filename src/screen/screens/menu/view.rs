@@ -28,8 +28,8 @@ use crate::widgets::list;
 const GROUP_COLUMNS: u16 = 10;
 /// Where the name of an entry starts, after the selection's marker and the key.
 const NAME_COLUMN: usize = 5;
-const SCREEN_COLUMNS: u16 = 66;
-const CHAPTER_COLUMNS: u16 = 54;
+const SCREEN_LIST_COLUMNS: u16 = 66;
+const CHAPTER_LIST_COLUMNS: u16 = 54;
 /// The rows below the chapters that describe the selected one.
 const SUMMARY_ROWS: u16 = 3;
 
@@ -47,42 +47,40 @@ enum Row {
     Entry(usize),
     Blank,
     /// Names the key that shows the chapters.
-    Chapters,
+    ChaptersHint,
 }
 
 /// `selected` counts the screens first, and then the chapters.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &MenuInput<'_>) {
     let body = chrome::page(frame, area, input.view, "Menu", "");
-    let screens = input.contents.screens();
+    let appearance = input.view.appearance;
+    let screen_count = input.contents.screens();
     let Some(lesson) = input.contents.lesson else {
-        let body = chrome::headline(frame, body, input.view.appearance, input.contents.headline, screens);
+        let body = chrome::headline(frame, body, appearance, input.contents.headline, screen_count);
         return draw_screens(frame, body, input, selected, &[]);
     };
 
-    let chapter = selected.checked_sub(screens);
-    let shows_both = body.width >= SCREEN_COLUMNS + CHAPTER_COLUMNS;
-    let headline = if chapter.is_some() { "Jump to a chapter of the lesson." } else { input.contents.headline };
-    let appearance = input.view.appearance;
-    let body = chrome::headline(frame, body, appearance, headline, screens + 1);
-    if shows_both {
-        let [screens, chapters] = split(body, SCREEN_COLUMNS);
-        draw_screens(frame, screens, input, selected, &[]);
-        draw_chapters(
-            frame,
-            Rect { width: chapters.width.min(SCREEN_COLUMNS), ..chapters },
-            appearance,
-            lesson,
-            chapter,
-        );
-    } else if chapter.is_some() {
-        draw_chapters(frame, body, appearance, lesson, chapter);
+    let selected_chapter = selected.checked_sub(screen_count);
+    let headline =
+        if selected_chapter.is_some() { "Jump to a chapter of the lesson." } else { input.contents.headline };
+    // One more row is kept for `Row::ChaptersHint`.
+    let body = chrome::headline(frame, body, appearance, headline, screen_count + 1);
+
+    let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
+    if both_lists_fit {
+        let [screens_area, right] = split(body, SCREEN_LIST_COLUMNS);
+        let chapters_area = Rect { width: right.width.min(SCREEN_LIST_COLUMNS), ..right };
+        draw_screens(frame, screens_area, input, selected, &[]);
+        draw_chapters(frame, chapters_area, appearance, lesson, selected_chapter);
+    } else if selected_chapter.is_some() {
+        draw_chapters(frame, body, appearance, lesson, selected_chapter);
     } else {
-        draw_screens(frame, body, input, selected, &[Row::Blank, Row::Chapters]);
+        draw_screens(frame, body, input, selected, &[Row::Blank, Row::ChaptersHint]);
     }
 }
 
-/// Draws the groups, followed by the `last` rows.
-fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, selected: usize, last: &[Row]) {
+/// Draws the entries in their groups, followed by `extra_rows`. Blank rows are dropped unless everything fits.
+fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, selected: usize, extra_rows: &[Row]) {
     let appearance = input.view.appearance;
     let entries = &input.contents.entries;
     let starts_group = |index: usize| index == 0 || entries[index - 1].group != entries[index].group;
@@ -93,19 +91,20 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
         }
         rows.push(Row::Entry(index));
     }
-    rows.extend(last);
+    rows.extend(extra_rows);
     if capped_u16(rows.len()) > area.height {
         rows.retain(|row| *row != Row::Blank);
     }
 
-    let position = rows.iter().position(|row| *row == Row::Entry(selected)).unwrap_or(0);
-    let area = Rect { width: area.width.min(SCREEN_COLUMNS), ..area };
-    for (row, row_area) in rows[list::window(position, rows.len(), area.height)].iter().zip(area.rows()) {
-        let [margin, row_area] = split(row_area, GROUP_COLUMNS);
+    let selected_row = rows.iter().position(|row| *row == Row::Entry(selected)).unwrap_or(0);
+    let area = Rect { width: area.width.min(SCREEN_LIST_COLUMNS), ..area };
+    let visible_rows = &rows[list::window(selected_row, rows.len(), area.height)];
+    for (row, row_area) in visible_rows.iter().zip(area.rows()) {
+        let [group_area, row_area] = split(row_area, GROUP_COLUMNS);
         let columns = usize::from(row_area.width);
         let (group, line) = match *row {
             Row::Blank => continue,
-            Row::Chapters => ("Chapters", chapters_row(appearance)),
+            Row::ChaptersHint => ("Chapters", chapters_hint(appearance)),
             Row::Entry(index) => {
                 input.view.add_target(row_area, entries[index].action);
                 let group = if starts_group(index) { entries[index].group } else { "" };
@@ -113,7 +112,7 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
             }
         };
 
-        write(frame, indented(margin), &LineBuilder::new(appearance).text(StyleRole::Dim, group).line());
+        write(frame, indented(group_area), &LineBuilder::new(appearance).text(StyleRole::Dim, group).line());
         write(frame, row_area, &line.line());
         if *row == Row::Entry(selected) {
             frame.buffer_mut().set_style(indented(row_area), appearance.filled(StyleRole::Key));
@@ -124,19 +123,19 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
 /// The description is left out if `columns` has no room for it.
 fn entry_row(input: &MenuInput<'_>, entry: &Entry, is_selected: bool, columns: usize) -> LineBuilder {
     let is_available = (input.is_available)(entry.action);
-    let role = |role| if is_available { role } else { StyleRole::Dim };
+    let dim_if_unavailable = |role| if is_available { role } else { StyleRole::Dim };
     let description = if is_available { entry.description } else { "not available for this run" };
     // Search and Map are two tabs with one key, bound to `Action::Explore`. Show it beside Search, the first tab.
     let action = if entry.action == Action::ExploreTab(Tab::Search) { Action::Explore } else { entry.action };
     let key = if input.view.is_seat() { None } else { keys::key_of(action) };
     LineBuilder::list_row(input.view.appearance, is_selected)
-        .text(role(StyleRole::Key), format!(" {}", key.unwrap_or_default()))
+        .text(dim_if_unavailable(StyleRole::Key), format!(" {}", key.unwrap_or_default()))
         .pad_to(NAME_COLUMN)
-        .text(role(StyleRole::Title), entry.name)
-        .text_if_fits(role(StyleRole::Text), format!(": {description}"), columns)
+        .text(dim_if_unavailable(StyleRole::Title), entry.name)
+        .text_if_fits(dim_if_unavailable(StyleRole::Text), format!(": {description}"), columns)
 }
 
-fn chapters_row(appearance: Appearance) -> LineBuilder {
+fn chapters_hint(appearance: Appearance) -> LineBuilder {
     LineBuilder::new(appearance)
         .text(StyleRole::Key, format!("  {}", appearance.right_arrow()))
         .pad_to(NAME_COLUMN)
@@ -152,10 +151,11 @@ fn draw_chapters(
 ) {
     let chapters = &lesson.lesson.chapters;
     let height = capped_u16(chapters.len()).min(area.height.saturating_sub(SUMMARY_ROWS));
-    let list_area = Rect { height, width: area.width.min(CHAPTER_COLUMNS), ..area };
-    list::draw_optional(frame, list_area, appearance, (selected, chapters.len()), |index, room| {
+    let list_area = Rect { height, width: area.width.min(CHAPTER_LIST_COLUMNS), ..area };
+    list::draw_optional(frame, list_area, appearance, (selected, chapters.len()), |index, columns| {
         let position = format!("{:>9}  ", lesson.chapter_position(index));
-        LineBuilder::new(appearance).text(StyleRole::Dim, position).cut(StyleRole::Text, &chapters[index].title, room)
+        let line = LineBuilder::new(appearance).text(StyleRole::Dim, position);
+        line.cut(StyleRole::Text, &chapters[index].title, columns)
     });
     if let Some(chapter) = selected {
         let summary = wrapped(appearance, StyleRole::Title, &lesson.chapter_summary(chapter), columns_in(area));

@@ -1,7 +1,10 @@
 //! Compare's headline, which says which runs are right.
 //!
-//! For example: `Under late-commit, only "pinned key" ends with exactly one charge.` The functions share two phrases:
-//! `all` is like "4 runs", and `once` is like "exactly one charge".
+//! For example: `Under late-commit, only "pinned key" ends with exactly one charge.`
+//!
+//! A run is *right* if it has one effect and reports that, and *wrong* if it has a duplicate or a false report. A run
+//! that truthfully reports "failed" or "unknown" is neither: it is *honest*. Some runs cannot be judged at all, such as
+//! a recording that shows too little.
 
 use retryscope_core::internal::judgement::{self, Judgement};
 use retryscope_core::model::Fault;
@@ -11,125 +14,164 @@ use retryscope_core::trace::OutcomeKind;
 
 use crate::explain::wording::{self, listed};
 use crate::frame::input::ViewInput;
-use crate::runs::side_by_side::Row;
+use crate::runs::side_by_side::{Row, Runs};
 use crate::screens::compare::state::{Compare, CompareBy};
 use crate::stage::comparison;
 
 /// The most runs that a headline names.
 const NAMED_MAX: usize = 3;
 
-/// A run that can be judged.
-struct Judged<'a> {
+/// The runs that can be judged, with the phrases that every sentence about them uses.
+struct Outcomes<'a> {
+    runs: Vec<JudgedRun<'a>>,
+    /// Such as "4 runs", or "3 judged runs" if one is left out.
+    counted_runs: String,
+    /// Such as "exactly one charge".
+    one_effect: String,
+}
+
+struct JudgedRun<'a> {
     /// Its number on screen.
     number: usize,
     row: &'a Row,
     kind: OutcomeKind,
 }
 
-/// Which runs are right or wrong or, before their end, how many have a duplicate. It speaks only of these runs.
+/// Says which runs are right or wrong. While they still play, it counts their duplicates instead.
 pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
-    let runs = &compare.runs;
     if input.clock.at < input.clock.end {
-        let duplicated = runs.traces().filter(|trace| comparison::scene(input, trace).world.is_duplicate()).count();
-        let all = runs.traces().count();
-        return match duplicated {
-            0 => "No run has a duplicate so far.".to_owned(),
-            1 => format!("1 of the {all} runs has a duplicate so far."),
-            _ => format!("{duplicated} of the {all} runs have a duplicate so far."),
-        };
+        return duplicates_so_far(input, &compare.runs);
     }
-
-    let judged: Vec<Judged<'_>> = (1..)
-        .zip(&runs.rows)
-        .filter_map(|(number, row)| Some(Judged { number, row, kind: judgement::of_run(row.trace.as_deref()?)? }))
-        .collect();
-    let scenario = input.trace().scenario();
-    let per_task = if scenario.tasks().len() > 1 { " per task" } else { "" };
-    let once = format!("exactly one {}{per_task}", scenario.task.effect().noun);
-    let qualifier = if judged.len() < runs.rows.len() { " judged" } else { "" };
-    let all = format!("{}{qualifier} runs", judged.len());
+    let outcomes = Outcomes::new(input, &compare.runs);
     if compare.by == CompareBy::Faults {
-        return of_faults(&judged, &all, &once);
+        return outcomes.headline_about_faults();
     }
 
     let fault = &input.grid.faults[compare.base().fault];
-    let condition = match (fault.plan.is_empty(), input.grid.has_circumstances()) {
-        (true, false) => "Without a fault".to_owned(),
-        // The next line names the circumstances.
-        (true, true) => "In this case".to_owned(),
-        (false, _) => format!("Under {}", name_of(fault)),
+    let condition = if !fault.plan.is_empty() {
+        format!("Under {}", shared_fault_name(fault))
+    } else if input.grid.has_circumstances() {
+        // The line below the headline names the circumstances.
+        "In this case".to_owned()
+    } else {
+        "Without a fault".to_owned()
     };
 
     // "Only run 4 ends with exactly one charge" would be false if another run charged once, but reported "failed" or
     // "unknown". So that wording needs every run to be right or *unsafe*: a duplicate, or a false "completed".
-    let is_count_enough = |run: &Judged<'_>| run.kind == OutcomeKind::Right || is_unsafe(run.kind);
-    if judged.len() == runs.rows.len() && judged.iter().all(is_count_enough) {
-        format!("{condition}, {}.", which_are_right(&judged, &all, &once))
+    let all_are_judged = outcomes.runs.len() == compare.runs.rows.len();
+    if all_are_judged && outcomes.runs.iter().all(|run| run.kind == OutcomeKind::Right || is_unsafe(run.kind)) {
+        format!("{condition}, {}.", outcomes.which_are_right())
     } else {
-        format!("{condition}, {}.", which_go_wrong(&judged, &all, &once))
+        format!("{condition}, {}.", outcomes.which_go_wrong())
+    }
+}
+
+fn duplicates_so_far(input: &ViewInput<'_>, runs: &Runs) -> String {
+    let duplicated = runs.traces().filter(|trace| comparison::scene(input, trace).world.is_duplicate()).count();
+    let total = runs.traces().count();
+    match duplicated {
+        0 => "No run has a duplicate so far.".to_owned(),
+        1 => format!("1 of the {total} runs has a duplicate so far."),
+        _ => format!("{duplicated} of the {total} runs have a duplicate so far."),
     }
 }
 
 /// The fault that all runs share, in words that can follow "under".
-pub(super) fn name_of(fault: &Fault) -> String {
+pub(super) fn shared_fault_name(fault: &Fault) -> String {
     if wording::is_named(fault) { fault.name.to_string() } else { "the same fault".to_owned() }
 }
 
-fn with_judgement<'a, 'b>(runs: &'a [Judged<'b>], judgement: Judgement) -> Vec<&'a Judged<'b>> {
-    runs.iter().filter(|run| Judgement::of(run.kind) == judgement).collect()
-}
+impl<'a> Outcomes<'a> {
+    fn new(input: &ViewInput<'_>, compared: &'a Runs) -> Self {
+        let runs: Vec<JudgedRun<'_>> = (1..)
+            .zip(&compared.rows)
+            .filter_map(|(number, row)| {
+                Some(JudgedRun { number, row, kind: judgement::of_run(row.trace.as_deref()?)? })
+            })
+            .collect();
+        let qualifier = if runs.len() < compared.rows.len() { " judged" } else { "" };
+        let counted_runs = format!("{}{qualifier} runs", runs.len());
 
-fn numbers(runs: &[&Judged<'_>]) -> String {
-    listed(&runs.iter().map(|run| run.number.to_string()).collect::<Vec<_>>())
-}
+        let scenario = input.trace().scenario();
+        let per_task = if scenario.tasks().len() > 1 { " per task" } else { "" };
+        let one_effect = format!("exactly one {}{per_task}", scenario.task.effect().noun);
+        Self { runs, counted_runs, one_effect }
+    }
 
-fn of_faults(runs: &[Judged<'_>], all: &str, once: &str) -> String {
-    let wrong = with_judgement(runs, Judgement::Wrong);
-    let name = |run: &&Judged<'_>| match &run.row.trace {
-        Some(trace) if !wording::is_named(&trace.scenario().fault) => format!("the fault of run {}", run.number),
-        _ => run.row.subject.clone(),
-    };
-    match wrong.len() {
-        1..=NAMED_MAX => {
-            format!("This strategy goes wrong under {}.", listed(&wrong.iter().map(name).collect::<Vec<_>>()))
+    fn headline_about_faults(&self) -> String {
+        let wrong = self.with_judgement(Judgement::Wrong);
+        if wrong.is_empty() || wrong.len() > NAMED_MAX {
+            return format!("{}.", capital(&self.which_go_wrong()));
         }
-        _ => format!("{}.", capital(&which_go_wrong(runs, all, once))),
+        let faults: Vec<String> = wrong.into_iter().map(fault_name).collect();
+        format!("This strategy goes wrong under {}.", listed(&faults))
     }
-}
 
-fn which_are_right(runs: &[Judged<'_>], all: &str, once: &str) -> String {
-    let right = with_judgement(runs, Judgement::Right);
-    match right[..] {
-        [] => format!("none of the {all} ends with {once}"),
-        _ if right.len() == runs.len() => format!("all {all} end with {once}"),
-        [only] => format!("only \"{}\" ends with {once}", only.row.name),
-        _ if right.len() <= NAMED_MAX => format!("only runs {} end with {once}", numbers(&right)),
-        _ => format!("{} of the {all} end with {once}", right.len()),
-    }
-}
-
-fn which_go_wrong(runs: &[Judged<'_>], all: &str, once: &str) -> String {
-    let wrong = with_judgement(runs, Judgement::Wrong);
-    let mut honest = Vec::new();
-    for (kind, report) in [(OutcomeKind::HonestUnknown, "unknown"), (OutcomeKind::HonestFailure, "failed")] {
-        match runs.iter().filter(|run| run.kind == kind).count() {
-            0 => {}
-            1 => honest.push(format!("1 reports \"{report}\"")),
-            count => honest.push(format!("{count} report \"{report}\"")),
+    fn which_are_right(&self) -> String {
+        let Self { runs, counted_runs, one_effect } = self;
+        let right = self.with_judgement(Judgement::Right);
+        match right.len() {
+            0 => format!("none of the {counted_runs} ends with {one_effect}"),
+            count if count == runs.len() => format!("all {counted_runs} end with {one_effect}"),
+            1 => format!("only \"{}\" ends with {one_effect}", right[0].row.name),
+            2..=NAMED_MAX => format!("only runs {} end with {one_effect}", listed_numbers(&right)),
+            count => format!("{count} of the {counted_runs} end with {one_effect}"),
         }
     }
 
-    let failures = runs.iter().filter(|run| run.kind == OutcomeKind::HonestFailure).count();
-    match wrong[..] {
-        [] if runs.is_empty() => "no run can be judged".to_owned(),
-        [] if honest.is_empty() => format!("all {all} end with {once}"),
+    fn which_go_wrong(&self) -> String {
+        let Self { runs, counted_runs, .. } = self;
+        let wrong = self.with_judgement(Judgement::Wrong);
+        match wrong.len() {
+            0 => self.clause_without_wrong_runs(),
+            1 => format!("run {} goes wrong", wrong[0].number),
+            count if count == runs.len() => format!("all {counted_runs} go wrong"),
+            2..=NAMED_MAX => format!("runs {} go wrong", listed_numbers(&wrong)),
+            count => format!("{count} of the {counted_runs} go wrong"),
+        }
+    }
+
+    fn clause_without_wrong_runs(&self) -> String {
+        let Self { runs, counted_runs, one_effect } = self;
+        if runs.is_empty() {
+            return "no run can be judged".to_owned();
+        }
+
+        let unknowns = runs.iter().filter(|run| run.kind == OutcomeKind::HonestUnknown).count();
+        let failures = runs.iter().filter(|run| run.kind == OutcomeKind::HonestFailure).count();
+        let mut honest_reports = Vec::new();
+        for (count, report) in [(unknowns, "unknown"), (failures, "failed")] {
+            match count {
+                0 => {}
+                1 => honest_reports.push(format!("1 reports \"{report}\"")),
+                _ => honest_reports.push(format!("{count} report \"{report}\"")),
+            }
+        }
+        if honest_reports.is_empty() {
+            return format!("all {counted_runs} end with {one_effect}");
+        }
+
         // A true report of "failed" is not judged wrong. But the task is not done, so avoid "none goes wrong".
-        [] if failures == runs.len() => format!("all {all} fail to do the task, and report that"),
-        [] if failures > 0 => format!("no run has a duplicate, but {}", listed(&honest)),
-        [] => format!("none of the {all} goes wrong, but {}", listed(&honest)),
-        [only] => format!("run {} goes wrong", only.number),
-        _ if wrong.len() == runs.len() => format!("all {all} go wrong"),
-        _ if wrong.len() <= NAMED_MAX => format!("runs {} go wrong", numbers(&wrong)),
-        _ => format!("{} of the {all} go wrong", wrong.len()),
+        if failures == runs.len() {
+            format!("all {counted_runs} fail to do the task, and report that")
+        } else if failures > 0 {
+            format!("no run has a duplicate, but {}", listed(&honest_reports))
+        } else {
+            format!("none of the {counted_runs} goes wrong, but {}", listed(&honest_reports))
+        }
     }
+
+    fn with_judgement(&self, judgement: Judgement) -> Vec<&JudgedRun<'a>> {
+        self.runs.iter().filter(|run| Judgement::of(run.kind) == judgement).collect()
+    }
+}
+
+fn fault_name(run: &JudgedRun<'_>) -> String {
+    let is_unnamed = run.row.trace.as_ref().is_some_and(|trace| !wording::is_named(&trace.scenario().fault));
+    if is_unnamed { format!("the fault of run {}", run.number) } else { run.row.subject.clone() }
+}
+
+fn listed_numbers(runs: &[&JudgedRun<'_>]) -> String {
+    listed(&runs.iter().map(|run| run.number.to_string()).collect::<Vec<_>>())
 }

@@ -1,4 +1,17 @@
 //! The editor's rows, generated from the scenario's JSON Schema so that new fields appear automatically.
+//!
+//! For example, the fault plan `[{"call": 1}]` gives these rows, among others:
+//!
+//! ```text
+//! label             pointer               kind
+//! plan              /fault/plan           a field
+//!   call 1          /fault/plan/0         a list item
+//!     call          /fault/plan/0/call    a field
+//!   add: lookup 1   /fault/plan           an "add" button
+//! ```
+//!
+//! A schema can have several *variants*: a strategy is either the name of a preset or an object. A *set* is a list
+//! whose items are words from the schema. It gets a yes/no row for each word, which is called a *member*.
 
 use retryscope_core::model::schema::{SCHEMA, choices, meaning, resolved};
 use serde_json::{Map, Value, json};
@@ -19,6 +32,12 @@ pub struct Row {
     pub accepts: Vec<ValueKind>,
     pub help: String,
     pub kind: RowKind,
+}
+
+impl Row {
+    pub(super) fn value_or_default(&self) -> Option<&Value> {
+        self.value.as_ref().or(self.default.as_ref())
+    }
 }
 
 /// A kind of value that a field accepts.
@@ -53,22 +72,23 @@ const METADATA_FIELDS: [&str; 4] = ["/about", "/expect", "/name", "/contract/sou
 /// These fields come first. The rest follow alphabetically.
 const LEADING_FIELDS: &str = "strategy fault contract network horizon seed others whatIf key keyLifetime material verify maxAttempts timeout backoff";
 
-/// The fields that identify a fault plan entry.
-pub(super) const NUMBERED: [&str; 3] = ["call", "lookup", "pause"];
+/// The fields that give a fault plan entry its number, as in `{"call": 2}`.
+pub(super) const NUMBERING_FIELDS: [&str; 3] = ["call", "lookup", "pause"];
 
 /// The maximum of an integer for which the schema gives none.
 const INTEGER_MAX: u64 = 1_000_000_000;
 
 pub fn rows(document: &Value) -> Vec<Row> {
-    key_options::with_their_rows(fields(&SCHEMA, document.as_object(), "", 0), document)
+    let schema_rows = field_rows(&SCHEMA, document.as_object(), "", 0);
+    key_options::adjust_rows(schema_rows, document)
 }
 
 /// A row for each property in the schema of an object, followed by the rows of its own items or fields.
-fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: &str, depth: usize) -> Vec<Row> {
+fn field_rows(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: &str, depth: usize) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut properties: Vec<_> = schema["properties"].as_object().into_iter().flatten().collect();
     properties
-        .sort_by_key(|(name, _)| LEADING_FIELDS.split(' ').position(|first| first == *name).unwrap_or(usize::MAX));
+        .sort_by_key(|(name, _)| LEADING_FIELDS.split(' ').position(|leading| leading == *name).unwrap_or(usize::MAX));
 
     for (name, property) in properties {
         // A JSON pointer escapes these two characters.
@@ -77,30 +97,30 @@ fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: 
             continue;
         }
 
-        let needed = schema["required"].as_array().is_some_and(|needed| needed.iter().any(|one| one == name));
+        let is_required = required_fields(schema).any(|required| required == name);
         let value = object.and_then(|object| object.get(name));
         let default = property.get("default");
-        let forms = forms(property);
+        let variants = variants(property);
         rows.push(Row {
             pointer: pointer.clone(),
             label: name.clone(),
             depth,
             value: value.cloned(),
             default: default.cloned(),
-            accepts: forms.iter().flat_map(|form| accepts(form)).collect(),
+            accepts: variants.iter().flat_map(|variant| accepted_kinds(variant)).collect(),
             help: meaning(property),
-            kind: if needed { RowKind::Required } else { RowKind::Optional },
+            kind: if is_required { RowKind::Required } else { RowKind::Optional },
         });
 
         match value.or(default) {
             Some(Value::Array(items)) => {
-                if let Some(list) = forms.into_iter().find(|form| form["items"].is_object()) {
-                    rows.extend(items_of(&list["items"], items, &pointer, depth + 1));
+                if let Some(list) = variants.into_iter().find(|variant| variant["items"].is_object()) {
+                    rows.extend(list_rows(&list["items"], items, &pointer, depth + 1));
                 }
             }
             Some(Value::Object(object)) => {
-                if let Some(form) = forms.into_iter().find(|form| fits(form, object)) {
-                    rows.extend(fields(form, Some(object), &pointer, depth + 1));
+                if let Some(variant) = variants.into_iter().find(|variant| describes_object(variant, object)) {
+                    rows.extend(field_rows(variant, Some(object), &pointer, depth + 1));
                 }
             }
             _ => {}
@@ -109,35 +129,49 @@ fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: 
     rows
 }
 
-/// The rows of a list. A *set*, whose items are words from the schema, gets a yes/no row for each word. Items that are
-/// objects get rows for their fields. Any list but a set ends with an "add" button for each kind of object.
-fn items_of(schema: &'static Value, items: &[Value], pointer: &str, depth: usize) -> Vec<Row> {
-    let forms = forms(schema);
-    let words = forms.iter().filter_map(|form| form["enum"].as_array()).flatten().filter_map(Value::as_str);
-    let members = words.map(|word| {
-        let label = word.to_owned();
-        let accepts = yes_or_no();
-        let value = Some(items.iter().any(|item| is_member(item, word)).into());
-        let kind = RowKind::Member(label.clone());
-        Row { pointer: pointer.to_owned(), label, depth, value, accepts, kind, ..Row::default() }
+/// The rows of a list: the members if it is a set, then the items that are objects, then the "add" buttons.
+fn list_rows(item_schema: &'static Value, items: &[Value], pointer: &str, depth: usize) -> Vec<Row> {
+    let variants = variants(item_schema);
+    let words = variants.iter().filter_map(|variant| variant["enum"].as_array()).flatten().filter_map(Value::as_str);
+    let members = words.map(|word| Row {
+        pointer: pointer.to_owned(),
+        label: word.to_owned(),
+        depth,
+        value: Some(Value::Bool(items.iter().any(|item| is_member(item, word)))),
+        accepts: yes_or_no(),
+        kind: RowKind::Member(word.to_owned()),
+        ..Row::default()
     });
     let mut rows: Vec<Row> = members.collect();
     let is_set = !rows.is_empty();
-    for (n, item) in items.iter().enumerate() {
+
+    for (index, item) in items.iter().enumerate() {
         let Some(object) = item.as_object() else { continue };
-        let at = format!("{pointer}/{n}");
-        let label = name_of(item);
+        let item_pointer = format!("{pointer}/{index}");
+        let label = item_label(item);
         let value = Some(item.clone());
-        rows.push(Row { pointer: at.clone(), label, depth, value, ..Row::default() });
-        let form = forms.iter().find(|form| fits(form, object));
-        rows.extend(form.into_iter().flat_map(|form| fields(form, Some(object), &at, depth + 1)));
+        rows.push(Row { pointer: item_pointer.clone(), label, depth, value, kind: RowKind::Item, ..Row::default() });
+        if let Some(variant) = variants.iter().find(|variant| describes_object(variant, object)) {
+            rows.extend(field_rows(variant, Some(object), &item_pointer, depth + 1));
+        }
     }
-    for form in forms.iter().filter(|form| !is_set && form["properties"].is_object()) {
-        let sample = sample(form);
-        let label = format!("add: {}", name_of(&sample));
-        let accepts = vec![ValueKind::Composite(sample)];
-        let kind = RowKind::Addition;
-        rows.push(Row { pointer: pointer.to_owned(), label, depth, accepts, kind, ..Row::default() });
+    if is_set {
+        return rows;
+    }
+
+    // Any other list has a button for each kind of object that it can hold.
+    for variant in variants.iter().filter(|variant| variant["properties"].is_object()) {
+        let new_item = initial_value(variant);
+        let label = format!("add: {}", item_label(&new_item));
+        let accepts = vec![ValueKind::Composite(new_item)];
+        rows.push(Row {
+            pointer: pointer.to_owned(),
+            label,
+            depth,
+            accepts,
+            kind: RowKind::Addition,
+            ..Row::default()
+        });
     }
     rows
 }
@@ -151,79 +185,84 @@ pub(super) fn yes_or_no() -> Vec<ValueKind> {
     [false, true].map(|value| ValueKind::Constant(value.into())).into()
 }
 
-/// A schema's *forms*: its alternatives, with references resolved. For example, a strategy is a name or an object.
-fn forms(schema: &'static Value) -> Vec<&'static Value> {
+/// A schema's alternatives, with references resolved. A schema without alternatives is its own only variant.
+fn variants(schema: &'static Value) -> Vec<&'static Value> {
     let schema = resolved(schema);
-    let forms: Vec<&Value> = choices(schema).flat_map(forms).collect();
-    if forms.is_empty() { vec![schema] } else { forms }
+    let variants: Vec<&Value> = choices(schema).flat_map(variants).collect();
+    if variants.is_empty() { vec![schema] } else { variants }
 }
 
-fn accepts(form: &'static Value) -> Vec<ValueKind> {
-    if let Some(word) = form.get("const") {
+fn accepted_kinds(variant: &'static Value) -> Vec<ValueKind> {
+    if let Some(word) = variant.get("const") {
         return vec![ValueKind::Constant(word.clone())];
     }
-    if let Some(words) = form["enum"].as_array() {
+    if let Some(words) = variant["enum"].as_array() {
         return words.iter().cloned().map(ValueKind::Constant).collect();
     }
-    match form["type"].as_str() {
+    match variant["type"].as_str() {
         Some("boolean") => yes_or_no(),
         Some("integer") => {
-            let bound = |name: &str, default| form[name].as_u64().unwrap_or(default);
-            vec![ValueKind::Number(bound("minimum", 0), bound("maximum", INTEGER_MAX))]
+            let minimum = variant["minimum"].as_u64().unwrap_or(0);
+            let maximum = variant["maximum"].as_u64().unwrap_or(INTEGER_MAX);
+            vec![ValueKind::Number(minimum, maximum)]
         }
-        Some("string") if is_span(form) => vec![ValueKind::Span],
+        Some("string") if is_duration(variant) => vec![ValueKind::Span],
         Some("string") => vec![ValueKind::Text],
         Some("object") => {
-            let needed = form["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
-            let needed = needed.map(|name| (name.to_owned(), sample(&form["properties"][name])));
-            vec![ValueKind::Composite(Value::Object(needed.collect()))]
+            let required =
+                required_fields(variant).map(|name| (name.to_owned(), initial_value(&variant["properties"][name])));
+            vec![ValueKind::Composite(Value::Object(required.collect()))]
         }
         _ => Vec::new(),
     }
 }
 
 /// An initial value: the default, or a small value with only the required fields.
-fn sample(schema: &'static Value) -> Value {
+fn initial_value(schema: &'static Value) -> Value {
     if let Some(default) = schema.get("default") {
         return default.clone();
     }
-    match accepts(forms(schema)[0]).into_iter().next() {
+    match accepted_kinds(variants(schema)[0]).into_iter().next() {
         Some(ValueKind::Constant(value) | ValueKind::Composite(value)) => value,
-        Some(ValueKind::Number(least, _)) => least.max(1).into(),
+        Some(ValueKind::Number(minimum, _)) => minimum.max(1).into(),
         Some(ValueKind::Span) => "30s".into(),
         Some(ValueKind::Text) => "new".into(),
         None => json!([]),
     }
 }
 
-/// Recognises a duration by the time units in its pattern.
-fn is_span(form: &Value) -> bool {
-    form["pattern"].as_str().is_some_and(|pattern| pattern.contains(")ms|"))
+/// The schema describes a duration as a string, so this looks for the time unit `ms` in its regular expression.
+fn is_duration(variant: &Value) -> bool {
+    variant["pattern"].as_str().is_some_and(|pattern| pattern.contains(")ms|"))
 }
 
 /// Whether an object has all the required fields of a schema and no unknown ones.
-fn fits(form: &Value, object: &Map<String, Value>) -> bool {
-    let Some(properties) = form["properties"].as_object() else { return false };
-    let known = |name: &String| properties.contains_key(name) || form["additionalProperties"] != false;
-    let mut needed = form["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    object.keys().all(known) && needed.all(|name| object.contains_key(name))
+fn describes_object(variant: &Value, object: &Map<String, Value>) -> bool {
+    let Some(properties) = variant["properties"].as_object() else { return false };
+    let allows_other_fields = variant["additionalProperties"] != false;
+    object.keys().all(|name| allows_other_fields || properties.contains_key(name))
+        && required_fields(variant).all(|name| object.contains_key(name))
 }
 
-/// The label of a list item: its name, its number, or its first field.
-fn name_of(item: &Value) -> String {
+fn required_fields(schema: &Value) -> impl Iterator<Item = &str> {
+    schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str)
+}
+
+/// The label of a list item: its name, its number (`call 2`), or its first field.
+fn item_label(item: &Value) -> String {
     let Value::Object(object) = item else { return shown(item) };
-    let number = || NUMBERED.iter().find_map(|what| Some(format!("{what} {}", shown(object.get(*what)?))));
-    match object.get("name").map(shown).or_else(number) {
-        Some(name) => name,
-        None => object.keys().next().cloned().unwrap_or_else(|| "an agent".to_owned()),
+    if let Some(name) = object.get("name") {
+        return shown(name);
     }
+    if let Some((field, number)) = NUMBERING_FIELDS.iter().find_map(|field| object.get_key_value(*field)) {
+        return format!("{field} {}", shown(number));
+    }
+    // An agent is the only item that requires no fields.
+    object.keys().next().cloned().unwrap_or_else(|| "an agent".to_owned())
 }
 
+/// A value as the editor displays it. A list shows its length, and an object shows its name or else its fields.
 pub fn shown(value: &Value) -> String {
-    let part = |(name, value): (&String, &Value)| match value {
-        Value::Object(_) => name.clone(),
-        value => format!("{name} {}", shown(value)),
-    };
     match value {
         Value::String(text) => text.clone(),
         Value::Bool(yes) => if *yes { "yes" } else { "no" }.to_owned(),
@@ -231,8 +270,12 @@ pub fn shown(value: &Value) -> String {
         Value::Array(items) => items.len().to_string(),
         Value::Object(object) => match object.get("name") {
             Some(name) => shown(name),
-            None => object.iter().map(part).collect::<Vec<_>>().join(" "),
+            None => object.iter().map(|(name, value)| shown_field(name, value)).collect::<Vec<_>>().join(" "),
         },
         other => other.to_string(),
     }
+}
+
+fn shown_field(name: &str, value: &Value) -> String {
+    if value.is_object() { name.to_owned() } else { format!("{name} {}", shown(value)) }
 }

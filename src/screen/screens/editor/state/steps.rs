@@ -1,4 +1,10 @@
-//! Stepping through a field's values: constants, then durations or numbers, then objects.
+//! The values to which the arrow keys step a field of the editor.
+//!
+//! A field accepts one or more *kinds* of value (`Row::accepts`): constants, then durations or numbers, then objects. A
+//! step stays within the current kind if it can, and otherwise goes to the initial value of the adjacent kind. So a
+//! field that accepts `forever` or a duration steps forward from `forever` to `30s`, and then to `40s`.
+
+use std::collections::BTreeMap;
 
 use retryscope_core::model::SimDuration;
 use serde_json::Value;
@@ -6,73 +12,55 @@ use serde_json::Value;
 use super::form::{Row, RowKind, ValueKind};
 use crate::keys::step::StepDirection;
 
-/// Round durations, in milliseconds.
-const SPANS: [u64; 36] = [
+/// The round durations that a field steps through.
+const DURATIONS_MS: [u64; 36] = [
     0, 1, 10, 50, 100, 200, 250, 500, 1_000, 2_000, 3_000, 5_000, 8_000, 10_000, 15_000, 20_000, 30_000, 40_000,
     45_000, 60_000, 90_000, 120_000, 180_000, 300_000, 600_000, 900_000, 1_200_000, 1_800_000, 2_700_000, 3_600_000,
     5_400_000, 7_200_000, 10_800_000, 21_600_000, 43_200_000, 86_400_000,
 ];
-const DAYS: [u64; 5] = [2, 7, 14, 30, 365];
+const LONGER_DURATIONS_DAYS: [u64; 5] = [2, 7, 14, 30, 365];
+const DAY_MS: u64 = 86_400_000;
 
-/// The initial value of a duration field.
-const FIRST_SPAN: &str = "30s";
+const INITIAL_DURATION: &str = "30s";
 /// How many candidates are tried in one direction.
 const CANDIDATES_MAX: usize = 12;
 
-/// Remembers the row's custom value, and offers the remembered values instead of the schema's initial one. So a user
-/// who steps from an edited strategy to a preset, and back again, finds their edits. `custom` is keyed by JSON pointer.
-pub(super) fn keep(custom: &mut Vec<(String, Value)>, row: &mut Row) {
-    let kind_of = |value: &Value| row.accepts.iter().position(|kind| is_of_kind(kind, value));
-    if let Some(now) = row.value.clone().filter(|now| now.is_object() || now.is_array()) {
-        let alike = |saved: &Value| saved["name"] == now["name"] && kind_of(saved) == kind_of(&now);
-        match custom.iter_mut().find(|(pointer, saved)| *pointer == row.pointer && alike(saved)) {
-            Some((_, saved)) => *saved = now,
-            None => custom.push((row.pointer.clone(), now)),
-        }
-    }
-
-    let mut offered = Vec::new();
-    for kind in &row.accepts {
-        let remembered: Vec<_> = custom
-            .iter()
-            .filter(|(pointer, saved)| *pointer == row.pointer && is_of_kind(kind, saved))
-            .map(|(_, saved)| ValueKind::Composite(saved.clone()))
-            .collect();
-        if remembered.is_empty() {
-            offered.push(kind.clone());
-        } else {
-            offered.extend(remembered);
-        }
-    }
-    row.accepts = offered;
+/// The values in one direction, nearest first. The editor takes the first valid one, and `null` removes the field.
+pub(super) fn candidates(row: &Row, way: StepDirection) -> Vec<Value> {
+    let current = row.value_or_default().unwrap_or(&Value::Null);
+    let nearest = next_value(row, current, way);
+    std::iter::successors(nearest, |value| next_value(row, value, way)).take(CANDIDATES_MAX).collect()
 }
 
-/// The candidates in one direction, nearest first. `null` removes the field.
-pub(super) fn ahead(row: &Row, way: StepDirection) -> Vec<Value> {
-    let now = row.value.as_ref().or(row.default.as_ref()).cloned().unwrap_or_default();
-    std::iter::successors(next(row, &now, way), |now| next(row, now, way)).take(CANDIDATES_MAX).collect()
+fn next_value(row: &Row, current: &Value, way: StepDirection) -> Option<Value> {
+    // Several remembered objects (see `CustomValues`) can match the value's kind, so look for the exact value first.
+    let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(custom) if custom == current));
+    let current_kind = exact.or_else(|| kind_index(row, current));
+    if let Some(index) = current_kind
+        && let Some(next) = next_of_kind(&row.accepts[index], current, way)
+    {
+        return Some(next);
+    }
+
+    match (way, current_kind) {
+        (StepDirection::Forward, None) => row.accepts.first().map(initial_value),
+        (StepDirection::Forward, Some(index)) => row.accepts.get(index + 1).map(initial_value),
+        // A step back from the first value removes an optional field, unless a default would take its place.
+        (StepDirection::Back, None | Some(0)) => {
+            let may_be_absent = row.kind == RowKind::Optional && row.default.is_none();
+            if may_be_absent && !current.is_null() { Some(Value::Null) } else { None }
+        }
+        (StepDirection::Back, Some(index)) => Some(initial_value(&row.accepts[index - 1])),
+    }
 }
 
-fn next(row: &Row, now: &Value, way: StepDirection) -> Option<Value> {
-    let may_be_absent = row.kind == RowKind::Optional && row.default.is_none();
-    // Several remembered objects can be of one kind, so look for the exact value first.
-    let is_it = |kind: &ValueKind| matches!(kind, ValueKind::Composite(custom) if custom == now);
-    let index =
-        row.accepts.iter().position(is_it).or_else(|| row.accepts.iter().position(|kind| is_of_kind(kind, now)));
-    if let Some(within) = index.and_then(|index| next_of_kind(&row.accepts[index], now, way)) {
-        return Some(within);
-    }
-    match (index, way) {
-        (Some(index), StepDirection::Forward) => row.accepts.get(index + 1).map(initial_value),
-        (None, StepDirection::Forward) => row.accepts.first().map(initial_value),
-        (Some(index @ 1..), StepDirection::Back) => Some(initial_value(&row.accepts[index - 1])),
-        (Some(_) | None, StepDirection::Back) => (may_be_absent && !now.is_null()).then_some(Value::Null),
-    }
+fn kind_index(row: &Row, value: &Value) -> Option<usize> {
+    row.accepts.iter().position(|kind| is_of_kind(kind, value))
 }
 
 fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
     match kind {
-        ValueKind::Constant(word) => word == value,
+        ValueKind::Constant(constant) => constant == value,
         ValueKind::Number(..) => value.is_u64(),
         ValueKind::Span => value.as_str().is_some_and(|text| text.parse::<SimDuration>().is_ok()),
         ValueKind::Text => value.is_string(),
@@ -87,46 +75,79 @@ fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
 /// The next value of the same kind.
 fn next_of_kind(kind: &ValueKind, value: &Value, way: StepDirection) -> Option<Value> {
     match kind {
-        ValueKind::Number(least, most) => {
-            let now = value.as_u64()?;
-            let next = if way == StepDirection::Back { now.checked_sub(1)? } else { now + 1 };
-            (*least..=*most).contains(&next).then(|| next.into())
+        ValueKind::Number(minimum, maximum) => {
+            let current = value.as_u64()?;
+            let next = if way == StepDirection::Back { current.checked_sub(1)? } else { current + 1 };
+            (*minimum..=*maximum).contains(&next).then(|| next.into())
         }
         ValueKind::Span => {
-            let now = value.as_str()?.parse::<SimDuration>().ok()?.as_ms();
-            let mut spans = SPANS.into_iter().chain(DAYS.map(|days| days * 86_400_000));
+            let current = value.as_str()?.parse::<SimDuration>().ok()?.as_ms();
+            let mut durations_ms = DURATIONS_MS.into_iter().chain(LONGER_DURATIONS_DAYS.map(|days| days * DAY_MS));
             let next = match way {
-                StepDirection::Forward => spans.find(|span| *span > now),
-                StepDirection::Back => spans.rfind(|span| *span < now),
+                StepDirection::Forward => durations_ms.find(|ms| *ms > current),
+                StepDirection::Back => durations_ms.rfind(|ms| *ms < current),
             };
-            next.map(|span| SimDuration::ms(span).to_string().into())
+            next.map(|ms| SimDuration::ms(ms).to_string().into())
         }
         ValueKind::Constant(_) | ValueKind::Text | ValueKind::Composite(_) => None,
     }
 }
 
-/// The initial value of a kind.
 fn initial_value(kind: &ValueKind) -> Value {
     match kind {
-        ValueKind::Constant(word) => word.clone(),
-        ValueKind::Number(least, _) => (*least).into(),
-        ValueKind::Span => FIRST_SPAN.into(),
+        ValueKind::Constant(constant) => constant.clone(),
+        ValueKind::Number(minimum, _) => (*minimum).into(),
+        ValueKind::Span => INITIAL_DURATION.into(),
         ValueKind::Text => "".into(),
         ValueKind::Composite(sample) => sample.clone(),
     }
 }
 
 /// Parses typed text as one of the field's constants, a number, or a string.
-pub(super) fn typed(row: &Row, text: &str) -> Value {
+pub(super) fn parse_typed(row: &Row, text: &str) -> Value {
     let text = text.trim();
-    let word = row.accepts.iter().find_map(|kind| match kind {
-        ValueKind::Constant(word) if super::form::shown(word) == text => Some(word.clone()),
-        _ => None,
-    });
-    let number = row.accepts.iter().any(|kind| matches!(kind, ValueKind::Number(..)));
-    match (word, text.parse::<u64>()) {
-        (Some(word), _) => word,
-        (None, Ok(n)) if number => n.into(),
-        _ => text.into(),
+    for kind in &row.accepts {
+        if let ValueKind::Constant(constant) = kind
+            && super::form::shown(constant) == text
+        {
+            return constant.clone();
+        }
+    }
+    let takes_numbers = row.accepts.iter().any(|kind| matches!(kind, ValueKind::Number(..)));
+    if takes_numbers && let Ok(number) = text.parse::<u64>() { number.into() } else { text.into() }
+}
+
+/// The objects and lists that the user has stepped away from. A user who steps from an edited strategy to a preset, and
+/// back again, finds their edits.
+#[derive(Debug, Default)]
+pub(super) struct CustomValues {
+    by_pointer: BTreeMap<String, Vec<Value>>,
+}
+
+impl CustomValues {
+    /// Saves the row's object or list, in place of an earlier one with the same name and kind.
+    pub(super) fn remember(&mut self, row: &Row) {
+        let Some(current @ (Value::Object(_) | Value::Array(_))) = &row.value else { return };
+        let saved = self.by_pointer.entry(row.pointer.clone()).or_default();
+        let kind = kind_index(row, current);
+        match saved.iter_mut().find(|earlier| earlier["name"] == current["name"] && kind_index(row, earlier) == kind) {
+            Some(earlier) => *earlier = current.clone(),
+            None => saved.push(current.clone()),
+        }
+    }
+
+    /// The kinds that the row accepts, with the remembered values in place of the schema's initial object or list.
+    pub(super) fn accepted_by(&self, row: &Row) -> Vec<ValueKind> {
+        let Some(saved) = self.by_pointer.get(&row.pointer) else { return row.accepts.clone() };
+        let mut accepted = Vec::new();
+        for kind in &row.accepts {
+            let remembered: Vec<Value> = saved.iter().filter(|value| is_of_kind(kind, value)).cloned().collect();
+            if remembered.is_empty() {
+                accepted.push(kind.clone());
+            } else {
+                accepted.extend(remembered.into_iter().map(ValueKind::Composite));
+            }
+        }
+        accepted
     }
 }

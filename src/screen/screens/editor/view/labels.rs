@@ -5,8 +5,66 @@ use serde_json::Value;
 
 use crate::screens::editor::state::{Row, RowKind, ValueKind};
 
+pub(super) fn row_label(row: &Row) -> String {
+    match row.kind {
+        RowKind::Required | RowKind::Optional => {
+            field_label(&row.label).map_or_else(|| capital(&row.label), str::to_owned)
+        }
+        RowKind::Item | RowKind::Member(_) => capital(&in_text(&row.label)),
+        RowKind::Addition => format!("Add {}", added_item(row)),
+    }
+}
+
+/// Names the item that an "add" button puts in its list, judging by the fields of that item.
+fn added_item(row: &Row) -> &'static str {
+    const BY_FIELD: [(&str, &str); 4] = [
+        ("call", "a fault to a call"),
+        ("lookup", "a fault to a lookup"),
+        ("pause", "a fixed backoff"),
+        ("down", "an outage"),
+    ];
+    let [ValueKind::Composite(Value::Object(item))] = &row.accepts[..] else { return "an entry" };
+    // A new item has only its required fields, and an agent is the only item that requires none.
+    if item.is_empty() {
+        return "an agent";
+    }
+    BY_FIELD.into_iter().find(|(field, _)| item.contains_key(*field)).map_or("an entry", |(_, words)| words)
+}
+
+/// A row's help text, from the JSON Schema. For the three main parts, that text is about files, so they have their own.
+pub(super) fn help(row: &Row) -> String {
+    match row.pointer.as_str() {
+        "/strategy" => "How the agent retries. Pick a strategy, or change its settings below.".to_owned(),
+        "/fault" => "What goes wrong. Pick a fault, or add your own below.".to_owned(),
+        "/contract" => "How the service handles keys. Pick a service, or change its settings below.".to_owned(),
+        _ => in_text(&row.help).replace('`', ""),
+    }
+}
+
+/// Replaces the names that only a file uses, in a value or a sentence: `maxAttempts is 0` becomes `attempts is 0`.
+pub(crate) fn in_text(text: &str) -> String {
+    let mut reworded = String::with_capacity(text.len());
+    for part in text.split_inclusive(|c: char| !c.is_alphanumeric()) {
+        let word = part.trim_end_matches(|c: char| !c.is_alphanumeric());
+        let separator = &part[word.len()..];
+        // Names such as `first` and `key` are also ordinary words, so only names in camel case are replaced.
+        if word.contains(char::is_uppercase)
+            && let Some(label) = field_label(word)
+        {
+            reworded += &label.to_lowercase();
+        } else if word == "keyed" {
+            // The default service is `keyed` in a file, and "standard" on screen.
+            reworded += "standard";
+        } else {
+            reworded += word;
+        }
+        reworded += separator;
+    }
+    reworded
+}
+
 /// The label of a field whose name is not plain English already.
-fn label(field: &str) -> Option<&'static str> {
+fn field_label(field: &str) -> Option<&'static str> {
     Some(match field {
         "alike" => "Lookup compares",
         "amountCents" => "Amount in cents",
@@ -65,53 +123,4 @@ fn label(field: &str) -> Option<&'static str> {
         "verifyKnowsLag" => "Wait out the lookup lag",
         _ => return None,
     })
-}
-
-pub(super) fn of(row: &Row) -> String {
-    match row.kind {
-        RowKind::Required | RowKind::Optional => label(&row.label).map_or_else(|| capital(&row.label), str::to_owned),
-        RowKind::Item | RowKind::Member(_) => capital(&in_text(&row.label)),
-        RowKind::Addition => format!("Add {}", addition(row)),
-    }
-}
-
-/// What a row adds to its list, judged by the fields of a new item.
-fn addition(row: &Row) -> &'static str {
-    const BY_FIELD: [(&str, &str); 4] = [
-        ("call", "a fault to a call"),
-        ("lookup", "a fault to a lookup"),
-        ("pause", "a fixed backoff"),
-        ("down", "an outage"),
-    ];
-    let [ValueKind::Composite(Value::Object(item))] = &row.accepts[..] else { return "an entry" };
-    // A new item has only its required fields, and an agent is the only item that requires none.
-    if item.is_empty() {
-        return "an agent";
-    }
-    BY_FIELD.into_iter().find(|(field, _)| item.contains_key(*field)).map_or("an entry", |(_, words)| words)
-}
-
-/// The explanation of a row. The schema's own is about the file, so the main parts get another.
-pub(super) fn help(row: &Row) -> String {
-    match row.pointer.as_str() {
-        "/strategy" => "How the agent retries. Pick a strategy, or change its settings below.".to_owned(),
-        "/fault" => "What goes wrong. Pick a fault, or add your own below.".to_owned(),
-        "/contract" => "How the service handles keys. Pick a service, or change its settings below.".to_owned(),
-        _ => in_text(&row.help).replace('`', ""),
-    }
-}
-
-/// Replaces the names that only a file uses, such as `maxAttempts`, in a value or a sentence.
-pub(crate) fn in_text(text: &str) -> String {
-    let mut plain = String::with_capacity(text.len());
-    for part in text.split_inclusive(|c: char| !c.is_alphanumeric()) {
-        let word = part.trim_end_matches(|c: char| !c.is_alphanumeric());
-        match label(word).filter(|_| word.contains(char::is_uppercase)) {
-            Some(label) => plain += &label.to_lowercase(),
-            None if word == "keyed" => plain += "standard",
-            None => plain += word,
-        }
-        plain += &part[word.len()..];
-    }
-    plain
 }

@@ -1,5 +1,7 @@
 //! The top of a game: its goal, the agent's code, the level's notes and the deadlines.
 //!
+//! A *deadline* is the time at which a running timer will fire, such as the agent's timeout.
+//!
 //! ```text
 //! Side by side                                          Stacked, if the screen is narrow or low
 //!
@@ -31,40 +33,44 @@ struct Briefing<'a> {
     code: CodeView,
 }
 
-/// Returns the remaining area. `gap` is the number of blank rows after each part.
+/// Returns the remaining area. `gap` is the number of blank rows after each part, which is 0 on a low screen.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap: u16) -> Rect {
     /// Two notes and three deadlines.
     const PANEL_ROWS_MIN: usize = 5;
     const STAGE_AND_PROMPT_ROWS: u16 = 10;
 
-    let rest = skip_rows(draw_goal(frame, area, input), gap.into());
+    let below_goal = skip_rows(draw_goal(frame, area, input), gap.into());
     let game = input.state.game();
     let is_narrow = area.width < SIDE_BY_SIDE;
+    let is_low = gap == 0;
     let code = CodeView::of_game(game, input.now());
-    let code = if is_narrow || gap == 0 { without_details(code) } else { code };
+    let code = if is_narrow || is_low { without_details(code) } else { code };
     let panel_rows = capped_u16(code.lines.len().max(PANEL_ROWS_MIN));
     let briefing = Briefing { appearance: input.view.appearance, game, code };
-    if is_narrow || rest.height < panel_rows + STAGE_AND_PROMPT_ROWS {
-        return briefing.draw_stacked(frame, rest);
+    if is_narrow || below_goal.height < panel_rows + STAGE_AND_PROMPT_ROWS {
+        return briefing.draw_stacked(frame, below_goal);
     }
 
-    let [panel, rest] = Layout::vertical([Length(panel_rows), Fill(1)]).spacing(gap).areas(rest);
+    let [panel, below_panel] = Layout::vertical([Length(panel_rows), Fill(1)]).spacing(gap).areas(below_goal);
     briefing.draw_side_by_side(frame, panel);
-    rest
+    below_panel
 }
 
+/// Draws the goal and any result that the player has to reproduce. Returns the remaining area.
 fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let appearance = input.view.appearance;
     let goal = format!("Goal: {}", input.state.game().challenge().challenge().ask);
-    let rest = chrome::headline(frame, area, appearance, &goal, area.height.into());
-    let Some(target) = &input.target else { return rest };
-    paragraph(frame, rest, &wrapped(appearance, StyleRole::Title, target, columns_in(area)))
+    // Asking for every row leaves the headline without blank rows around it.
+    let rows_needed = usize::from(area.height);
+    let below_goal = chrome::headline(frame, area, appearance, &goal, rows_needed);
+    let Some(target) = &input.target else { return below_goal };
+    paragraph(frame, below_goal, &wrapped(appearance, StyleRole::Title, target, columns_in(area)))
 }
 
 /// Shortens long code for a small screen, by dropping the lines that are marked as details, topmost first.
 fn without_details(mut code: CodeView) -> CodeView {
-    const ROWS: usize = 7;
-    while code.lines.len() > ROWS
+    const LINES_MAX: usize = 7;
+    while code.lines.len() > LINES_MAX
         && let Some(detail) = code.lines.iter().position(|line| line.is_detail && !line.is_current)
     {
         code.lines.remove(detail);
@@ -74,12 +80,17 @@ fn without_details(mut code: CodeView) -> CodeView {
 
 impl Briefing<'_> {
     fn draw_side_by_side(&self, frame: &mut Frame<'_>, area: Rect) {
-        const LONGEST_DEADLINE: u16 = 31;
+        /// The columns beside the code's text, for the marker of the current line and the spaces.
+        const CODE_PADDING: usize = 3;
+        const DIVIDER_COLUMNS: u16 = 1;
+        const LONGEST_DEADLINE_COLUMNS: u16 = 31;
+
         let appearance = self.appearance;
         let longest_line = self.code.lines.iter().map(|line| width(&line.text)).max().unwrap_or(0);
+        let code_columns = capped_u16(longest_line + CODE_PADDING);
         let [code, side] =
-            Layout::horizontal([Max(capped_u16(longest_line + 3)), Min(1 + LONGEST_DEADLINE)]).areas(area);
-        let [rule, side] = Layout::horizontal([Length(1), Fill(1)]).areas(side);
+            Layout::horizontal([Max(code_columns), Min(DIVIDER_COLUMNS + LONGEST_DEADLINE_COLUMNS)]).areas(area);
+        let [divider, side] = Layout::horizontal([Length(DIVIDER_COLUMNS), Fill(1)]).areas(side);
 
         // The notes get the rows that the deadlines leave.
         let deadlines = self.deadlines();
@@ -93,7 +104,7 @@ impl Briefing<'_> {
         lines.extend(deadlines.into_iter().map(LineBuilder::line));
 
         self.draw_code(frame, code);
-        pane::fill(frame, rule, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
+        pane::fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
         paragraph(frame, side, &lines);
     }
 
@@ -102,10 +113,11 @@ impl Briefing<'_> {
         /// More than in the side-by-side layout, because the prompt wraps on a narrow screen.
         const STAGE_AND_PROMPT_ROWS: u16 = 14;
         const STAGE_AND_PROMPT_ROWS_MIN: u16 = 12;
+
         let columns = columns_in(area);
-        let rows = usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS));
+        let briefing_rows = usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS));
         // These rows are reserved even if fewer deadlines are running, so that the code keeps its height between moves.
-        let deadline_rows = match rows {
+        let deadline_rows = match briefing_rows {
             0..=2 => 1,
             3..=7 => 2,
             _ => 3,
@@ -113,14 +125,16 @@ impl Briefing<'_> {
         let mut deadlines = flow(self.appearance, self.deadlines(), columns);
         deadlines.truncate(deadline_rows);
 
-        let shared_rows = rows.saturating_sub(deadline_rows).max(1);
         // A level cannot be solved without its notes, so they may take the code's rows, and some of the stage's.
         let notes_rows_max =
             usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS_MIN)).saturating_sub(deadline_rows);
         let notes = self.notes(columns).filter(|notes| notes.len() <= notes_rows_max).unwrap_or_default();
-        let [notes_area, code, deadlines_area, rest] = Layout::vertical([
+        let notes_and_code_rows = briefing_rows.saturating_sub(deadline_rows).max(1);
+        let code_rows = self.code.lines.len().min(notes_and_code_rows.saturating_sub(notes.len()));
+
+        let [notes_area, code, deadlines_area, below_briefing] = Layout::vertical([
             Length(capped_u16(notes.len())),
-            Length(capped_u16(self.code.lines.len().min(shared_rows.saturating_sub(notes.len())))),
+            Length(capped_u16(code_rows)),
             Length(capped_u16(deadlines.len().max(1))),
             Fill(1),
         ])
@@ -129,10 +143,10 @@ impl Briefing<'_> {
         paragraph(frame, notes_area, &notes);
         self.draw_code(frame, code);
         paragraph(frame, deadlines_area, &deadlines);
-        rest
+        below_briefing
     }
 
-    /// Draws the lines around the current one. A single line says nothing unless it is that one.
+    /// Draws the lines around the current one. If only one row is free and no line is current, the row stays blank.
     fn draw_code(&self, frame: &mut Frame<'_>, area: Rect) {
         let lines = &self.code.lines;
         let current = lines.iter().position(|line| line.is_current);

@@ -11,6 +11,7 @@ use crate::widgets::lines::{LineBuilder, capped_u16, write};
 
 /// The width from which the buttons are further apart.
 const ROOMY_FROM: u16 = 100;
+const LEFT_MARGIN: u16 = 1;
 
 /// Each button with its place, counted from the top left corner.
 pub(super) struct ButtonRows(Vec<(Rect, Button)>);
@@ -24,12 +25,13 @@ impl ButtonRows {
 
         // A key is drawn with a space on each side, so a small gap is enough.
         let gap = if columns < ROOMY_FROM { 1 } else { 2 };
-        let mut next = Position::new(1, 0);
+        let mut next = Position::new(LEFT_MARGIN, 0);
         let mut placed = Vec::new();
         for button in buttons {
             let width = capped_u16(line(&button, view.appearance).width());
-            if next.x > 1 && next.x + width > columns {
-                next = Position::new(1, next.y + 1);
+            let is_first_in_row = next.x == LEFT_MARGIN;
+            if !is_first_in_row && next.x + width > columns {
+                next = Position::new(LEFT_MARGIN, next.y + 1);
             }
             placed.push((Rect::new(next.x, next.y, width, 1), button));
             next.x += width + gap;
@@ -51,8 +53,12 @@ impl ButtonRows {
 }
 
 fn line(button: &Button, appearance: Appearance) -> LineBuilder {
-    let arrow = ["←", "→"].into_iter().find(|arrow| *arrow == button.key);
-    let key = arrow.map_or(button.key.as_str(), |arrow| keys::label(arrow, appearance.ascii));
+    // Only the arrows need other names in an ASCII terminal.
+    let key = match button.key.as_str() {
+        "←" => keys::label("←", appearance.ascii),
+        "→" => keys::label("→", appearance.ascii),
+        key => key,
+    };
     let is_main = button.is_move || button.action == Action::PageForward;
     LineBuilder::new(appearance)
         .styled_text(format!(" {key} "), appearance.filled(StyleRole::Key))

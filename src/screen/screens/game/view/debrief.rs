@@ -1,4 +1,6 @@
 //! What a solved game says: the verdict, the moves, the cause and the fix.
+//!
+//! A note's `Weight` decides how soon it is dropped on a small screen. `grade.told` is the grader's feedback.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::number::counted;
@@ -8,7 +10,7 @@ use super::win::{Note, Weight, Win};
 use crate::screens::game::state::Phase;
 use crate::screens::game::{buttons, words};
 
-pub(super) fn of<'a>(input: &GameInput<'a>) -> Win<'a> {
+pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> Win<'a> {
     let moral = input.state.game().challenge().moral();
     Win { is_flawed: false, verdict: verdict(input), moral, notes: notes(input), buttons: buttons::of(input.state) }
 }
@@ -25,21 +27,29 @@ fn notes(input: &GameInput<'_>) -> Vec<Note> {
     let note = |heading, weight, text| Note { heading, text, weight };
     let game = input.state.game();
     if input.state.phase() == Phase::Proved {
-        return Vec::from_iter(input.grade.map(|grade| note("Proof", Weight::Evidence, grade.told.clone())));
+        let Some(grade) = input.grade else { return Vec::new() };
+        return vec![note("Proof", Weight::Evidence, grade.told.clone())];
     }
 
-    let mut notes = vec![note("Moves", Weight::Aside, words::moves(game))];
-    if let Some(grade) = input.grade.filter(|grade| !grade.at_par && input.par.is_some()) {
+    let mut notes = vec![note("Moves", Weight::Aside, words::result::moves(game))];
+    if let Some(grade) = input.grade
+        && !grade.at_par
+        && input.par.is_some()
+    {
         notes.push(note("Par", Weight::Shortfall, grade.told.clone()));
     }
+
     // The *moral* is the level's one-sentence lesson, in the banner. It sums up the cause, so with a moral, the full
     // cause gets a lower weight, and is dropped sooner on a small screen.
     let weight = if game.challenge().moral().is_some() { Weight::Explanation } else { Weight::Main };
-    notes.push(note("Cause", weight, words::cause(game.trace())));
+    notes.push(note("Cause", weight, words::result::cause(game.trace())));
+
     if let Some(fix) = input.state.fix() {
-        notes.push(note("Fix", Weight::Main, words::remedy(game.trace().spec(), fix)));
-        // These are changes to the service, which the agent does not have to wait for.
-        notes.extend((!fix.later.is_empty()).then(|| note("Later", Weight::Aside, fix.later.join(" "))));
+        notes.push(note("Fix", Weight::Main, words::result::remedy(game.trace().spec(), fix)));
+        // The agent can correct this run alone, but other faults would need these changes to the service.
+        if !fix.later.is_empty() {
+            notes.push(note("Later", Weight::Aside, fix.later.join(" ")));
+        }
     }
     notes
 }

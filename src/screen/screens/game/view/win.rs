@@ -1,4 +1,4 @@
-//! A solved challenge, whether a game or a fix.
+//! The screen of a solved challenge, whether the player has won a game or fixed an agent.
 //!
 //! ```text
 //!  ✓ Solved with 1 trick: par! "Not found" only means "not yet".       banner
@@ -30,8 +30,9 @@ use crate::widgets::pane;
 /// The width of the longest heading, and a space.
 const TEXT_COLUMN: usize = 7;
 const BANNER_ROWS_MAX: usize = 3;
-/// The blank rows of a screen that has them to spare: one below each part above the stage, and two inside the banner.
+/// If the screen has rows to spare, a blank row follows each of the banner, the notes and the buttons.
 const GAP_ROWS: u16 = 3;
+/// If the gaps leave these rows free, the banner gets a blank row above and below its text.
 const PADDING_ROWS: u16 = 2;
 
 pub(crate) struct Win<'a> {
@@ -50,7 +51,7 @@ pub(crate) struct Note {
     pub(crate) weight: Weight,
 }
 
-/// Notes get their rows in this order. A screen reader hears them all.
+/// A note's priority on a small screen, highest first. A screen reader hears every note.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Weight {
     /// Why the solution is not the best. It is always shown.
@@ -68,7 +69,10 @@ pub(crate) enum Weight {
 impl Win<'_> {
     pub(crate) fn draw(self, frame: &mut Frame<'_>, area: Rect, view: &ViewInput<'_>, scene: &Scene<'_>) {
         let appearance = view.appearance;
-        let headline = self.moral.map_or_else(|| self.verdict.clone(), |moral| format!("{} {moral}", self.verdict));
+        let headline = match self.moral {
+            Some(moral) => format!("{} {moral}", self.verdict),
+            None => self.verdict.clone(),
+        };
         view.announce(Topic::Result, &headline);
         for note in &self.notes {
             view.announce(Topic::Result, &format!("{}: {}", note.heading, note.text));
@@ -76,16 +80,19 @@ impl Win<'_> {
 
         let banner = self.banner(appearance, columns_in(area));
         let buttons = ButtonRows::new(self.buttons, view, area.width);
-        let stage = preview::heights(&Scene::whole(appearance, scene.trace));
-        let rows = area.height.saturating_sub(capped_u16(banner.len()) + buttons.height());
-        let notes = fitting_notes(appearance, &self.notes, Rect { height: rows, ..area }, stage);
+        let stage_heights = preview::heights(&Scene::whole(appearance, scene.trace));
+        let notes_and_stage_rows = area.height.saturating_sub(capped_u16(banner.len()) + buttons.height());
+        let notes =
+            fitting_notes(appearance, &self.notes, Rect { height: notes_and_stage_rows, ..area }, stage_heights);
 
-        let spare = rows.saturating_sub(capped_u16(notes.len()) + stage.whole);
-        let gap = u16::from(spare >= GAP_ROWS);
-        let padding = u16::from(spare >= gap * GAP_ROWS + PADDING_ROWS);
+        let spare_rows = notes_and_stage_rows.saturating_sub(capped_u16(notes.len()) + stage_heights.whole);
+        let has_gaps = spare_rows >= GAP_ROWS;
+        let rows_after_gaps = if has_gaps { spare_rows - GAP_ROWS } else { spare_rows };
+        let padding = if rows_after_gaps >= PADDING_ROWS { PADDING_ROWS } else { 0 };
+        let gap = u16::from(has_gaps);
         let with_gap = |rows: u16| Constraint::Length(if rows > 0 { rows + gap } else { 0 });
-        let [top, _, text, button_area, picture] = Layout::vertical([
-            Constraint::Length(capped_u16(banner.len()) + padding * PADDING_ROWS),
+        let [banner_area, _, notes_area, button_area, stage_area] = Layout::vertical([
+            Constraint::Length(capped_u16(banner.len()) + padding),
             Constraint::Length(gap),
             with_gap(capped_u16(notes.len())),
             with_gap(buttons.height()),
@@ -94,11 +101,12 @@ impl Win<'_> {
         .areas(area);
 
         let style = appearance.filled(if self.is_flawed { StyleRole::Late } else { StyleRole::Good });
-        pane::fill(frame, top, " ", style);
-        write_all(frame, top.inner(Margin::new(1, padding)), banner.into_iter().map(|line| Line::styled(line, style)));
-        paragraph(frame, text, &notes);
+        pane::fill(frame, banner_area, " ", style);
+        let inside_banner = banner_area.inner(Margin::new(1, padding / 2));
+        write_all(frame, inside_banner, banner.into_iter().map(|line| Line::styled(line, style)));
+        paragraph(frame, notes_area, &notes);
         buttons.draw(frame, button_area, view);
-        preview::draw_current(frame, picture, scene);
+        preview::draw_current(frame, stage_area, scene);
     }
 
     /// The moral starts a row of its own, unless that makes the banner taller.
@@ -110,27 +118,31 @@ impl Win<'_> {
         };
         let wrap = |text: &str| wrap_to_rows(appearance, text, columns, BANNER_ROWS_MAX);
         let Some(moral) = self.moral else { return wrap(&verdict) };
-        std::cmp::min_by_key(wrap(&format!("{verdict}\n{moral}")), wrap(&format!("{verdict} {moral}")), Vec::len)
+        let separate = wrap(&format!("{verdict}\n{moral}"));
+        let joined = wrap(&format!("{verdict} {moral}"));
+        if separate.len() <= joined.len() { separate } else { joined }
     }
 }
 
-/// The lines of the notes that can share `area` with the stage. None is shown in place of a weightier one.
-fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage: Heights) -> Vec<Line<'static>> {
+/// The lines of the notes that can share `area` with the stage, in their original order. Notes get their rows by
+/// priority. Once a note does not fit, the remaining notes are dropped too, even if they are shorter.
+fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage_heights: Heights) -> Vec<Line<'static>> {
+    let Heights { point: rows_for_outcome, whole: rows_for_whole_run } = stage_heights;
     let mut by_weight: Vec<(usize, &Note)> = notes.iter().enumerate().collect();
     by_weight.sort_by_key(|(_, note)| note.weight);
 
     let mut shown = vec![Vec::new(); notes.len()];
-    let mut left = area.height;
+    let mut stage_rows = area.height;
     for (index, note) in by_weight {
         let role = if note.weight == Weight::Shortfall { StyleRole::Late } else { StyleRole::Text };
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, note.heading);
         let lines = beside(heading, TEXT_COLUMN, role, &note.text, columns_in(area));
-        left = left.saturating_sub(capped_u16(lines.len()));
+        stage_rows = stage_rows.saturating_sub(capped_u16(lines.len()));
         let fits = match note.weight {
             Weight::Shortfall | Weight::Evidence => true,
-            Weight::Main => left >= stage.point,
-            Weight::Explanation => left >= stage.whole + GAP_ROWS,
-            Weight::Aside => area.height >= ROOMY_FROM && left >= stage.whole + GAP_ROWS + PADDING_ROWS,
+            Weight::Main => stage_rows >= rows_for_outcome,
+            Weight::Explanation => stage_rows >= rows_for_whole_run + GAP_ROWS,
+            Weight::Aside => area.height >= ROOMY_FROM && stage_rows >= rows_for_whole_run + GAP_ROWS + PADDING_ROWS,
         };
         if !fits {
             break;

@@ -1,0 +1,146 @@
+//! The sentences about a finished game. A win lists its moves, its cause and its fix. A defeat says how close it was.
+
+use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, Played, Trick, deadlines_at};
+use retryscope_core::internal::circumstance::CircumstanceKind;
+use retryscope_core::internal::recipe;
+use retryscope_core::internal::recipe::fix::RunFix;
+use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
+use retryscope_core::model::text::capital;
+use retryscope_core::model::{AgentId, SimDuration, Time};
+use retryscope_core::trace::event::any_event;
+use retryscope_core::trace::{Event, EventKind, MessageId, Refusal, Snapshot, Trace};
+
+use crate::explain::causes::{History, Place};
+use crate::explain::wording::{agent_name, message_name};
+use crate::screens::game::buttons::{switch_clause, trick_label};
+
+/// The player's moves, such as `00:01 hold request 1; 00:36 release request 1`.
+pub(crate) fn moves(game: &Game) -> String {
+    game.played().iter().map(|played| describe_move(game, played)).collect::<Vec<_>>().join("; ")
+}
+
+fn describe_move(game: &Game, played: &Played) -> String {
+    let trace = game.trace();
+    let message = game.message_of(played).map(|message| message_name(trace, message)).unwrap_or_default();
+    let words = match played.made {
+        Move::Trick(Trick::Crash) => format!("crash {}", agent_name(trace, AgentId::default())),
+        Move::Trick(trick) => format!("{} {message}", trick_label(game, trick)),
+        Move::Release(_) | Move::Proceed => format!("release {message}"),
+        // A switch sets a circumstance before the run starts, so it has no time.
+        Move::Switch(index) => return switch_clause(game, index).to_owned(),
+    };
+    format!("{} {}", played.at, words.trim_end())
+}
+
+/// Why the run ended as it did: the usual explanation of a run, plus any crash or slow request that it leaves out.
+pub(crate) fn cause(trace: &Trace) -> String {
+    let world = Snapshot::at(trace, trace.end());
+    let explanation = History { trace, world: &world }.explain();
+    let mut sentences = vec![explanation.headline.clone()];
+
+    // Each cause points at a place on the stage: an event in the agent's column, or a message's arrow, for example.
+    let mentions_crash = explanation.causes.iter().any(|cause| {
+        matches!(cause.place, Place::Agent(Event { what: any_event!(HarnessCrashed | HarnessResumed), .. }))
+    });
+    if !mentions_crash {
+        sentences.extend(describe_first_crash(trace));
+    }
+
+    // If a slow request made the last duplicate, say how slow, unless the explanation already points at that request.
+    let last_duplicate = world.ledger.iter().rfind(|charge| charge.nth > 1);
+    if let Some(request) = last_duplicate.and_then(|charge| charge.request).map(|id| trace.message(id))
+        && let Some(arrival) = request.arrives_at()
+        && !trace.is_on_time(request)
+        && !explanation.causes.iter().any(|cause| cause.place == Place::Arrow(request.id))
+    {
+        let took = arrival.since(request.sent_at).human();
+        sentences.push(format!("{} took {took} to arrive.", capital(&message_name(trace, request))));
+    }
+    sentences.push(explanation.detail.clone());
+    sentences.join(" ").trim_end().to_owned()
+}
+
+fn describe_first_crash(trace: &Trace) -> Option<String> {
+    trace.events().iter().find_map(|event| {
+        let EventKind::HarnessCrashed { until } = event.what else { return None };
+        let agent = capital(&agent_name(trace, event.agent));
+        Some(format!("{agent} crashed at {}, and restarted at {until}.", event.at))
+    })
+}
+
+/// The changes that this run needs, and what they depend on.
+pub(crate) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
+    let mut sentences = Vec::new();
+    // With several operations, the ID tells them apart, so start with the recipe's first step: "Name the operation".
+    if fix.spec.circumstances().iter().any(|circumstance| circumstance.kind() == CircumstanceKind::SecondOperation) {
+        sentences.push(recipe::STEPS[0].to_owned());
+    }
+    sentences.extend_from_slice(&fix.needed);
+    sentences.push(specific_condition(run, fix).unwrap_or_else(|| fix.condition.to_owned()));
+    sentences.join(" ")
+}
+
+/// What the fix depends on, if this run allows a more specific sentence than `fix.condition`.
+fn specific_condition(run: &RunSpec, fix: &RunFix) -> Option<String> {
+    if fix.changes_service {
+        // Say what the agent can do until the service has changed.
+        return is_safe_if_sent_once(run).then(|| "Until then, the agent is safe only if it sends once.".to_owned());
+    }
+    let never_resends = fix.spec.key().pin().is_some_and(Pin::sends_once);
+    if never_resends { None } else { resend_margin(&fix.spec) }
+}
+
+/// How slow a resend may be, if the service forgets its keys. If it keeps them for 60 s, and the harness resends for
+/// 45 s, the last resend has 15 s to arrive.
+fn resend_margin(fixed: &RunSpec) -> Option<String> {
+    let retention = fixed.settings().contract.retention.limit()?;
+    let resend_period = fixed.key().pin()?.key_lifetime;
+    let margin_ms = retention.as_ms().checked_sub(resend_period.as_ms())?;
+    Some(format!("That leaves a resend {} to arrive.", SimDuration::ms(margin_ms).human()))
+}
+
+fn is_safe_if_sent_once(run: &RunSpec) -> bool {
+    let sent_once = run.with(|parts| {
+        // A key with no lifetime is never resent.
+        let pin = Pin { key_lifetime: SimDuration::ZERO, ..Pin::for_run(parts) };
+        parts.set_key(KeySource::Pinned(pin));
+    });
+    sent_once.simulate().is_ok_and(|trace| trace.worst().is_honest())
+}
+
+/// What stopped the last repeat from taking effect, and by how much: "Request 2 arrived 5 s before the key expired."
+pub(crate) fn near_miss(trace: &Trace) -> Option<String> {
+    let name = |id: MessageId| capital(&message_name(trace, trace.message(id)));
+    trace.events().iter().rev().find_map(|event| match event.what {
+        EventKind::Replayed { request, charge } => {
+            if let Some(gap) = time_to_deadline(trace, event.at, DeadlineKind::KeyExpires) {
+                return Some(format!("{} arrived {gap} before the key expired.", name(request)));
+            }
+            let effect = trace.ledger().get(charge?.index())?;
+            let id = trace.effect_id(effect.id);
+            let contract = &trace.scenario().contract;
+            // If the key stays locked until the work ends, an earlier repeat would have failed too, so give no time.
+            let lock_outlasts_work = contract.lock.holds(contract.processing);
+            Some(if lock_outlasts_work {
+                format!("{} had the same key as {id}, so the service returned that.", name(request))
+            } else {
+                format!("{} arrived {} after {id} was finished.", name(request), event.at.since(effect.at).human())
+            })
+        }
+        EventKind::Refused { refusal: Refusal::InProgress, request } => {
+            let gap = time_to_deadline(trace, event.at, DeadlineKind::LockExpires)?;
+            Some(format!("{} arrived {gap} before the lock expired.", name(request)))
+        }
+        EventKind::Read { lookup, found: Some(charge), .. } => {
+            let gap = event.at.since(trace.ledger().get(charge.index())?.at).human();
+            Some(format!("{} found {}, which was {gap} old.", name(lookup), trace.effect_id(charge)))
+        }
+        _ => None,
+    })
+}
+
+/// The time from `now` until a timer of this kind fires, such as "5 s". `None` if no such timer is running.
+fn time_to_deadline(trace: &Trace, now: Time, kind: DeadlineKind) -> Option<String> {
+    let deadline = deadlines_at(trace, now).into_iter().find(|deadline| deadline.kind == kind)?;
+    Some(deadline.at.since(now).human())
+}
