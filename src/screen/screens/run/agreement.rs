@@ -3,39 +3,43 @@
 use retryscope_core::model::Time;
 use retryscope_core::trace::{Report, Snapshot, Trace};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The order matters: a run with several agents gets the last variant that applies to any of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Agreement {
-    /// Every agent has reported "completed", and every task took effect once.
+    /// The agent has reported "completed", and its task took effect once.
     Agree,
-    /// The ledger contradicts a report: "completed" with a duplicate or no effect, or "failed" with an effect.
+    /// The agent has reported that it does not know the outcome.
+    ReportedUnknown,
+    /// The agent has not reported yet, or has truthfully reported a failure.
+    Undecided,
+    /// The ledger contradicts the report: "completed" with a duplicate or no effect, or "failed" with an effect.
     Disagree,
-    /// Every agent has reported, and one has said that the outcome is unknown.
-    Unknown,
-    /// There is no report yet, or an honest one of a failure.
-    Open,
 }
 
 impl Agreement {
-    /// With several agents, `Disagree` takes precedence over `Open`, `Open` over `Unknown`, and that over `Agree`.
+    /// The agreement of the whole run at one time.
     pub(super) fn at(trace: &Trace, at: Time) -> Self {
+        // The recording of a real client may lack the ledger, so its reports cannot be checked.
         if trace.unknown_verdict_reason().is_some() {
-            return Self::Open;
+            return Self::Undecided;
         }
 
         let world = Snapshot::at(trace, at);
-        let mut agreement = Self::Agree;
-        for agent in trace.agents() {
+        let by_agent = trace.agents().map(|agent| {
             let report = world.report_of(agent).map(|(_, report)| report);
-            match (report, world.charged_for(agent)) {
-                (Some(Report::Completed), 0) | (Some(Report::Failed | Report::FailedBecause(_)), 1..) => {
-                    return Self::Disagree;
-                }
-                (Some(Report::Completed), 2..) if world.is_duplicate() => return Self::Disagree,
-                (Some(Report::Completed), _) => {}
-                (Some(Report::UnknownEscalate), _) if agreement != Self::Open => agreement = Self::Unknown,
-                _ => agreement = Self::Open,
-            }
+            Self::between(report, world.charged_for(agent))
+        });
+        by_agent.max().unwrap_or(Self::Agree)
+    }
+
+    /// Compares one agent's report with the number of effects that its task has in the ledger.
+    const fn between(report: Option<Report>, effects: u32) -> Self {
+        match report {
+            Some(Report::Completed) if effects == 1 => Self::Agree,
+            Some(Report::Completed) => Self::Disagree,
+            Some(Report::Failed | Report::FailedBecause(_)) if effects > 0 => Self::Disagree,
+            Some(Report::UnknownEscalate) => Self::ReportedUnknown,
+            _ => Self::Undecided,
         }
-        agreement
     }
 }

@@ -6,10 +6,10 @@ use retryscope_core::trace::{OutcomeKind, Trace};
 
 use crate::runs::grid::{Cell, Grid};
 
-/// The strategies that a digit selects.
-const NUMBERED: usize = 9;
+/// The fix is offered as a digit to press, so it must be one of the first nine strategies.
+const NUMBERED_STRATEGIES: usize = 9;
 
-/// Whether the run has a duplicate.
+/// Whether the run has a duplicate. `nth` counts the effects of one operation from 1.
 pub(crate) fn is_needed(run: &Trace) -> bool {
     run.ledger().iter().rev().any(|effect| effect.nth > 1)
 }
@@ -17,10 +17,11 @@ pub(crate) fn is_needed(run: &Trace) -> bool {
 /// The index of a strategy that pins its key, and gets the chosen fault right under the same circumstances. Its run
 /// must have no *caveat*, such as a request that is still in flight and could charge again.
 pub(crate) fn strategy(grid: &Grid) -> Option<usize> {
-    (0..grid.strategies.len().min(NUMBERED)).find(|strategy| {
+    (0..grid.strategies.len().min(NUMBERED_STRATEGIES)).find(|strategy| {
         grid.run(Cell { strategy: *strategy, ..grid.chosen }).is_some_and(|run| {
             let is_right = judgement::of_run(run) == Some(OutcomeKind::Right) && caveat::of_run(run).is_none();
-            is_right && run.spec().key().pin().is_some()
+            let pins_key = run.spec().key().pin().is_some();
+            is_right && pins_key
         })
     })
 }

@@ -9,7 +9,7 @@ use crate::runs::grid::Grid;
 
 #[derive(Debug, Default)]
 pub(crate) struct RunState {
-    /// Whether the user or the lesson's page has asked for the code.
+    /// Whether the user or the lesson's page has asked for a listing of the code that the run simulates.
     pub(crate) shows_code: bool,
     pub(crate) code: CodeSubject,
     /// The run that a lesson page shows below its own, for comparison.
@@ -18,7 +18,7 @@ pub(crate) struct RunState {
     pub(crate) earlier_fixes: TriedFixes,
 }
 
-/// Whose code is shown outside the lesson: the side that the user switched last.
+/// Whose code is shown outside the lesson. It follows the user's latest choice, of a strategy or of a service.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) enum CodeSubject {
     #[default]

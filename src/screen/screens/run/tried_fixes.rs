@@ -1,8 +1,10 @@
 //! The fixes that the lesson has tried so far, for the title row: `× naive retry  × hashed key  ✓ pinned key`.
 //!
-//! A page names its fix, and the runs decide the mark. A fix keeps a cross once the audience has seen the ledger
-//! contradict the agent's report (`Disagree`). It has a tick if they `Agree`, but not while the page is still playing
-//! or asking its question. Only the open page's fix has a colour.
+//! A lesson page can name the fix that it tries. The fix's mark depends on how the page's run ends:
+//!
+//! - A cross, once the audience has seen the ledger contradict the agent's report. Later pages never remove it.
+//! - A tick, if the ledger agrees with the report.
+//! - A neutral pointer otherwise.
 
 use retryscope_core::internal::lesson::tried_fix;
 use retryscope_core::lesson::Pane;
@@ -11,60 +13,79 @@ use retryscope_core::model::Text;
 use super::agreement::Agreement;
 use crate::lesson::input::PageInput;
 use crate::lesson::state::{LessonState, PageKind};
-use crate::theme::{Glyph, StyleRole};
+use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::LineBuilder;
 
 /// The fixes in the order in which they first appeared.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct TriedFixes(Vec<(Text, Agreement)>);
+pub(crate) struct TriedFixes(Vec<TriedFix>);
+
+#[derive(Clone, Debug)]
+struct TriedFix {
+    name: Text,
+    agreement: Agreement,
+}
 
 impl TriedFixes {
-    /// The fixes of the pages before the open one. Empty unless that page names one too.
+    /// The fixes of the pages before the current page. Empty unless the current page tries a fix too.
     pub(crate) fn before(lesson: &LessonState) -> Self {
         let mut fixes = Self::default();
         if tried_fix(lesson.staging()).is_some() {
             for (name, run, at) in lesson.earlier_fixes() {
-                fixes.add(name, run.simulate().map_or(Agreement::Open, |trace| Agreement::at(&trace, at)));
+                fixes.add(name, run.simulate().map_or(Agreement::Undecided, |trace| Agreement::at(&trace, at)));
             }
         }
         fixes
     }
 
-    fn add(&mut self, name: &Text, seen: Agreement) {
-        match self.0.iter_mut().find(|(known, _)| known == name) {
-            Some((_, known)) if *known == Agreement::Disagree => {}
-            Some((_, known)) => *known = seen,
-            None => self.0.push((name.clone(), seen)),
+    fn add(&mut self, name: &Text, agreement: Agreement) {
+        match self.0.iter_mut().find(|fix| fix.name == *name) {
+            // A fix that has failed once keeps its cross.
+            Some(fix) if fix.agreement == Agreement::Disagree => {}
+            Some(fix) => fix.agreement = agreement,
+            None => self.0.push(TriedFix { name: name.clone(), agreement }),
         }
     }
 
-    /// These fixes and the open page's, as far as the clock has shown it. The oldest are dropped until it fits.
+    /// Lists these fixes and the current page's fix. The oldest are dropped until the line fits in `columns`.
     pub(crate) fn line(&self, page: &PageInput<'_>, columns: usize) -> Option<LineBuilder> {
-        let staging = page.open_lesson()?.staging();
-        let current = tried_fix(staging)?;
-        let is_hidden = staging.hide.contains(&Pane::Ledger);
-        let is_undecided = page.lesson.page().kind == PageKind::Question || page.view.clock.at < page.page_time();
-        let agreement = Agreement::at(page.view.trace(), page.view.clock.at);
-        let is_tick_too_early = agreement == Agreement::Agree && is_undecided;
-        let seen = if is_hidden || is_tick_too_early { Agreement::Open } else { agreement };
-        let mut fixes = self.clone();
-        fixes.add(current, seen);
+        let current_fix = tried_fix(page.open_lesson()?.staging())?;
+        let mut all = self.clone();
+        all.add(current_fix, revealed_agreement(page));
 
-        for first in 0..fixes.0.len() {
-            let mut line = LineBuilder::new(page.view.appearance);
-            for (name, agreement) in &fixes.0[first..] {
-                let (role, glyph) = match agreement {
-                    Agreement::Disagree => (StyleRole::Bad, Glyph::Failed),
-                    Agreement::Agree => (StyleRole::Good, Glyph::Done),
-                    Agreement::Unknown | Agreement::Open => (StyleRole::Title, Glyph::Chosen),
-                };
-                let role = if name == current { role } else { StyleRole::Dim };
-                line = line.text(StyleRole::Text, " ").glyph(role, glyph).text(role, format!(" {name} "));
-            }
-            if line.width() <= columns {
-                return Some(line);
-            }
-        }
-        None
+        let Self(fixes) = all;
+        (0..fixes.len())
+            .map(|dropped| marked_names(page.view.appearance, &fixes[dropped..], current_fix))
+            .find(|line| line.width() <= columns)
     }
+}
+
+/// The result of the current page's fix, as far as the audience may know it yet.
+fn revealed_agreement(page: &PageInput<'_>) -> Agreement {
+    if page.lesson.staging().hide.contains(&Pane::Ledger) {
+        return Agreement::Undecided;
+    }
+
+    let is_question = page.lesson.page().kind == PageKind::Question;
+    let is_still_playing = page.view.clock.at < page.page_time();
+    match Agreement::at(page.view.trace(), page.view.clock.at) {
+        // A tick waits until the question is answered and the page has played to its end.
+        Agreement::Agree if is_question || is_still_playing => Agreement::Undecided,
+        agreement => agreement,
+    }
+}
+
+/// Each fix's mark and name. Only the current fix has a colour.
+fn marked_names(appearance: Appearance, fixes: &[TriedFix], current_fix: &Text) -> LineBuilder {
+    let mut line = LineBuilder::new(appearance);
+    for TriedFix { name, agreement } in fixes {
+        let (role, glyph) = match agreement {
+            Agreement::Disagree => (StyleRole::Bad, Glyph::Failed),
+            Agreement::Agree => (StyleRole::Good, Glyph::Done),
+            Agreement::ReportedUnknown | Agreement::Undecided => (StyleRole::Title, Glyph::Chosen),
+        };
+        let role = if name == current_fix { role } else { StyleRole::Dim };
+        line = line.text(StyleRole::Text, " ").glyph(role, glyph).text(role, format!(" {name} "));
+    }
+    line
 }

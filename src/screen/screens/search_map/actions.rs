@@ -3,6 +3,7 @@
 use retryscope_core::internal::spec::RunSpec;
 
 use super::state::Evidence;
+use super::state::heat::{X_AXIS, Y_AXIS};
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::keys::{Action, Tab};
 use crate::screens::reply::Reply;
@@ -12,8 +13,8 @@ pub(crate) fn act(tabs: &mut Evidence, action: Action, current: &RunSpec) -> Rep
     match (action, tabs.tab) {
         (Action::Nth(n), _) => tabs.turn_to(Tab::SHOWN[n]),
         (Action::Tab(way), tab) => tabs.turn_to(Tab::SHOWN[wrapping_step(tab as usize, Tab::SHOWN.len(), way)]),
-        (Action::XAxis(way), _) => tabs.heat.turn(0, way),
-        (Action::YAxis(way), _) => tabs.heat.turn(1, way),
+        (Action::XAxis(way), _) => tabs.heat.turn(X_AXIS, way),
+        (Action::YAxis(way), _) => tabs.heat.turn(Y_AXIS, way),
         (Action::Finer(way), _) => tabs.heat.fine = way == StepDirection::Forward,
         (Action::Start, Tab::Map) => tabs.heat.home(),
         (Action::Move(direction), Tab::Map) => tabs.heat.step(direction),

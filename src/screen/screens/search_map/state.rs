@@ -43,23 +43,24 @@ pub struct Evidence {
 impl Evidence {
     /// Shows a run in the current tab, and starts its background work if needed.
     ///
-    /// A [`RunSpec`] holds all of a scenario file. The map remembers only the [`Scenario`] inside it, which cannot hold
-    /// a pinned or hashed key. To detect such a change too, `mapped` holds the whole `RunSpec` of the last map. The
-    /// caller owns it because `Evidence` was released with only public fields, so a new field would break other crates.
+    /// `last_mapped_run` is the map's cache key: the map is computed again if `spec` differs from it. The caller keeps
+    /// it between calls, because adding a field to this public struct would break other crates.
     pub(crate) fn show(
         &mut self,
         spec: &RunSpec,
-        mapped: &mut Option<RunSpec>,
+        last_mapped_run: &mut Option<RunSpec>,
         appearance: Appearance,
         spawner: &Spawner,
     ) {
         if self.tab != Tab::Map {
-            // The field is public, and can name a removed tab.
+            // Another crate may have set `tab` to a deprecated tab. Search is shown in its place.
             self.turn_to(Tab::Search);
             return self.search.open_spec(&without_fault(spec), spawner);
         }
-        if mapped.as_ref() != Some(spec) {
-            *mapped = Some(spec.clone());
+
+        // The map itself compares only the `Scenario` inside the spec, so it would miss a change to a pinned key.
+        if last_mapped_run.as_ref() != Some(spec) {
+            *last_mapped_run = Some(spec.clone());
             self.heat.task.renew();
         }
         self.heat.open_spec(spec, self.size.unwrap_or(USUAL_SIZE), appearance, spawner);
@@ -82,7 +83,7 @@ impl Evidence {
         }
     }
 
-    /// The same run, simulated. `None` if it exceeds the event limit.
+    /// Simulates the selected run. `None` if it exceeds the event limit.
     pub(crate) fn selected_trace(&self, current: &RunSpec) -> Option<Trace> {
         self.selected_run(current)?.simulate().ok()
     }
@@ -113,7 +114,7 @@ impl Evidence {
         self.tasks()[open].leave();
     }
 
-    /// Every tab's task in tab order, then the risk lane's.
+    /// Every tab's task in tab order, then the task of the deprecated `risk` view.
     pub fn tasks(&mut self) -> [&mut dyn AnyTask; 5] {
         let Self { search, heat, policy, chance, risk, .. } = self;
         [&mut search.task, &mut heat.task, &mut policy.task, &mut chance.task, &mut risk.task]

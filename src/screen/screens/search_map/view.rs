@@ -33,20 +33,24 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
         names::of_strategy(&scenario.strategy),
         wording::service(&scenario.contract)
     );
-    let body = chrome::page(frame, area, input, &title, &state.task().says());
-    let [tabs, tab] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(body);
-    draw_tabs(frame, tabs, input, state.tab);
-    let rest = if state.tab == Tab::Map {
+    let progress = state.task().says();
+    let body = chrome::page(frame, area, input, &title, &progress);
+
+    let [tab_bar, tab] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(body);
+    draw_tabs(frame, tab_bar, input, state.tab);
+    let unused = if state.tab == Tab::Map {
         heat::draw(frame, tab, state, input)
     } else {
         search::draw(frame, tab, &state.search, input)
     };
-    if rest.height > preview::FINISHED_MIN.height
-        && rest.width >= preview::FINISHED_MIN.width
+
+    // If the tab leaves enough space, the selected run is previewed there.
+    if unused.height > preview::FINISHED_MIN.height
+        && unused.width >= preview::FINISHED_MIN.width
         && let Some(run) = state.selected_trace(input.spec())
     {
-        chrome::rule(frame, Rect { height: 1, ..rest }, appearance, &[(0, "Enter opens this run")], Glyph::TeeDown);
-        preview::draw(frame, skip_rows(rest, 1), appearance, &run);
+        chrome::rule(frame, Rect { height: 1, ..unused }, appearance, &[(0, "Enter opens this run")], Glyph::TeeDown);
+        preview::draw(frame, skip_rows(unused, 1), appearance, &run);
     }
 }
 
@@ -66,8 +70,8 @@ fn draw_tabs(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, open: Tab)
 
     let mut line = words.line();
     // Map cannot say "In each run": if the circumstance is a longer timeout, an axis may vary that very timeout.
-    let start = if open == Tab::Map { "In the open run," } else { "In each run," };
+    let lead_in = if open == Tab::Map { "In the open run," } else { "In each run," };
     let columns = usize::from(row.width).saturating_sub(line.width() + 1);
-    line.extend(circumstances::line(input, start, columns).into_iter().flatten());
+    line.extend(circumstances::line(input, lead_in, columns).into_iter().flatten());
     write(frame, Rect { x: row.x + 1, width: row.width.saturating_sub(1), ..row }, &line);
 }

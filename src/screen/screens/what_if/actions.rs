@@ -49,6 +49,7 @@ fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> Reply {
     let trace = grid.open();
     if action == Action::Open {
         let Some(chosen) = faults.chosen() else { return Reply::Handled };
+        // The option that changes nothing has no run of its own.
         return Reply::Open(chosen.run.as_ref().unwrap_or(trace).spec().clone());
     }
     if !faults.move_selection(trace, action) {
@@ -58,34 +59,37 @@ fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> Reply {
     Reply::RunsChanged
 }
 
-/// Goes from the list through every message, and then back to the list.
+/// Tab goes from the list through every message, and then back to the list. It starts at the most relevant message and
+/// wraps around. With three messages, that may be: list, 2, 3, 1, list. Shift-Tab takes the same tour backwards.
 fn switch_message(
     list: &mut QuestionList,
-    open: &mut Option<WhatIf>,
+    open_faults: &mut Option<WhatIf>,
     way: StepDirection,
     grid: &Grid,
     asked_at: Time,
 ) -> Reply {
     let trace = grid.open();
-    let is_from_list = open.is_none();
-    if is_from_list {
-        *open = WhatIf::new(trace, asked_at);
-    }
-    let Some(faults) = open else {
-        return Reply::Message(StatusMessage::News("This run has no messages.".to_owned()));
+    let Some(faults) = open_faults else {
+        // The list is on screen, so the tour starts.
+        let Some(mut faults) = WhatIf::new(trace, asked_at) else {
+            return Reply::Message(StatusMessage::News("This run has no messages.".to_owned()));
+        };
+        list.first_message = faults.message;
+        if way == StepDirection::Back {
+            faults.move_selection(trace, Action::Tab(way));
+            faults.show(trace);
+        }
+        *open_faults = Some(faults);
+        return Reply::RunsChanged;
     };
 
-    let returns_to_list = match way {
+    let is_tour_over = match way {
         StepDirection::Forward => wrapping_step(faults.message, faults.messages.len(), way) == list.first_message,
         StepDirection::Back => faults.message == list.first_message,
     };
-    if is_from_list {
-        list.first_message = faults.message;
-    } else if returns_to_list {
-        *open = None;
-        return Reply::RunsChanged;
-    }
-    if !is_from_list || way == StepDirection::Back {
+    if is_tour_over {
+        *open_faults = None;
+    } else {
         faults.move_selection(trace, Action::Tab(way));
         faults.show(trace);
     }

@@ -37,7 +37,7 @@ pub(crate) struct Variation {
 }
 
 impl QuestionList {
-    /// Counts the outcome of every question, and selects the first. Only the selected run is kept as a trace.
+    /// Simulates every question, and selects the first. Only the selected run is kept as a trace.
     pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
         let answers = Question::ALL.par_iter().map(|question| Variation::of(grid, *question, rewording)).collect();
         let runs = Runs::new(Vec::new(), 0);
@@ -62,8 +62,9 @@ impl QuestionList {
     pub(crate) fn select(&mut self, grid: &Grid, index: usize) {
         self.selected = index;
         let original = grid.open();
-        let shown = self.variation().and_then(|variation| with_task_of(variation, original));
-        let mut rows = vec![Row::of("original", "the original run", shown.as_ref().unwrap_or(original))];
+        let adjusted = self.variation().and_then(|variation| original_with_same_task(variation, original));
+        let mut rows = vec![Row::of("original", "the original run", adjusted.as_ref().unwrap_or(original))];
+
         self.reason = match &self.answers[index] {
             Ok(variation) => {
                 let changed = Arc::new(variation.spec.simulate().expect("the same run was counted"));
@@ -75,21 +76,26 @@ impl QuestionList {
             }
             Err(obstacle) => reason::of_obstacle(*obstacle),
         };
-        let last = rows.len() - 1;
-        self.runs = Runs::new(rows, last);
+
+        let selected_row = rows.len() - 1;
+        self.runs = Runs::new(rows, selected_row);
     }
 }
 
-/// The original run with the changed run's task, if the tasks differ and the outcome stays the same. To ask "What if
-/// the model rewords its retry?", a task without a text argument first gets one, and that alone changes its key. Both
-/// runs must start with that key, or the rewording would seem to have changed it.
-fn with_task_of(variation: &Variation, original: &Trace) -> Option<Arc<Trace>> {
+/// The original run, simulated again with the variation's task, so that the two runs on screen start alike.
+///
+/// For example, "What if the model rewords its retry?" adds a text argument to a task that has none. That alone changes
+/// the first request's key, and the audience would blame the rewording for the difference.
+///
+/// Returns `None` if the tasks are the same already, or if the new task would change the original's outcome.
+fn original_with_same_task(variation: &Variation, original: &Trace) -> Option<Arc<Trace>> {
     let task = &variation.spec.settings().task;
     if *task == original.scenario().task {
         return None;
     }
     let run = original.spec().with(|parts| parts.plain.task = task.clone()).simulate().ok()?;
-    (run.kinds() == original.kinds()).then(|| Arc::new(run))
+    let has_same_outcomes = run.kinds() == original.kinds();
+    has_same_outcomes.then(|| Arc::new(run))
 }
 
 impl Variation {
@@ -97,8 +103,8 @@ impl Variation {
         let change = question.change(grid.open(), &grid.circumstances(), rewording)?;
         let spec = grid.run_after(&change);
         let (tally, kind) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;
-        // A caveat is a problem that a right count hides, such as a request still in flight. Finding one takes a full
-        // trace, so skip that for a run that is wrong anyway.
+        // A caveat is a problem that the count does not show, such as a request still in flight. Finding one takes a
+        // full trace, so skip that for a run that is wrong anyway.
         let caveat = if kind.is_honest() { spec.simulate().ok().as_ref().and_then(caveat::of_run) } else { None };
         let ending = Ending::new(spec.settings(), &tally, kind, caveat);
         Ok(Self { change, spec, ending })

@@ -39,38 +39,38 @@ pub(crate) fn draw(
     }
 }
 
-/// Draws the original run and the changed one beside or below a list of this width, and returns the area of the list.
-/// If only one run fits, it is the changed one. Beside the list, a run fits only if all its ledger entries are visible.
-fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
-    let [list, picture] = geometry::split(area, list_columns + 1);
-    let is_stacked = narrow::capacity(picture.width) == 0 && area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
-    let [list, picture] = if is_stacked {
-        Layout::vertical([Constraint::Fill(1), Constraint::Length(PICTURE_ROWS)]).areas(area)
-    } else {
-        [list, picture]
-    };
-
-    let hidden = scenes.len().saturating_sub(narrow::capacity(picture.width).into());
-    let titled = scenes.into_iter().zip(TITLES).skip(hidden);
-    let runs: Vec<_> = titled
-        .map(|(scene, title)| narrow::Run { titles: vec![title.to_owned()], is_selected: false, scene })
-        .collect();
-
-    // On a phone, draw the runs even if they must scroll. Hiding them would resize the list between two taps.
-    if is_stacked {
-        narrow::draw(frame, picture, &runs);
+/// Draws the original run and the changed run (the `scenes`), and returns the area that is left for the list.
+///
+/// The runs are to the right of the list, or below it on a phone. If only one run fits, it is the changed run.
+fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
+    let [list_and_divider, beside_list] = geometry::split(area, list_columns + 1);
+    let fits_beside = narrow::capacity(beside_list.width) > 0;
+    let fits_below = area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
+    if !fits_beside && fits_below {
+        // On a phone, draw the runs even if they must scroll. Hiding them would resize the list between two taps.
+        let [list, below_list] = Layout::vertical([Constraint::Fill(1), Constraint::Length(PICTURE_ROWS)]).areas(area);
+        narrow::draw(frame, below_list, &runs_within(below_list.width, scenes));
         return list;
     }
 
-    let mut choices = (0..runs.len()).map(|first| &runs[first..]);
-    let Some(runs @ [first, ..]) = choices.find(|runs| narrow::shows_every_effect(picture.height, runs)) else {
-        return area;
-    };
-    narrow::draw(frame, picture, runs);
+    // Beside the list, every ledger entry must be visible. Otherwise drop the original run, and then the changed run.
+    let mut runs = runs_within(beside_list.width, scenes);
+    while !runs.is_empty() && !narrow::shows_every_effect(beside_list.height, &runs) {
+        runs.remove(0);
+    }
+    let Some(first_run) = runs.first() else { return area };
+    narrow::draw(frame, beside_list, &runs);
 
-    // Without a line, the times of the axis would read as those of the list.
-    let [list, divider] = geometry::split(list, list_columns);
-    let appearance = first.scene.appearance;
+    // Without a divider, the labels of the runs' time axis would seem to belong to the list.
+    let [list, divider] = geometry::split(list_and_divider, list_columns);
+    let appearance = first_run.scene.appearance;
     fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
     list
+}
+
+/// Gives the runs their titles, and drops runs from the front until the others fit side by side.
+fn runs_within(columns: u16, scenes: Vec<Scene<'_>>) -> Vec<narrow::Run<'_>> {
+    let dropped = scenes.len().saturating_sub(narrow::capacity(columns).into());
+    let titled = scenes.into_iter().zip(TITLES).skip(dropped);
+    titled.map(|(scene, title)| narrow::Run { titles: vec![title.to_owned()], is_selected: false, scene }).collect()
 }

@@ -1,4 +1,6 @@
-//! Actions on the Why screen.
+//! Actions on the Why screen, which lists the causes (`links`) of an outcome, and its fix.
+//!
+//! Up and down select a cause. If the run has several duplicates, left and right choose the one to explain.
 
 use retryscope_core::trace::Trace;
 
@@ -27,8 +29,12 @@ pub(crate) fn choices(why: &Why, action: Action) -> usize {
     }
 }
 
-/// The reason if Enter has no fix to play. `why.said` is the text of the fix, and `why.wrong` names the failure.
-pub(crate) fn reason_for_no_fix(why: &Why) -> Option<&'static str> {
-    let reason = if why.wrong.is_none() { "There is nothing to fix." } else { "No fix is known for this run." };
-    why.said.is_none().then_some(reason)
+/// The message to show if Enter has no fix to play.
+pub(crate) const fn reason_for_no_fix(why: &Why) -> Option<&'static str> {
+    let Why { said: fix, wrong: failure, .. } = why;
+    match (fix, failure) {
+        (Some(_), _) => None,
+        (None, Some(_)) => Some("No fix is known for this run."),
+        (None, None) => Some("There is nothing to fix."),
+    }
 }

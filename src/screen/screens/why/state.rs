@@ -1,5 +1,8 @@
 //! The state of the Why screen: the causes of a duplicate or of another outcome, and the fix.
 //!
+//! For example, a duplicate may have three causes: a request was slow, a lookup missed it, and the retry had no key.
+//! Each cause is a [`Link`] of that chain.
+//!
 //! A charge's `nth` counts the charges of its operation from 1, so `nth > 1` is a duplicate.
 
 use retryscope_core::advise::prevent::Prevention;
@@ -49,14 +52,15 @@ impl Why {
             charge: 0,
             links: Vec::new(),
             link: 0,
-            wrong: failure(trace, &world),
+            wrong: failure_name(trace, &world),
             advice: None,
             said: None,
         };
-        why.choose(trace, last_duplicate.unwrap_or(world.ledger.len().saturating_sub(1)));
+        why.explain_charge(trace, last_duplicate.unwrap_or(world.ledger.len().saturating_sub(1)));
         why
     }
 
+    /// The selected cause.
     pub fn chosen(&self) -> Option<&Link> {
         self.links.get(self.link)
     }
@@ -74,7 +78,7 @@ impl Why {
     pub fn turn(&mut self, trace: &Trace, way: StepDirection) {
         let duplicates: Vec<usize> = self.duplicates().map(|charge| charge.id.index()).collect();
         if let Some(position) = duplicates.iter().position(|index| *index == self.charge) {
-            self.choose(trace, duplicates[wrapping_step(position, duplicates.len(), way)]);
+            self.explain_charge(trace, duplicates[wrapping_step(position, duplicates.len(), way)]);
         }
     }
 
@@ -95,7 +99,10 @@ impl Why {
     /// `world` is the run at `opened_at`.
     pub(crate) fn explanation(&self, trace: &Trace, world: &Snapshot<'_>) -> Explanation {
         let history = History { trace, world };
-        self.duplicate().map_or_else(|| history.explain(), |duplicate| history.explain_duplicate(duplicate))
+        match self.duplicate() {
+            Some(duplicate) => history.explain_duplicate(duplicate),
+            None => history.explain(),
+        }
     }
 
     /// The same run with the fix applied, if anything is wrong.
@@ -105,17 +112,21 @@ impl Why {
 
     fn fix(&self, trace: &Trace) -> Option<fix::Fix> {
         let world = Snapshot::at(trace, self.opened_at);
-        if self.wrong.is_none() && !(world.ended && fails_over_key(trace)) {
+        // A truthful "failed" is not wrong. It still has a fix if the service refused a missing or unwanted key.
+        let needs_fix = self.wrong.is_some() || (world.ended && fails_over_key(trace));
+        if !needs_fix {
             return None;
         }
         fix::find(History { trace, world: &world }, self.duplicate())
     }
 
-    fn choose(&mut self, trace: &Trace, charge: usize) {
+    /// Finds the causes and the fix for the charge at this index, and leaves no cause selected.
+    fn explain_charge(&mut self, trace: &Trace, charge: usize) {
         self.charge = charge;
         let causes = self.explanation(trace, &Snapshot::at(trace, self.opened_at)).causes;
         let links = causes.into_iter().zip(1..).map(|(cause, number)| Link {
             at: cause.at,
+            // `place` is the part of the stage that shows the cause, such as a message's arrow.
             kind: match cause.place {
                 Place::Arrow(_) | Place::Service(_) => LinkKind::Fault,
                 Place::Agent(_) | Place::Step(_) | Place::Sender(_) => LinkKind::Decision,
@@ -131,7 +142,7 @@ impl Why {
 }
 
 /// The name of a duplicate so far, or of a false report at the end.
-fn failure(trace: &Trace, world: &Snapshot<'_>) -> Option<&'static str> {
+fn failure_name(trace: &Trace, world: &Snapshot<'_>) -> Option<&'static str> {
     let outcome = trace.worst();
     if world.is_duplicate() {
         Some("duplicate")

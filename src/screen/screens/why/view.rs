@@ -42,6 +42,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     let title = format!("Why  {name}");
     let status = titles::contract_label(input, area.width).unwrap_or_default();
     let body = geometry::content(chrome::page(frame, area, input, &title, &status));
+
     let world = Snapshot::at(trace, why.opened_at);
     let explanation = why.explanation(trace, &world);
     let scene = Scene {
@@ -49,17 +50,20 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
         motion: why.opened_at,
         future: false,
         causes: &explanation.causes,
+        // A long run scrolls to the selected cause.
         centre: why.chosen().map(|cause| cause.at),
         ..Scene::of(input, trace)
     };
+
     let circumstances = circumstances::line(input, "In this run,", columns_in(body));
-    let premises = circumstances.into_iter().chain(plays_on(input, why, columns_in(body))).collect();
-    let mut text = text(&scene, why, &explanation, premises, columns_in(body));
+    let notices = circumstances.into_iter().chain(unseen_charge_notice(input, why, columns_in(body))).collect();
+    let mut text = text(&scene, why, &explanation, notices, columns_in(body));
     // If the model rewords its call, the stage needs one more row to quote it.
-    let picture_rows = PICTURE_ROWS + u16::from(input.grid.has_rewording());
+    let picture_rows = if input.grid.has_rewording() { PICTURE_ROWS + 1 } else { PICTURE_ROWS };
     text.fit(body.height.saturating_sub(picture_rows));
     input.announce_lines(Topic::Result, text.lines());
     paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
+
     let picture = skip_rows(body, text.rows().into());
     if picture.height >= PICTURE_ROWS_MIN {
         preview::draw_current(frame, picture, &scene);
@@ -68,56 +72,78 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
 
 /// A notice for a user who opened Why in mid-run. If the clock is at 00:40 and a charge follows at 01:30, the
 /// explanation includes a charge that they have not seen yet.
-fn plays_on(input: &ViewInput<'_>, why: &Why, columns: usize) -> Option<Line<'static>> {
+fn unseen_charge_notice(input: &ViewInput<'_>, why: &Why, columns: usize) -> Option<Line<'static>> {
     let at = input.clock.at;
-    let is_ahead = at > Time::ZERO && why.charges.last().is_some_and(|effect| effect.at > at);
+    let has_unseen_charge = at > Time::ZERO && why.charges.last().is_some_and(|effect| effect.at > at);
     let sentence = format!(" Here the run plays on from {at} to its end.");
-    is_ahead.then(|| LineBuilder::new(input.appearance).cut(StyleRole::Late, &sentence, columns).line())
+    has_unseen_charge.then(|| LineBuilder::new(input.appearance).cut(StyleRole::Late, &sentence, columns).line())
 }
 
 fn text(
     scene: &Scene<'_>,
     why: &Why,
     explanation: &Explanation,
-    premises: Vec<Line<'static>>,
+    notices: Vec<Line<'static>>,
     columns: usize,
 ) -> TextBlock {
     let appearance = scene.appearance;
+    let Why { link: selected_cause, said: fix, .. } = why;
     let mut text = TextBlock::default();
     text.add_space();
-    text.add(Priority::Required, premises);
-    let headline = if explanation.causes.is_empty() { explanation.headline.clone() } else { question(scene, why) };
-    text.add(Priority::Required, headline::lines(appearance, &headline, columns));
-    text.add_space();
-    if explanation.causes.is_empty() && scene.caveat().is_some() {
-        text.add(Priority::Required, indented(appearance, &explanation.detail, columns));
+    text.add(Priority::Required, notices);
+
+    if explanation.causes.is_empty() {
+        text.add(Priority::Required, headline::lines(appearance, &explanation.headline, columns));
+        text.add_space();
+        // A caveat is a problem that the number of charges does not show, such as a request that is still in flight.
+        if scene.caveat().is_some() {
+            text.add(Priority::Required, indented(appearance, &explanation.detail, columns));
+        }
+    } else {
+        text.add(Priority::Required, headline::lines(appearance, &question(scene, why), columns));
+        text.add_space();
+        add_causes(&mut text, appearance, explanation, *selected_cause, columns);
     }
+
+    if let Some(fix) = fix {
+        add_fix(&mut text, appearance, fix, columns);
+    }
+    text.add_space();
+    text
+}
+
+fn add_causes(
+    text: &mut TextBlock,
+    appearance: Appearance,
+    explanation: &Explanation,
+    selected: usize,
+    columns: usize,
+) {
     for (index, cause) in explanation.causes.iter().enumerate() {
-        let is_selected = index == why.link;
         let number =
             LineBuilder::new(appearance).styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::Late));
-        let (head, role) = if is_selected {
+        let (label, role) = if index == selected {
             (number.glyph(StyleRole::Key, Glyph::Chosen), StyleRole::Title)
         } else {
             (number, StyleRole::Text)
         };
-        text.add(Priority::Required, lines::beside(head, INDENT, role, &cause.sentence, columns));
+        text.add(Priority::Required, lines::beside(label, INDENT, role, &cause.sentence, columns));
     }
-    // `said` is the fix in three lines: the changes that this run needs, the rest of the recipe, and its condition.
-    if let [action, further, limit] = why.said.iter().flat_map(|fix| fix.split('\n')).collect::<Vec<_>>()[..] {
-        text.add(Priority::Low, [Line::default()]);
-        let head = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");
-        text.add(Priority::Required, lines::beside(head, INDENT, StyleRole::Title, action, columns));
-        if !further.is_empty() {
-            text.add(Priority::Required, indented(appearance, further, columns));
-        }
-        text.add(
-            Priority::High,
-            indented(appearance, &format!("{limit} For code, run `{}`.", recipe::COMMAND), columns),
-        );
+}
+
+/// `fix` has three lines: the changes that this run needs, the rest of the recipe, and the condition of the fix.
+fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &str, columns: usize) {
+    let parts: Vec<&str> = fix.split('\n').collect();
+    let [changes, rest_of_recipe, condition] = parts[..] else { return };
+
+    text.add(Priority::Low, [Line::default()]);
+    let label = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");
+    text.add(Priority::Required, lines::beside(label, INDENT, StyleRole::Title, changes, columns));
+    if !rest_of_recipe.is_empty() {
+        text.add(Priority::Required, indented(appearance, rest_of_recipe, columns));
     }
-    text.add_space();
-    text
+    let closing = format!("{condition} For code, run `{}`.", recipe::COMMAND);
+    text.add(Priority::High, indented(appearance, &closing, columns));
 }
 
 fn indented(appearance: Appearance, text: &str, columns: usize) -> Vec<Line<'static>> {

@@ -1,4 +1,11 @@
-//! The rows (the *band*) above the stage: a caption or a lesson page's text, with any code beside it or below it.
+//! The rows (the *band*) above the stage: a caption or a lesson page's text, and a code listing if one is asked for.
+//!
+//! ```text
+//!  Code beside the text          Code below the text
+//!  headline     code             headline
+//!  sentences    code             sentences
+//!               code             code
+//! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
@@ -19,86 +26,122 @@ use crate::widgets::text_block::TextBlock;
 /// The columns that the text keeps if code stands beside it.
 const TEXT_COLUMNS_MIN: u16 = 62;
 const CODE_COLUMNS_USUAL: u16 = 78;
+/// The blank columns on each side of the text, and between that margin and the code.
+const TEXT_MARGIN: u16 = 1;
+const CODE_GAP: u16 = 1;
 
-pub(super) struct Text {
+pub(super) struct TextBand {
     block: TextBlock,
-    columns: usize,
-    code: Option<CodeView>,
-    code_size: Size,
-    is_code_beside: bool,
-    /// The line about voting, which stands above the headline.
-    voting: Option<Line<'static>>,
-    /// Whether that line gets a row even in a small window, because an audience votes and not a single user.
-    is_voting_required: bool,
+    text_columns: usize,
+    listing: Option<Listing>,
+    /// On a page with a question, the line above the headline that says how to vote.
+    voting_line: Option<Line<'static>>,
+    /// If an audience votes, and not a single user, the voting line gets a row even in a small window.
+    is_voting_line_required: bool,
 }
 
-impl Text {
+struct Listing {
+    code: CodeView,
+    size: Size,
+    placement: Placement,
+}
+
+#[derive(Clone, Copy)]
+enum Placement {
+    BesideText,
+    BelowText,
+}
+
+impl TextBand {
     /// `usual_rows` is the height of the band if the text does not exceed it.
     pub(super) fn new(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>, usual_rows: u16) -> Self {
-        let is_page = input.view.is_lesson_page();
-        let code = code_to_show(screen, input, scene);
-        // Outside a lesson, code is generated from the settings. It gets a minimum width, so that the text beside it
-        // stays in place when the strategy changes.
-        let is_generated = !is_page;
-        let code_size = code.as_ref().map_or(Size::ZERO, |code| code::size(code, is_generated));
+        let band_columns = content(screen).width;
+        let listing = code_to_show(screen, input, scene).map(|code| Listing::new(code, input, band_columns));
 
-        // A page's short listing goes below the text, even if it would fit beside it.
-        let short_rows_max = if is_page { FOLDED_LINES_MAX } else { 0 };
-        let is_short = usize::from(code_size.height) <= short_rows_max;
-        let is_code_beside = !is_short && TEXT_COLUMNS_MIN + code_size.width <= content(screen).width;
-        let beside = if is_code_beside { code_size.width + 1 } else { 0 };
-        let columns = content(screen).width.saturating_sub(beside + 2).into();
+        let beside_text = match listing {
+            Some(Listing { placement: Placement::BesideText, size, .. }) => {
+                Size::new(size.width + CODE_GAP, size.height)
+            }
+            _ => Size::ZERO,
+        };
+        let columns = band_columns.saturating_sub(beside_text.width + 2 * TEXT_MARGIN).into();
+        let rows = usual_rows.max(beside_text.height);
+        let block = narration::text(input, scene, narration::Space { columns, rows, screen });
 
-        let rows = if is_code_beside { usual_rows.max(code_size.height) } else { usual_rows };
-        let block = narration::text(input, scene, narration::Room { columns, rows, screen });
-
-        let voting = if input.page.open_lesson().is_some() { page::voting_line(input.page, columns) } else { None };
+        let voting_line =
+            if input.page.open_lesson().is_some() { page::voting_line(input.page, columns) } else { None };
         let has_audience = input.page.lesson.room;
-        let is_voting_required = voting.is_some() && has_audience;
-        Self { block, columns, code, code_size, is_code_beside, voting, is_voting_required }
+        let is_voting_line_required = voting_line.is_some() && has_audience;
+        Self { block, text_columns: columns, listing, voting_line, is_voting_line_required }
     }
 
-    /// Adds the text's minimum heights to those of the other bands. They are for the text that a page shows after its
-    /// run has played, so that the stage does not move then.
-    pub(super) fn added_to(&self, others: Minimums) -> Minimums {
+    /// Adds this band's minimum heights to those of the other bands. A lesson page reserves the rows of its final text
+    /// from the start, so that the stage does not move when that text appears.
+    pub(super) fn reserve_rows(&self, others: Minimums) -> Minimums {
         let text = capped_u16(self.block.required_rows());
-        let code = self.code_size.height;
-        let text_with_code = if self.is_code_beside { text.max(code) } else { text + code };
-        Minimums { text, text_with_code, above_text: others.above_text.max(self.is_voting_required.into()), ..others }
+        let text_with_code = match self.listing {
+            Some(Listing { placement: Placement::BesideText, size, .. }) => text.max(size.height),
+            Some(Listing { placement: Placement::BelowText, size, .. }) => text + size.height,
+            None => text,
+        };
+        let voting_rows = u16::from(self.is_voting_line_required);
+        Minimums { text, text_with_code, above_text: others.above_text.max(voting_rows), ..others }
     }
 
     pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &Bands, input: &RunInput<'_>, scene: &Scene<'_>) {
-        let band = bands.area(Band::Text);
-        // While a page's run plays, a stand-in text is shown. The page's own words and code appear at the end.
-        if let Some(interim) = page::interim_text(self.block.is_tall, input.page, scene, self.columns) {
+        // While a page's run plays, an interim text is shown. The page's final text and code appear at the end.
+        if let Some(interim) = page::interim_text(self.block.is_tall, input.page, scene, self.text_columns) {
             self.block = interim;
-            self.code = None;
-            self.voting = None;
+            self.listing = None;
+            self.voting_line = None;
         }
 
-        let code_rows = if self.code.is_some() && !self.is_code_beside { self.code_size.height } else { 0 };
-        // A blank row above the stage matters more than one below the headline.
-        let gap = u16::from(bands.area(Band::BelowText).is_empty() && code_rows == 0);
-        self.block.fit(band.height.saturating_sub(code_rows + gap));
-        let [text_area, beside] = split(band, capped_u16(self.columns) + 2);
-        let text_area = text_area.inner(Margin::new(1, 0));
+        let band = bands.area(Band::Text);
+        let code_rows_below = match self.listing {
+            Some(Listing { placement: Placement::BelowText, size, .. }) => size.height,
+            _ => 0,
+        };
+        // If nothing else separates the text from the stage, the text's optional parts leave the last row blank.
+        let blank_rows = u16::from(bands.area(Band::BelowText).is_empty() && code_rows_below == 0);
+        self.block.fit(band.height.saturating_sub(code_rows_below + blank_rows));
+
+        let [text_area, beside_text] = split(band, capped_u16(self.text_columns) + 2 * TEXT_MARGIN);
+        let text_area = text_area.inner(Margin::new(TEXT_MARGIN, 0));
         write_all(frame, text_area, self.block.lines());
         input.view.add_buttons(text_area, &self.block);
-        input.view.announce_lines(Topic::Prompt, self.block.lines().chain(&self.voting));
-        paragraph(frame, bands.area(Band::AboveText), self.voting.as_slice());
+        input.view.announce_lines(Topic::Prompt, self.block.lines().chain(&self.voting_line));
+        paragraph(frame, bands.area(Band::AboveText), self.voting_line.as_slice());
 
-        if let Some(code) = &self.code {
-            let area = if self.is_code_beside { beside } else { skip_rows(text_area, self.block.rows().into()) };
-            // `code::draw` shows the listing's title only if it gets a row more than the code needs. Without that row,
-            // it may put a count of hidden lines at the right edge, so limit the width to keep that near the code.
-            let height = area.height.min(self.code_size.height + 1);
-            let width = area.width.min(self.code_size.width.max(CODE_COLUMNS_USUAL));
+        if let Some(Listing { code, size, placement }) = &self.listing {
+            let area = match placement {
+                Placement::BesideText => beside_text,
+                Placement::BelowText => skip_rows(text_area, self.block.rows().into()),
+            };
+            // The extra row is for the listing's title.
+            let height = area.height.min(size.height + 1);
+            // A listing that is cut off counts its hidden lines at its right edge. Keep that edge near the code.
+            let width = area.width.min(size.width.max(CODE_COLUMNS_USUAL));
             code::draw(frame, Rect { height, width, ..area }, scene.appearance, code);
         }
     }
 }
 
-/// The code listing, if one is asked for. In a lesson page's short listing, long lines are folded to fit the window.
+impl Listing {
+    /// Places the code beside the text if it fits there. A lesson page's short snippet always goes below the text.
+    fn new(code: CodeView, input: &RunInput<'_>, band_columns: u16) -> Self {
+        // Outside a lesson, code is generated from the settings. It gets a minimum width, so that the text beside it
+        // stays in place when the strategy changes.
+        let is_generated = !input.view.is_lesson_page();
+        let size = code::size(&code, is_generated);
+
+        let is_snippet = input.view.is_lesson_page() && usize::from(size.height) <= FOLDED_LINES_MAX;
+        let fits_beside = size.height > 0 && TEXT_COLUMNS_MIN + size.width <= band_columns;
+        let placement = if fits_beside && !is_snippet { Placement::BesideText } else { Placement::BelowText };
+        Self { code, size, placement }
+    }
+}
+
+/// The code listing, if one is asked for. In a lesson page's short snippet, long lines are folded to fit the window.
 fn code_to_show(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>) -> Option<CodeView> {
     if !input.page.shows_code || input.page.is_playing_answer {
         return None;

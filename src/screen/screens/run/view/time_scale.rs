@@ -10,45 +10,55 @@ use crate::runs::clock::ROUND;
 use crate::runs::grid::Cell;
 use crate::stage::scene::Scene;
 
-/// The most strategies that share a scale, and how many times longer than this run another may be.
-const SHARED_MAX: usize = 6;
-const STRETCH_MAX: u64 = 3;
-const LIVE_MIN_MS: u64 = 5_000;
+/// The most strategies that share a time scale.
+const SHARING_STRATEGIES_MAX: usize = 6;
+/// Another run shares the scale only if it lasts at most this many times as long as the current run.
+const LENGTH_RATIO_MAX: u64 = 3;
+const LIVE_BAR_MIN_MS: u64 = 5_000;
 
-pub(super) fn end(input: &RunInput<'_>, scene: &Scene<'_>) -> Time {
+/// Usually the end of the longest run on the same scale. `scene.until` is the end of the current run.
+pub(super) fn progress_bar_end(input: &RunInput<'_>, scene: &Scene<'_>) -> Time {
     if input.view.is_lesson_page() {
-        of_page(input.page.page_time(), scene)
+        end_on_lesson_page(input.page.page_time(), scene)
     } else if input.live.is_some() && !scene.trace.has_ended() {
         // A live run keeps getting longer. Round its end up, so that the bar's marks do not move in every frame.
-        let least = scene.until.as_ms().max(LIVE_MIN_MS);
-        ROUND.into_iter().find(|round| *round >= least).map_or(scene.until, Time::from_ms)
+        let needed_ms = scene.until.as_ms().max(LIVE_BAR_MIN_MS);
+        ROUND.into_iter().find(|round_ms| *round_ms >= needed_ms).map_or(scene.until, Time::from_ms)
     } else {
         scene.same_scale_runs.iter().map(|run| run.end()).fold(scene.until, Time::max)
     }
 }
 
-/// The end of the bar on a lesson page, which plays its run up to `moment`. If an attempt is waiting then, the bar
-/// extends to its timeout. The length of the whole run would give away what follows.
-fn of_page(moment: Time, scene: &Scene<'_>) -> Time {
-    let attempt = Snapshot::at(scene.trace, moment).attempts().next_back();
-    let end = match attempt {
-        Some(attempt) if attempt.ended.is_none() && !scene.staging.hide.contains(&Pane::Agent) => {
-            attempt.times_out_at.unwrap_or(moment)
+/// A lesson page plays its run only up to `page_end`. The bar ends there too, because the length of the whole run would
+/// give away what follows.
+fn end_on_lesson_page(page_end: Time, scene: &Scene<'_>) -> Time {
+    let hidden_panes = &scene.staging.hide;
+
+    // If the page ends at 00:02 with the agent visibly waiting, the bar extends to the timeout at 00:30.
+    let latest_attempt = Snapshot::at(scene.trace, page_end).attempts().next_back();
+    let planned_end = match latest_attempt {
+        Some(attempt) if attempt.ended.is_none() && !hidden_panes.contains(&Pane::Agent) => {
+            attempt.times_out_at.unwrap_or(page_end)
         }
-        _ => moment,
+        _ => page_end,
     };
-    // A speaker can step beyond the end of a page.
-    if scene.world.at > end && scene.staging.hide.is_empty() { scene.until } else { end.max(scene.world.at) }
+    let now = scene.world.at;
+    if now <= planned_end {
+        return planned_end;
+    }
+
+    // The speaker has stepped beyond the page. Reveal the run's length, unless the page hides a part of the run.
+    if hidden_panes.is_empty() { scene.until } else { now }
 }
 
-/// The runs of the other strategies under the chosen fault. With one scale, choosing one of them changes only what
-/// differs.
+/// The runs of the other strategies under the chosen fault. They share a time scale with the current run, so that
+/// switching the strategy moves only the events that differ.
 pub(super) fn same_scale_runs<'a>(input: &RunInput<'a>) -> Vec<&'a Trace> {
     let grid = input.view.grid;
-    if input.view.is_lesson_page() || input.view.is_observed() || grid.strategies.len() > SHARED_MAX {
+    if input.view.is_lesson_page() || input.view.is_observed() || grid.strategies.len() > SHARING_STRATEGIES_MAX {
         return Vec::new();
     }
     let others = (0..grid.strategies.len()).filter(|strategy| *strategy != grid.chosen.strategy);
     let runs = others.filter_map(|strategy| grid.run(Cell { strategy, ..grid.chosen })).map(|run| &**run);
-    runs.filter(|run| run.end().as_ms() <= STRETCH_MAX * input.view.trace().end().as_ms()).collect()
+    runs.filter(|run| run.end().as_ms() <= LENGTH_RATIO_MAX * input.view.trace().end().as_ms()).collect()
 }

@@ -4,8 +4,9 @@
 //! the x parameter and one of the y parameter. For example, the timeout runs across and the delay of the late request
 //! runs up, so the map shows the boundary beyond which a retry causes a duplicate. The cells are simulated in the
 //! background, and the cursor selects one of them.
-
-use std::iter;
+//!
+//! A cell is *blank* (`None`) if its run has too many events, or has a *caveat*: a problem that the number of charges
+//! does not show, such as a request that is still in flight when the run ends.
 
 use ratatui::layout::{Rect, Size};
 use retryscope_core::internal::caveat;
@@ -24,22 +25,16 @@ use crate::theme::Appearance;
 /// Cells computed between cancellation checks.
 const CHUNK_CELLS: usize = 256;
 
+const COLUMNS_MIN: usize = 4;
 const COLUMNS_MAX: usize = 160;
+const ROWS_MIN: usize = 3;
 const ROWS_MAX: usize = 120;
+/// The title bar, the tab bar and the key bar.
+const ROWS_OUTSIDE_TAB: u16 = 3;
 
-/// The current run's cell, if both of its values are on the map.
-pub fn current_cell(map: &Map) -> Option<(usize, usize)> {
-    let index = |axis: &Axis| nearest(axis, axis.parameter.get(&map.base)?);
-    Some((index(&map.x)?, index(&map.y)?))
-}
-
-/// The index of the nearest axis value, unless it is more than a step away.
-fn nearest(axis: &Axis, value: u64) -> Option<usize> {
-    let step = axis.values.windows(2).map(|pair| pair[0].abs_diff(pair[1])).max().unwrap_or(1);
-    let distances = axis.values.iter().map(|candidate| candidate.abs_diff(value));
-    let (index, distance) = distances.enumerate().min_by_key(|(_, distance)| *distance)?;
-    (distance <= step).then_some(index)
-}
+/// Indices into [`HeatMap::parameters`].
+pub(crate) const X_AXIS: usize = 0;
+pub(crate) const Y_AXIS: usize = 1;
 
 #[derive(Debug)]
 pub struct HeatMap {
@@ -71,18 +66,13 @@ impl HeatMap {
         // settings into the scenario itself (`plain`), where an axis can vary them.
         let spec = spec.flattened();
         let scenario = spec.plain();
-        // The bar, the tabs and the keys have a row each.
-        let cells = MapAreas::new(Rect::new(0, 0, screen.width, screen.height.saturating_sub(3))).cells;
-        let columns = usize::from(cells.width).clamp(4, COLUMNS_MAX);
-        let rows = (usize::from(cells.height).max(3) * self.per_row(appearance)).min(ROWS_MAX);
-        let x = axis_through(scenario, PARAMETERS[self.parameters[0]], columns);
-        let mut y = axis_through(scenario, PARAMETERS[self.parameters[1]], rows);
-        // The top row has the largest value.
-        y.values.reverse();
+        let [x, y] = self.axes(scenario, screen, appearance);
 
-        let has_same_subject =
-            |map: &&Map| map.base == *scenario && (map.x.parameter, map.y.parameter) == (x.parameter, y.parameter);
-        let previous = self.task.latest.as_ref().filter(has_same_subject);
+        // The previous map matters only if it varies the same parameters of the same scenario.
+        let previous =
+            self.task.latest.as_ref().filter(|map| {
+                map.base == *scenario && map.x.parameter == x.parameter && map.y.parameter == y.parameter
+            });
         let has_same_axes = previous.is_some_and(|map| (&map.x, &map.y) == (&x, &y));
         // Even an unchanged map is computed again if, for example, the user left the tab before it was finished.
         let needs_restart = self.task.is_due();
@@ -91,25 +81,51 @@ impl HeatMap {
         }
 
         // After a resize, keep the cursor at the same values.
-        let selected_values = previous.map(|map| (map.x.values[self.cursor.0], map.y.values[self.cursor.1]));
+        let (column, row) = self.cursor;
+        let selected_values = previous.map(|map| (map.x.values[column], map.y.values[row]));
         let mut map = Map::new(scenario.clone(), x, y);
-        let selected_cell = selected_values.and_then(|(x, y)| Some((nearest(&map.x, x)?, nearest(&map.y, y)?)));
+        let selected_cell = selected_values.and_then(|(x, y)| nearest_cell(&map, x, y));
         let bottom_left = (0, map.y.values.len() - 1);
         self.cursor = selected_cell.or(current_cell(&map)).unwrap_or(bottom_left);
+
         self.task.start_with(spawner, Some(map.clone()), move |publisher| {
-            while advance(&spec, &mut map) && publisher.publish(map.clone(), map.progress()) {}
+            while compute_next_cells(&spec, &mut map) {
+                let is_still_wanted = publisher.publish(map.clone(), map.progress());
+                if !is_still_wanted {
+                    break;
+                }
+            }
             publisher.publish(map.clone(), map.progress());
         });
     }
 
-    /// The outcomes of the runs so far, if they have the same colour. Such a map shows no boundary, so it is not drawn.
+    /// The x and y axes, with as many values as the screen has room for.
+    fn axes(&self, scenario: &Scenario, screen: Size, appearance: Appearance) -> [Axis; 2] {
+        let tab = Rect::new(0, 0, screen.width, screen.height.saturating_sub(ROWS_OUTSIDE_TAB));
+        let cells = MapAreas::new(tab).cells;
+        let columns = usize::from(cells.width).clamp(COLUMNS_MIN, COLUMNS_MAX);
+        let rows = (usize::from(cells.height).max(ROWS_MIN) * self.per_row(appearance)).min(ROWS_MAX);
+
+        let x = axis_through(scenario, PARAMETERS[self.parameters[X_AXIS]], columns);
+        let mut y = axis_through(scenario, PARAMETERS[self.parameters[Y_AXIS]], rows);
+        // The top row has the largest value.
+        y.values.reverse();
+        [x, y]
+    }
+
+    /// The outcomes so far, if the map is *uniform*: all its runs have the same outcome, or all end in a duplicate of
+    /// some kind. A uniform map shows no boundary, so the view replaces it with a sentence.
     pub(crate) fn uniform_outcomes(&self) -> Option<Vec<OutcomeKind>> {
         let map = self.task.latest.as_ref()?;
+        let cells_with_outcome = map.counts.all();
+        let has_blank_cell = cells_with_outcome != map.cells.len() as u64;
+        if has_blank_cell {
+            return None;
+        }
+
         let kinds: Vec<OutcomeKind> = OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0).collect();
-        // `cells` has the cells computed so far. `counts` omits the blank ones, which differ from every outcome.
-        let has_blank_cell = map.counts.all() != map.cells.len() as u64;
-        let is_uniform = kinds.len() <= 1 || map.counts.duplicates() == map.counts.all();
-        (is_uniform && !has_blank_cell).then_some(kinds)
+        let are_all_duplicates = map.counts.duplicates() == cells_with_outcome;
+        if kinds.len() <= 1 || are_all_duplicates { Some(kinds) } else { None }
     }
 
     pub fn step(&mut self, direction: Direction) {
@@ -143,19 +159,38 @@ impl HeatMap {
     /// Cycles the parameter of the x (0) or y (1) axis, skipping the other axis's and any that do not apply.
     pub fn turn(&mut self, axis: usize, direction: StepDirection) {
         let Some(map) = &self.task.latest else { return };
-        let on_other_axis = self.parameters[1 - axis];
-        let step = |index: &usize| Some(wrapping_step(*index, PARAMETERS.len(), direction));
-        let mut candidates = iter::successors(Some(self.parameters[axis]), step).skip(1).take(PARAMETERS.len());
-        if let Some(next) = candidates.find(|index| *index != on_other_axis && applies(&PARAMETERS[*index], &map.base))
-        {
-            self.parameters[axis] = next;
+        let other_axis = 1 - axis;
+        let mut candidate = self.parameters[axis];
+        for _ in 0..PARAMETERS.len() {
+            candidate = wrapping_step(candidate, PARAMETERS.len(), direction);
+            if candidate != self.parameters[other_axis] && applies(&PARAMETERS[candidate], &map.base) {
+                self.parameters[axis] = candidate;
+                return;
+            }
         }
     }
 }
 
-/// Computes the next cells, and returns whether any remain. A cell is blank (`None`) if its run has too many events,
-/// or a *caveat*: a problem that a right count hides, such as a request that is still in flight.
-fn advance(spec: &RunSpec, map: &mut Map) -> bool {
+/// The current run's cell, if both of its values are on the map.
+pub fn current_cell(map: &Map) -> Option<(usize, usize)> {
+    nearest_cell(map, map.x.parameter.get(&map.base)?, map.y.parameter.get(&map.base)?)
+}
+
+/// The column and the row for these values, unless they are off the map.
+fn nearest_cell(map: &Map, x: u64, y: u64) -> Option<(usize, usize)> {
+    Some((nearest_index(&map.x, x)?, nearest_index(&map.y, y)?))
+}
+
+/// The index of the nearest axis value, unless it is more than a step away.
+fn nearest_index(axis: &Axis, value: u64) -> Option<usize> {
+    let step = axis.values.windows(2).map(|pair| pair[0].abs_diff(pair[1])).max().unwrap_or(1);
+    let distances = axis.values.iter().map(|candidate| candidate.abs_diff(value));
+    let (index, distance) = distances.enumerate().min_by_key(|(_, distance)| *distance)?;
+    (distance <= step).then_some(index)
+}
+
+/// Computes the next cells, and returns whether any remain.
+fn compute_next_cells(spec: &RunSpec, map: &mut Map) -> bool {
     let first_new = map.cells.len();
     let earlier_counts = map.counts;
     let has_more = spec.advance_map(map, CHUNK_CELLS);
@@ -193,7 +228,7 @@ fn applies(parameter: &Parameter, scenario: &Scenario) -> bool {
         parameter.set(&mut changed, value);
         changed
     };
-    let minimum = parameter.range.0;
+    let (minimum, _) = parameter.range;
     with_value(minimum) != with_value(minimum + 1)
 }
 
@@ -203,7 +238,7 @@ fn axis_through(scenario: &Scenario, parameter: Parameter, cells: usize) -> Axis
     let current_value = parameter.get(scenario);
     let mut axis = Axis { parameter, values: values(&parameter, current_value.unwrap_or(0), cells) };
     if let Some(value) = current_value
-        && let Some(index) = nearest(&axis, value)
+        && let Some(index) = nearest_index(&axis, value)
     {
         axis.values[index] = value;
     }
@@ -211,23 +246,30 @@ fn axis_through(scenario: &Scenario, parameter: Parameter, cells: usize) -> Axis
 }
 
 /// At most `cells` evenly spaced round values, from the parameter's minimum to a third beyond `current_value`.
+///
+/// Each parameter also has a default range, which is 120 s for the timeout. So a timeout of 30 s and 25 cells give
+/// 5 s, 10 s, and so on up to 125 s.
 pub fn values(parameter: &Parameter, current_value: u64, cells: usize) -> Vec<u64> {
     const HOUR_MS: u64 = 3_600_000;
     let cells = cells.max(2) as u64;
     let (minimum, maximum) = parameter.range;
+    let is_duration = parameter.is_span;
+
     let default_end = default_axis_end(parameter);
     // An extreme value stays off the scale, because it would push everything of interest into the first cell.
     let is_extreme = current_value > default_end * 100;
     let end = if is_extreme { default_end } else { default_end.max(current_value + current_value / 3) };
+
     let smallest_step = end.div_ceil(cells - 1);
-    let step = if parameter.is_span {
+    let step = if is_duration {
         let round_step = ROUND.into_iter().find(|step| *step >= smallest_step);
         round_step.unwrap_or_else(|| smallest_step.next_multiple_of(HOUR_MS))
     } else {
         smallest_step.max(1)
     };
+
     // A duration that cannot be zero starts at the first round value.
-    let first = if parameter.is_span && minimum > 0 { step } else { minimum };
+    let first = if is_duration && minimum > 0 { step } else { minimum };
     (0..cells).map(|index| first + index * step).take_while(|value| *value <= maximum).collect()
 }
 

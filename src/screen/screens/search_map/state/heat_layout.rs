@@ -3,6 +3,11 @@
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::{Layout, Rect};
 
+/// The width from which the legend is beside the cells.
+const SIDE_LEGEND_FROM: u16 = 110;
+const SIDE_LEGEND_COLUMNS: u16 = 40;
+const Y_AXIS_COLUMNS: u16 = 9;
+
 /// ```text
 /// headline
 /// y_axis  cells        legend, if the tab is wide
@@ -23,13 +28,19 @@ pub(crate) struct MapAreas {
 
 impl MapAreas {
     pub(crate) fn new(tab: Rect) -> Self {
-        let is_wide = tab.width >= 110;
-        let side_width = if is_wide { 40 } else { 0 };
-        let bottom_height = if is_wide { 0 } else { 2 };
-        let blank_rows = u16::from(tab.height >= 20) + u16::from(tab.height >= 26);
-        let rows = [Length(2 + blank_rows), Fill(1), Length(1), Length(2), Length(bottom_height)];
+        let is_wide = tab.width >= SIDE_LEGEND_FROM;
+        let legend_columns = if is_wide { SIDE_LEGEND_COLUMNS } else { 0 };
+        let legend_rows = if is_wide { 0 } else { 2 };
+        // A taller tab adds blank rows to the two rows of text.
+        let headline_rows = match tab.height {
+            0..20 => 2,
+            20..26 => 3,
+            26.. => 4,
+        };
+
+        let rows = [Length(headline_rows), Fill(1), Length(1), Length(2), Length(legend_rows)];
         let [headline, middle, below_cells, description, bottom] = Layout::vertical(rows).areas(tab);
-        let columns = [Length(9), Fill(1), Length(1), Length(side_width)];
+        let columns = [Length(Y_AXIS_COLUMNS), Fill(1), Length(1), Length(legend_columns)];
         let [y_axis, cells, _gap, side] = Layout::horizontal(columns).areas(middle);
         let x_axis = Rect { x: cells.x, width: cells.width, ..below_cells };
         Self { headline, y_axis, cells, x_axis, description, legend: if is_wide { side } else { bottom } }

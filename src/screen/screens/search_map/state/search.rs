@@ -7,17 +7,19 @@ use std::sync::{Arc, OnceLock};
 use retryscope_core::internal::assumption::Assumptions;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::model::Scenario;
-use retryscope_core::search::explore::{Exploration, Findings};
+use retryscope_core::search::explore::Findings;
 use retryscope_core::search::safety::{ExtraRuns, Failure};
 use retryscope_core::search::{Bounds, Forbid};
 use retryscope_core::trace::OutcomeKind;
 
 use crate::keys::Direction;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
-use crate::runs::task::{AnyTask, Spawner, Task};
+use crate::runs::task::{AnyTask, Publisher, Spawner, Task};
 
 /// Search chunks between progress updates.
 const CHUNKS: usize = 4;
+/// The progress of a task with nothing left to do: one of one units of work.
+const PROGRESS_COMPLETE: (usize, usize) = (1, 1);
 
 /// The most calls selectable on screen. The command line allows more.
 const CALLS_MAX: u32 = 9;
@@ -63,7 +65,7 @@ impl Setting {
     pub(crate) const ALL: [Self; 3] = [Self::Faults, Self::Calls, Self::Forbidden];
 }
 
-/// The parts of a complete check that [`Findings`] has no room for.
+/// The results of a complete search, apart from the counts in [`Findings`].
 #[derive(Debug)]
 pub(crate) struct Conclusion {
     /// The runs that are checked besides the fault combinations, such as one in which every attempt fails.
@@ -84,8 +86,15 @@ pub struct Search {
     pub(crate) selected: Setting,
     /// Set by the worker before it publishes the complete findings.
     conclusion: Arc<OnceLock<Conclusion>>,
-    /// The inputs of the cached search.
-    about: Option<(RunSpec, Bounds, usize)>,
+    cached_inputs: Option<Inputs>,
+}
+
+/// Everything on which the result of a search depends.
+#[derive(Debug, PartialEq)]
+struct Inputs {
+    spec: RunSpec,
+    bounds: Bounds,
+    forbidden: usize,
 }
 
 impl Search {
@@ -96,38 +105,41 @@ impl Search {
 
     /// Starts a search, unless its result is cached.
     pub(crate) fn open_spec(&mut self, spec: &RunSpec, spawner: &Spawner) {
-        let about = Some((spec.clone(), self.bounds.clone(), self.forbidden));
-        if self.about != about || self.task.is_due() {
-            self.about = about;
-            let spec = spec.clone();
-            let bounds = self.bounds.clone();
-            let (_, forbid) = self.forbids();
-            self.conclusion = Arc::default();
-            let conclusion = Arc::clone(&self.conclusion);
-            self.task.start_with(spawner, None, move |publisher| {
-                if !spec.is_affordable(&bounds) {
-                    publisher.publish(None, (1, 1));
-                    return;
-                }
-                let mut search = spec.exploration(bounds, forbid.to_vec());
-                let publish =
-                    |search: &Exploration<'_>| publisher.publish(Some(search.findings().clone()), search.progress());
-                while search.advance(CHUNKS, || publisher.is_stopped()) && publish(&search) {}
-                if search.is_done() {
-                    conclusion.get_or_init(|| Conclusion {
-                        extra_runs: search.extra_runs().clone(),
-                        failure: search.failure(),
-                        assumptions: Assumptions::of(&search),
-                        left_out: spec.setup().left_out,
-                    });
-                }
-                publish(&search);
-            });
+        let inputs = Inputs { spec: spec.clone(), bounds: self.bounds.clone(), forbidden: self.forbidden };
+        // The same search starts again if, for example, the user left the tab before it was finished.
+        let needs_restart = self.task.is_due();
+        if self.cached_inputs.as_ref() == Some(&inputs) && !needs_restart {
+            return;
         }
+        self.cached_inputs = Some(inputs);
+
+        let spec = spec.clone();
+        let bounds = self.bounds.clone();
+        let (_label, forbidden_outcomes) = self.forbids();
+        self.conclusion = Arc::default();
+        let conclusion = Arc::clone(&self.conclusion);
+        self.task.start_with(spawner, None, move |publisher| {
+            if spec.is_affordable(&bounds) {
+                run_search(&spec, bounds, forbidden_outcomes, publisher, &conclusion);
+            } else {
+                publisher.publish(None, PROGRESS_COMPLETE);
+            }
+        });
+    }
+
+    /// The findings so far. `None` before the first result, and if the search is too large.
+    pub(crate) fn findings(&self) -> Option<&Findings> {
+        self.task.latest.as_ref()?.as_ref()
+    }
+
+    /// Whether the worker has refused the search, which it says by publishing `None`.
+    pub(crate) const fn is_too_large(&self) -> bool {
+        matches!(self.task.latest, Some(None))
     }
 
     pub(crate) fn restart_or_stop(&mut self) {
-        if !self.task.stop() {
+        let was_running = self.task.stop();
+        if !was_running {
             self.task.renew();
         }
     }
@@ -163,6 +175,33 @@ impl Search {
     pub(crate) fn conclusion(&self) -> Option<&Conclusion> {
         if self.task.is_whole() { self.conclusion.get() } else { None }
     }
+}
+
+/// The background work. It publishes the findings as they grow, and sets `conclusion` if it is not cancelled.
+fn run_search(
+    spec: &RunSpec,
+    bounds: Bounds,
+    forbidden_outcomes: &[Forbid],
+    publisher: &Publisher<Option<Findings>>,
+    conclusion: &OnceLock<Conclusion>,
+) {
+    let mut search = spec.exploration(bounds, forbidden_outcomes.to_vec());
+    while search.advance(CHUNKS, || publisher.is_stopped()) {
+        let is_still_wanted = publisher.publish(Some(search.findings().clone()), search.progress());
+        if !is_still_wanted {
+            break;
+        }
+    }
+
+    if search.is_done() {
+        conclusion.get_or_init(|| Conclusion {
+            extra_runs: search.extra_runs().clone(),
+            failure: search.failure(),
+            assumptions: Assumptions::of(&search),
+            left_out: spec.setup().left_out,
+        });
+    }
+    publisher.publish(Some(search.findings().clone()), search.progress());
 }
 
 fn step_within(n: u32, range: RangeInclusive<u32>, way: StepDirection) -> u32 {

@@ -12,15 +12,15 @@
 //! ```
 //!
 //! Each axis varies one setting. The *current run* has the scenario's own settings, and the *cursor* is the cell that
-//! the user has selected. Positions are `(column, row)`.
+//! the user has selected. [`plot`] draws the cells and the axes, and this file has the text around them.
+
+mod plot;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
 use retryscope_core::internal::caveat;
 use retryscope_core::model::number::counted;
-use retryscope_core::model::text::width;
 use retryscope_core::search::map::{self, Map};
 use retryscope_core::trace::{OutcomeKind, Trace};
 
@@ -31,274 +31,147 @@ use crate::screens::search_map::state::Evidence;
 use crate::screens::search_map::state::heat::{HeatMap, current_cell};
 use crate::screens::search_map::state::heat_layout::MapAreas;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{
-    self, LineBuilder, capped_u16, columns_in, diff_option, flow, join_values, paragraph, percent, put, replacing,
-    wrapped,
-};
+use crate::widgets::lines::{self, LineBuilder, columns_in, flow, join_values, paragraph, percent, wrapped};
 use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, charged, filled, outcome_label, outcome_style};
 
 /// Where the shares start in the legend.
 const SHARE_COLUMN: usize = 32;
-const TEN_MINUTES_MS: u64 = 600_000;
+/// A space on each side of the headline.
+const HEADLINE_PADDING: usize = 2;
+/// An outcome's glyph and a space.
+const GLYPH_COLUMNS: usize = 2;
 
-/// Renders the tab. Returns the remaining area.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LegendPlace {
+    /// One entry per line, with each outcome's share of the map.
+    BesideMap,
+    /// The entries are packed into as few lines as possible.
+    BelowMap,
+}
+
+/// Renders the tab. Returns the area in which the caller may preview a run, which is empty unless the map is uniform.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) -> Rect {
     let appearance = input.appearance;
     let heat = &state.heat;
     let Some(map) = &heat.task.latest else { return Rect::ZERO };
-    let MapAreas { headline, y_axis, cells, x_axis, description, legend: legend_area } = MapAreas::new(area);
     if let Some(kinds) = heat.uniform_outcomes() {
-        // The cells that are still being computed may have another outcome.
-        if !heat.task.is_whole() {
-            return Rect::ZERO;
-        }
-        return draw_uniform(frame, area, appearance, map, &kinds);
+        // All runs so far end the same way. Wait for the others, which may still differ.
+        let is_complete = heat.task.is_whole();
+        return if is_complete { draw_uniform(frame, area, appearance, map, &kinds) } else { Rect::ZERO };
     }
 
-    let conclusion = lines::best_fit(appearance, &headlines(map), columns_in(area) - 2);
-    let heading = lines::skip_rows(headline, usize::from(headline.height > 2));
-    let axes_row = chrome::headline(frame, heading, appearance, &conclusion, heading.height.into());
-    let axes = format!("Up: {}. Across: {}.", map.y.parameter.title, map.x.parameter.title);
-    let axes = lines::best_fit(appearance, &[format!("Each cell is one run. {axes}"), axes], columns_in(area));
-    paragraph(frame, Rect { height: 1, ..axes_row }, &[Line::styled(axes, appearance.style(StyleRole::Text))]);
-
-    if heat.per_row(appearance) == 1 {
-        draw_cells(frame, cells, appearance, heat, map);
-    } else {
-        draw_halves(frame, cells, appearance, heat, map);
-    }
-    draw_y_axis(frame, y_axis, appearance, heat, map);
-    draw_x_axis(frame, x_axis, appearance, heat, map);
+    let areas = MapAreas::new(area);
+    let columns = columns_in(area);
+    draw_heading(frame, areas.headline, appearance, map, columns);
+    plot::draw(frame, &areas, appearance, heat, map);
 
     let selected = state.selected_trace(input.spec());
-    paragraph(frame, description, &describe_cell(appearance, heat, map, selected.as_ref(), columns_in(area)));
-    let is_beside_map = legend_area.y < description.y;
-    paragraph(frame, legend_area, &legend(appearance, map, legend_area, is_beside_map));
+    paragraph(frame, areas.description, &describe_cell(appearance, heat, map, selected.as_ref(), columns));
+    let place = if areas.legend.y < areas.description.y { LegendPlace::BesideMap } else { LegendPlace::BelowMap };
+    paragraph(frame, areas.legend, &legend(appearance, map, place, columns_in(areas.legend)));
     Rect::ZERO
+}
+
+/// Draws two rows: the headline, and the names of the axes. If there is a spare row, it goes above them.
+fn draw_heading(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: &Map, columns: usize) {
+    let area = if area.height > 2 { lines::skip_rows(area, 1) } else { area };
+    let headline = lines::best_fit(appearance, &headlines(map), columns - HEADLINE_PADDING);
+    let below_headline = chrome::headline(frame, area, appearance, &headline, area.height.into());
+
+    let axes = format!("Up: {}. Across: {}.", map.y.parameter.title, map.x.parameter.title);
+    let axes = lines::best_fit(appearance, &[format!("Each cell is one run. {axes}"), axes], columns);
+    paragraph(frame, Rect { height: 1, ..below_headline }, &[Line::styled(axes, appearance.style(StyleRole::Text))]);
 }
 
 /// Says which of the two settings change the outcome, in a long and a short form.
 fn headlines(map: &Map) -> [String; 2] {
-    let columns = map.x.values.len();
-    let differ = |one: &Option<map::Cell>, other: &Option<map::Cell>| outcome_index(*one) != outcome_index(*other);
-    let x_matters = map.cells.chunks(columns).any(|row| row.windows(2).any(|pair| differ(&pair[0], &pair[1])));
-    let y_matters = map.cells.iter().zip(map.cells.iter().skip(columns)).any(|(above, below)| differ(above, below));
+    // The cells are stored row by row, so the cell below another is one row's length further on.
+    let row_length = map.x.values.len();
+    let x_matters = map.cells.chunks(row_length).any(|row| outcomes_differ_at_distance(row, 1));
+    let y_matters = outcomes_differ_at_distance(&map.cells, row_length);
 
     let [x, y] = [map.x.parameter.title, map.y.parameter.title];
-    let only = |one: &str, other: &str| {
-        [format!("The outcome depends on the {one}, not on the {other}."), format!("The outcome depends on the {one}.")]
-    };
     match (x_matters, y_matters) {
         (true, true) => {
             [format!("The outcome depends on the {x} and the {y}."), "Both settings change the outcome.".to_owned()]
         }
-        (true, false) => only(x, y),
-        (false, true) => only(y, x),
+        (true, false) => {
+            [format!("The outcome depends on the {x}, not on the {y}."), format!("The outcome depends on the {x}.")]
+        }
+        (false, true) => {
+            [format!("The outcome depends on the {y}, not on the {x}."), format!("The outcome depends on the {y}.")]
+        }
         (false, false) => [format!("Varying the {x} and the {y}."), "Varying two settings.".to_owned()],
     }
 }
 
-/// Replaces a map with one outcome: what every run ends in, over which values, and what to try next.
+/// Whether any two cells that are `distance` apart have different outcomes. A run without a verdict is `None`.
+fn outcomes_differ_at_distance(cells: &[Option<map::Cell>], distance: usize) -> bool {
+    let mut pairs = cells.iter().zip(cells.iter().skip(distance));
+    pairs.any(|(one, other)| one.map(|run| run.kind) != other.map(|run| run.kind))
+}
+
+/// A map is *uniform* if all its runs end the same way. This draws text in its place: the outcome and what to try next.
 /// Returns the remaining area.
 fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: &Map, kinds: &[OutcomeKind]) -> Rect {
     let Some(worst) = kinds.last() else { return Rect::ZERO };
     let glyph = outcome_style(*worst).glyph;
     // A uniform map has several kinds of outcome only if all of them are duplicates.
     let outcome = if kinds.len() == 1 { wording::outcome(*worst) } else { "duplicate" };
-    let range = |axis: &map::Axis| {
-        let [least, most] = [axis.values.iter().min(), axis.values.iter().max()]
-            .map(|value| axis.parameter.human(value.copied().unwrap_or_default()));
-        format!("{} ({least} to {most})", axis.parameter.title)
-    };
 
     let runs = counted(map.counts.all(), "run");
     let result = format!("{} All {runs} end the same way: {outcome}.", appearance.glyph(glyph));
-    let next = format!(
+    let advice = format!(
         "Neither the {} nor the {} changes that. Press X or Y to vary other settings, or s to pick another strategy or fault.",
-        range(&map.x),
-        range(&map.y)
+        title_with_range(&map.x),
+        title_with_range(&map.y)
     );
-    let next = wrapped(appearance, StyleRole::Text, &next, columns_in(area));
-    let rest = chrome::headline(frame, area, appearance, &result, next.len());
-    lines::skip_rows(paragraph(frame, rest, &next), 1)
+    let advice = wrapped(appearance, StyleRole::Text, &advice, columns_in(area));
+    let below_headline = chrome::headline(frame, area, appearance, &result, advice.len());
+    lines::skip_rows(paragraph(frame, below_headline, &advice), 1)
 }
 
-/// A cell's index into [`symbols`]. The last entry is for runs without a verdict.
-fn outcome_index(run: Option<map::Cell>) -> usize {
-    run.map_or(OutcomeKind::ALL.len(), |run| run.kind as usize)
+/// For example, "client timeout (5 s to 60 s)".
+fn title_with_range(axis: &map::Axis) -> String {
+    let least = axis.values.iter().copied().min().unwrap_or_default();
+    let most = axis.values.iter().copied().max().unwrap_or_default();
+    format!("{} ({} to {})", axis.parameter.title, axis.parameter.human(least), axis.parameter.human(most))
 }
 
-/// The glyph and style role of each outcome.
-fn symbols() -> impl Iterator<Item = (Glyph, StyleRole)> {
-    let kinds = OutcomeKind::ALL.into_iter().map(outcome_style).map(|OutcomeStyle { glyph, role }| (glyph, role));
-    kinds.chain([(WITH_CAVEAT.glyph, StyleRole::Dim)])
-}
-
-/// Renders each cell as a glyph on its outcome's colour.
-fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
-    // Looked up once, and not for each of ten thousand cells.
-    let symbols: Vec<_> = symbols().map(|(glyph, role)| (appearance.glyph(glyph), filled(appearance, role))).collect();
-    let current = current_cell(map);
-    let (cursor_column, cursor_row) = heat.cursor;
-
-    for ((runs, row), row_area) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
-        let shown = lines::cells(frame.buffer_mut(), row_area);
-        let shown = &mut shown[..runs.len().min(usize::from(area.width))];
-        for (cell, run) in shown.iter_mut().zip(runs) {
-            let (symbol, style) = symbols[outcome_index(*run)];
-            cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option(appearance.ascii));
+fn legend(appearance: Appearance, map: &Map, place: LegendPlace, columns: usize) -> Vec<Line<'static>> {
+    let cell_count = map.cells.len() as u64;
+    let mut entries = Vec::new();
+    for kind in OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0) {
+        let OutcomeStyle { glyph, role } = outcome_style(kind);
+        let mut entry = LineBuilder::new(appearance)
+            .styled_text(appearance.glyph(glyph), filled(appearance, role))
+            .text(StyleRole::Text, format!(" {}", wording::outcome(kind)));
+        if place == LegendPlace::BesideMap {
+            entry = entry.pad_to(SHARE_COLUMN).text(StyleRole::Text, percent(map.counts.of(kind), cell_count));
         }
-
-        // Invert the cursor's row and column, so that it is visible from a distance.
-        let crossed = if row == cursor_row { 0..shown.len() } else { cursor_column..cursor_column + 1 };
-        for (column, cell) in shown.iter_mut().enumerate().skip(crossed.start).take(crossed.len()) {
-            if (column, row) == heat.cursor {
-                cell.set_style(replacing(appearance.selection()));
-            } else if current != Some((column, row)) {
-                cell.modifier.toggle(Modifier::REVERSED);
-            }
-        }
-
-        if let Some((column, current_row)) = current
-            && current_row == row
-            && let Some(cell) = shown.get_mut(column)
-        {
-            cell.set_symbol(appearance.glyph(Glyph::Own));
-        }
-    }
-}
-
-/// Renders two map cells per terminal cell, using colour only. Correct outcomes have no fill.
-fn draw_halves(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
-    let colours: Vec<_> = symbols()
-        .map(|(_, role)| {
-            let style = filled(appearance, role);
-            if role == StyleRole::Good { None } else { style.bg.or(style.fg) }
-        })
-        .collect();
-    let columns = map.x.values.len();
-
-    // These positions are in terminal cells, each of which holds two rows of the map.
-    let cursor = (heat.cursor.0, heat.cursor.1 / 2);
-    let current = current_cell(map).map(|(column, row)| (column, row / 2));
-
-    for (row, (runs, row_area)) in map.cells.chunks(2 * columns).zip(area.rows()).enumerate() {
-        for (column, cell) in lines::cells(frame.buffer_mut(), row_area).iter_mut().enumerate().take(columns) {
-            let Some(&run_above) = runs.get(column) else { return };
-            let run_below = runs.get(column + columns).copied().flatten();
-            let above = colours[outcome_index(run_above)];
-            let below = colours[outcome_index(run_below)];
-
-            let is_current = current == Some((column, row));
-            let (symbol, style) = if cursor == (column, row) {
-                // The current run keeps its marker under the cursor.
-                (if is_current { Glyph::Own } else { Glyph::Chosen }, appearance.style(StyleRole::Cursor))
-            } else if is_current {
-                (Glyph::Own, appearance.selection())
-            } else {
-                match (above, below) {
-                    (None, None) => (Glyph::Done, appearance.style(StyleRole::Good)),
-                    (None, Some(_)) => (Glyph::Level4, Style { fg: below, ..Style::new() }),
-                    (Some(_), _) => (Glyph::UpperHalf, Style { fg: above, bg: below, ..Style::new() }),
-                }
-            };
-            cell.set_symbol(appearance.glyph(symbol)).set_style(style).set_diff_option(diff_option(false));
-        }
-    }
-}
-
-/// Labels the y axis at round values and at the cursor.
-fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
-    let values = &map.y.values;
-    let cursor = heat.cursor.1;
-    let per_row = heat.per_row(appearance);
-    let rows_per_label = if values.len() / per_row > 24 { 5 } else { 2 };
-    let spacing = round_step(values, rows_per_label * per_row);
-
-    for (first, row) in (0..values.len()).step_by(per_row).zip(area.rows()) {
-        let shown = first..(first + per_row).min(values.len());
-        let is_cursor = shown.contains(&cursor);
-        let round = shown.clone().find(|n| values[*n].is_multiple_of(spacing));
-        let Some(n) = (if is_cursor { Some(cursor) } else { round }) else { continue };
-        let text = axis_label(&map.y, n);
-        let x = row.x + (row.width - 1).saturating_sub(capped_u16(width(&text)));
-        let role = if is_cursor { StyleRole::Cursor } else { StyleRole::Dim };
-        put(frame, (x, row.y), &text, row.width.into(), appearance.style(role));
-    }
-}
-
-/// Labels the x axis at the cursor, and at round values that do not overlap it.
-fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
-    let columns = usize::from(row.width).min(map.x.values.len());
-    let spacing = round_step(&map.x.values, 10);
-    let cursor_label = axis_label(&map.x, heat.cursor.0);
-    let cursor_start = heat.cursor.0.min(columns.saturating_sub(width(&cursor_label)));
-    let cursor_end = cursor_start + width(&cursor_label);
-
-    for column in (0..columns).filter(|column| map.x.values[*column].is_multiple_of(spacing)) {
-        let label = format!("{}{}", appearance.glyph(Glyph::Tick), axis_label(&map.x, column));
-        let end = column + width(&label);
-        let is_clear_of_cursor = end < cursor_start || cursor_end < column;
-        if end <= columns && is_clear_of_cursor {
-            put(frame, (row.x + capped_u16(column), row.y), &label, columns - column, appearance.style(StyleRole::Dim));
-        }
+        entries.push(entry);
     }
 
-    let style = appearance.style(StyleRole::Cursor);
-    put(frame, (row.x + capped_u16(cursor_start), row.y), &cursor_label, columns - cursor_start, style);
-}
-
-/// The distance between labels that are `every` steps apart.
-fn round_step(values: &[u64], every: usize) -> u64 {
-    // Use the median, because the current run's value makes two steps uneven.
-    let mut steps: Vec<u64> = values.windows(2).map(|pair| pair[0].abs_diff(pair[1])).collect();
-    steps.sort_unstable();
-    steps.get(steps.len() / 2).copied().unwrap_or(1).max(1) * every as u64
-}
-
-/// An axis label, in seconds if the whole axis is under ten minutes.
-fn axis_label(axis: &map::Axis, n: usize) -> String {
-    let value = axis.values[n];
-    let is_in_seconds = axis.parameter.is_span && axis.values.iter().all(|ms| *ms < TEN_MINUTES_MS);
-    if is_in_seconds && value.is_multiple_of(1_000) {
-        return format!("{} s", value / 1_000);
-    }
-    axis.parameter.human(value)
-}
-
-/// The legend: a list with each outcome's share of the map, or else wrapped text.
-fn legend(appearance: Appearance, map: &Map, area: Rect, is_list: bool) -> Vec<Line<'static>> {
-    let columns = columns_in(area);
-    let all = map.cells.len() as u64;
-    let words = || LineBuilder::new(appearance);
-    let kinds = OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0);
-    let mut symbols: Vec<LineBuilder> = kinds
-        .map(|kind| {
-            let OutcomeStyle { glyph, role } = outcome_style(kind);
-            let symbol = words()
-                .styled_text(appearance.glyph(glyph), filled(appearance, role))
-                .text(StyleRole::Text, format!(" {}", wording::outcome(kind)));
-            if is_list {
-                symbol.pad_to(SHARE_COLUMN).text(StyleRole::Text, percent(map.counts.of(kind), all))
-            } else {
-                symbol
-            }
-        })
-        .collect();
-
-    symbols.push(match current_cell(map) {
-        Some(_) => words().glyph(StyleRole::Title, Glyph::Own).text(StyleRole::Text, " current run"),
-        None => words().text(StyleRole::Dim, "current run: off the map"),
+    entries.push(match current_cell(map) {
+        Some(_) => {
+            LineBuilder::new(appearance).glyph(StyleRole::Title, Glyph::Own).text(StyleRole::Text, " current run")
+        }
+        None => LineBuilder::new(appearance).text(StyleRole::Dim, "current run: off the map"),
     });
-    if map.counts.all() < all {
-        let symbol = words().glyph(StyleRole::Dim, WITH_CAVEAT.glyph);
-        symbols.push(symbol.text(StyleRole::Text, " no verdict: select to see why"));
+    let has_run_without_verdict = map.counts.all() < cell_count;
+    if has_run_without_verdict {
+        let symbol = LineBuilder::new(appearance).glyph(StyleRole::Dim, WITH_CAVEAT.glyph);
+        entries.push(symbol.text(StyleRole::Text, " no verdict: select to see why"));
     }
-    if is_list {
-        symbols.extend([words(), words().text(StyleRole::Dim, "Shares of cells, not probabilities.")]);
+
+    match place {
+        LegendPlace::BelowMap => flow(appearance, entries, columns),
+        LegendPlace::BesideMap => {
+            entries.push(LineBuilder::new(appearance));
+            entries.push(LineBuilder::new(appearance).text(StyleRole::Dim, "Shares of cells, not probabilities."));
+            entries.into_iter().map(LineBuilder::line).collect()
+        }
     }
-    // With a width of 0, each entry gets its own line.
-    flow(appearance, symbols, if is_list { 0 } else { columns })
 }
 
 /// Describes the run under the cursor: its two settings, and how it ends.
@@ -312,40 +185,45 @@ fn describe_cell(
     let Some(run) = run else {
         return wrapped(appearance, StyleRole::Dim, "The run under the cursor has too many events.", columns);
     };
-    let setting = |axis: &map::Axis, index: usize| {
-        format!("{} {}", axis.parameter.title, axis.parameter.human(axis.values[index]))
-    };
-    let settings = format!("Selected: {}, {}", setting(&map.x, heat.cursor.0), setting(&map.y, heat.cursor.1));
+    let (column, row) = heat.cursor;
+    let settings = format!("Selected: {}, {}", title_with_value(&map.x, column), title_with_value(&map.y, row));
 
-    let kind = run.worst();
-    let results = [result_sentence(run), format!("{}: {}.", charged(run), wording::outcome_of(run))];
-    // A *caveat* is a problem that a right count hides, such as a request that is still in flight.
-    let result = match caveat::of_run(run) {
-        Some(_) => lines::LineBuilder::new(appearance).glyph(WITH_CAVEAT.role, WITH_CAVEAT.glyph).cut(
-            StyleRole::Text,
-            &format!(" {}", results[1]),
-            columns,
-        ),
-        None => outcome_label(appearance, kind, "")
-            .text(StyleRole::Text, lines::best_fit(appearance, &results, columns - 2)),
+    let short_result = format!("{}: {}.", charged(run), wording::outcome_of(run));
+    // A *caveat* is a problem that the number of charges does not show, such as a request that is still in flight.
+    let result = if caveat::of_run(run).is_some() {
+        let symbol = LineBuilder::new(appearance).glyph(WITH_CAVEAT.role, WITH_CAVEAT.glyph);
+        symbol.cut(StyleRole::Text, &format!(" {short_result}"), columns)
+    } else {
+        let sentence = lines::best_fit(appearance, &[long_result(run), short_result], columns - GLYPH_COLUMNS);
+        outcome_label(appearance, run.worst(), "").text(StyleRole::Text, sentence)
     };
     vec![Line::styled(settings, appearance.style(StyleRole::Text)), result.line()]
 }
 
-/// A run's counts and report as a sentence.
-fn result_sentence(run: &Trace) -> String {
+/// For example, "client timeout 30 s".
+fn title_with_value(axis: &map::Axis, index: usize) -> String {
+    format!("{} {}", axis.parameter.title, axis.parameter.human(axis.values[index]))
+}
+
+/// For example, `2 charges, 1 timeout; the agent reports "completed" at 00:39.`
+fn long_result(run: &Trace) -> String {
     let tally = run.tally();
-    let scenario = run.scenario();
-    let more = |n: u32, what| if n > 0 { format!(", {}", counted(n, what)) } else { String::new() };
-    let timeouts = more(tally.timeouts, "timeout");
-    let replays = more(tally.replays, "replay");
-    let reports = match (tally.report(), tally.said(scenario)) {
-        (Some((at, report)), all) if all.len() == 1 => format!("; the agent reports \"{report}\" at {at}"),
-        (_, all) => {
-            let who = if all.len() == 1 { "the agent reports" } else { "the agents report" };
-            let each = all.iter().map(|report| report.map_or("nothing".to_owned(), |report| report.to_string()));
-            format!("; {who} {}", join_values(each))
-        }
-    };
-    format!("{}{timeouts}{replays}{reports}.", charged(run))
+    let mut counts = vec![charged(run)];
+    if tally.timeouts > 0 {
+        counts.push(counted(tally.timeouts, "timeout"));
+    }
+    if tally.replays > 0 {
+        counts.push(counted(tally.replays, "replay"));
+    }
+    let counts = counts.join(", ");
+
+    let reports = tally.said(run.scenario());
+    if reports.len() > 1 {
+        let reports = reports.iter().map(|report| report.map_or("nothing".to_owned(), |report| report.to_string()));
+        return format!("{counts}; the agents report {}.", join_values(reports));
+    }
+    match tally.report() {
+        Some((at, report)) => format!("{counts}; the agent reports \"{report}\" at {at}."),
+        None => format!("{counts}; the agent reports nothing."),
+    }
 }

@@ -1,19 +1,33 @@
-//! Renders the Search tab: its settings, the result, an example, and what was and was not tested.
+//! Draws the Search tab. The search simulates the current strategy under every combination of faults, and looks for a
+//! *forbidden* outcome, such as "a duplicate". It also checks some *extra runs*, such as one with a crash.
 //!
-//! The search simulates every combination of faults (a *plan*), and some *extra runs*, such as a crash. It looks for
-//! the `target`, such as "a duplicate". A failure's `Trigger` says which of those runs found it.
+//! ```text
+//! ▸Faults per run  [2]                                      settings
+//!  Calls affected  [3]
+//!  Look for        [a duplicate]
+//!
+//!   × 20 of 80 fault combinations end in a duplicate.       headline, and any details below it
+//!
+//!  ✓ done exactly once                    60 ████████████   chart
+//!  × duplicate, reported completed        20 ████
+//!
+//!  Smallest example: …                                      notes
+//!  Tried: …
+//! ```
+//!
+//! This file lays the tab out. [`verdict`] has the sentences about a complete search.
+
+mod verdict;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::assumption::{harm_of, proviso};
 use retryscope_core::internal::coverage;
 use retryscope_core::model::number::{counted, thousands};
-use retryscope_core::model::text::{capital, width, wrap};
+use retryscope_core::model::text::{width, wrap};
 use retryscope_core::search::Bounds;
 use retryscope_core::search::explore::Findings;
-use retryscope_core::search::fix::is_wrong;
-use retryscope_core::search::safety::{ExtraRuns, Failure, Trigger};
+use retryscope_core::search::safety::ExtraRuns;
 use retryscope_core::trace::OutcomeKind;
 
 use crate::explain::wording;
@@ -25,104 +39,43 @@ use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, columns_in, paragraph, skip_rows, wrapped, write_all};
 use crate::widgets::outcome::{OutcomeStyle, outcome_label, outcome_style};
 
+/// The column at which a setting's value starts.
 const VALUE_COLUMN: usize = 17;
-/// The widths of an outcome's label and of its count.
-const LABEL_COLUMNS: usize = 31;
+/// The widths of the parts of a chart row that come before its bar.
+const GLYPH_COLUMNS: usize = 2;
+const OUTCOME_COLUMNS: usize = 29;
 const COUNT_COLUMNS: usize = 10;
+/// A space on each side of the headline.
+const HEADLINE_PADDING: usize = 2;
 /// The height from which there is a blank row above the settings.
-const TALL: u16 = 20;
+const TOP_MARGIN_FROM: u16 = 20;
 
 /// The result of a search, or how far it has come.
 struct SearchStatus {
     headline: String,
-    /// What qualifies the headline.
-    lines: Vec<Line<'static>>,
+    details: Vec<Line<'static>>,
 }
 
-/// Renders the tab. Returns the remaining area.
+/// Draws the tab. Returns the unused area below it.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &ViewInput<'_>) -> Rect {
     let appearance = input.appearance;
-    let scenario = input.trace().scenario();
-    let target = scenario.task.effect().reword(search.forbids().0);
-    let area = skip_rows(area, usize::from(area.height >= TALL));
-    write_all(frame, area, Setting::ALL.map(|setting| setting_row(appearance, search, setting, &target)));
-    let area = skip_rows(area, Setting::ALL.len());
-    let columns = columns_in(area);
+    // The label says "charge", which `reword` replaces if the scenario is about something else, such as an email.
+    let (label, _outcomes) = search.forbids();
+    let forbidden_label = input.trace().scenario().task.effect().reword(label);
 
-    // `latest` is `None` before the first result, and `Some(None)` if the search is too large to start.
-    let findings = search.task.latest.as_ref().and_then(Option::as_ref);
-    let notes = notes(search, input, columns);
-    let SearchStatus { headline, mut lines } = status(appearance, search, &target, columns);
-    let mut bars = findings.map_or_else(Vec::new, |findings| bars(appearance, findings, columns));
+    let settings_area = if area.height >= TOP_MARGIN_FROM { skip_rows(area, 1) } else { area };
+    let settings = Setting::ALL.map(|setting| setting_row(appearance, search, setting, &forbidden_label));
+    write_all(frame, settings_area, settings);
 
-    // The bars count only fault combinations. If those all pass but an extra run fails, the bars would suggest a pass.
-    let fails_elsewhere = findings.is_some_and(|found| found.forbidden == 0) && search.counterexample().is_some();
-    let headline_rows = wrap(&headline, columns - 2).len();
-    if fails_elsewhere || headline_rows + lines.len() + bars.len() + notes.len() > usize::from(area.height) {
-        bars.clear();
-    }
-
-    // The first failed assumption is part of the status. The others need room.
-    if let Some(conclusion) = search.conclusion()
-        && let Some(others) = conclusion.assumptions.describe_failed().get(1)
-    {
-        let others = wrapped(appearance, StyleRole::Text, others, columns);
-        if headline_rows + lines.len() + others.len() + bars.len() + notes.len() <= usize::from(area.height) {
-            lines.extend(others);
-        }
-    }
-
-    let mut parts = vec![lines, bars, notes];
-    parts.retain(|part| !part.is_empty());
-    let needed: usize = parts.iter().map(Vec::len).sum();
-    let area = chrome::headline(frame, area, appearance, &headline, needed);
-    let has_room_for_gaps = needed + parts.len() <= usize::from(area.height) + 1;
-    let text = if has_room_for_gaps { parts.join(&Line::default()) } else { parts.concat() };
-    skip_rows(paragraph(frame, area, &text), 1)
+    let results_area = skip_rows(settings_area, Setting::ALL.len());
+    draw_results(frame, results_area, search, input, &forbidden_label)
 }
 
-/// The text below the bars: an example of a failure or the limits of a pass, and then the faults that were tried.
-fn notes(search: &Search, input: &ViewInput<'_>, columns: usize) -> Vec<Line<'static>> {
-    let appearance = input.appearance;
-    let none_yet = ExtraRuns::default();
-    let extra_runs = search.conclusion().map_or(&none_yet, |conclusion| &conclusion.extra_runs);
-
-    let mut notes = Vec::new();
-    if let Some(conclusion) = search.conclusion() {
-        if let Some(failure) = &conclusion.failure {
-            notes.extend(wrapped(appearance, StyleRole::Text, &example(failure), columns));
-            if let Some(hint) = &failure.hint() {
-                notes.extend(wrapped(appearance, StyleRole::Text, hint, columns));
-            }
-        } else {
-            let untested = format!("Not tested: {}.", coverage::untested(input.spec(), &search.bounds, extra_runs));
-            notes.extend(wrapped(appearance, StyleRole::Text, &untested, columns));
-        }
-    }
-
-    let tried = format!("Tried: {}. The counts are not failure rates.", coverage::tried(&search.bounds, extra_runs));
-    notes.extend(wrapped(appearance, StyleRole::Dim, &tried, columns));
-    notes
-}
-
-fn example(failure: &Failure) -> String {
-    let result = wording::outcome(failure.counterexample.kind);
-    match failure.trigger {
-        // A witness is a run that breaks an assumption of the policy. It may end in one charge of the wrong amount, for
-        // which `result` has no words.
-        Trigger::Witness => format!("Example: {}. It can {}.", failure.describe(), harm_of(failure)),
-        Trigger::Faults => {
-            format!("Smallest example: {}. Result: {result}.", wording::faults(&failure.counterexample.plan))
-        }
-        _ => format!("Example: {}. Result: {result}.", failure.describe()),
-    }
-}
-
-fn setting_row(appearance: Appearance, search: &Search, setting: Setting, target: &str) -> Line<'static> {
+fn setting_row(appearance: Appearance, search: &Search, setting: Setting, forbidden_label: &str) -> Line<'static> {
     let (name, value) = match setting {
         Setting::Faults => ("Faults per run", search.bounds.faults.to_string()),
         Setting::Calls => ("Calls affected", search.bounds.calls.to_string()),
-        Setting::Forbidden => ("Look for", target.to_owned()),
+        Setting::Forbidden => ("Look for", forbidden_label.to_owned()),
     };
     let is_selected = setting == search.selected;
     let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Key) };
@@ -130,133 +83,146 @@ fn setting_row(appearance: Appearance, search: &Search, setting: Setting, target
     name.pad_to(VALUE_COLUMN).styled_text(format!("[{value}]"), style).line()
 }
 
-/// The progress, or the result once the search is complete.
-fn status(appearance: Appearance, search: &Search, target: &str, columns: usize) -> SearchStatus {
-    let plans = |found: &Findings| counted(found.plans(), "fault combination");
-    if let (Some(Some(found)), Some(conclusion)) = (&search.task.latest, search.conclusion()) {
-        return answer(appearance, target, found, conclusion, columns);
+/// Draws everything below the settings. Returns the unused area.
+fn draw_results(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    search: &Search,
+    input: &ViewInput<'_>,
+    forbidden_label: &str,
+) -> Rect {
+    let appearance = input.appearance;
+    let columns = columns_in(area);
+
+    // The status and the notes are always shown.
+    let SearchStatus { headline, mut details } = status(appearance, search, forbidden_label, columns);
+    let notes = notes(search, input, columns);
+    let headline_rows = wrap(&headline, columns - HEADLINE_PADDING).len();
+    let spare_rows = usize::from(area.height).saturating_sub(headline_rows + details.len() + notes.len());
+
+    // Spare rows go to the chart first, and then to one more detail.
+    let chart = whole_or_nothing(chart(appearance, search, columns), spare_rows);
+    if let Some(sentence) = search.conclusion().and_then(verdict::further_failed_assumptions) {
+        let lines = wrapped(appearance, StyleRole::Text, &sentence, columns);
+        details.extend(whole_or_nothing(lines, spare_rows - chart.len()));
     }
-    let (headline, advice) = match &search.task.latest {
-        Some(None) => (
-            format!("This search may need more than {} runs.", thousands(Bounds::PLANS_MAX)),
-            "Use fewer faults or calls, or run retryscope explore --force.",
-        ),
-        so_far if search.task.is_running() => {
-            let label = so_far.as_ref().and_then(|found| found.as_ref()).map(|found| plans(found) + " so far");
-            let bar = progress_bar(appearance, search.task.progress, label.as_deref().unwrap_or("starting"), columns);
-            return SearchStatus { headline: "Trying every combination of faults.".to_owned(), lines: vec![bar] };
-        }
+
+    let mut sections = vec![details, chart, notes];
+    sections.retain(|section| !section.is_empty());
+    let text_rows: usize = sections.iter().map(Vec::len).sum();
+    let below_headline = chrome::headline(frame, area, appearance, &headline, text_rows);
+
+    let gaps = sections.len().saturating_sub(1);
+    let has_room_for_gaps = text_rows + gaps <= usize::from(below_headline.height);
+    let text = if has_room_for_gaps { sections.join(&Line::default()) } else { sections.concat() };
+    let below_text = paragraph(frame, below_headline, &text);
+    skip_rows(below_text, 1)
+}
+
+fn whole_or_nothing(lines: Vec<Line<'static>>, rows: usize) -> Vec<Line<'static>> {
+    if lines.len() <= rows { lines } else { Vec::new() }
+}
+
+/// A search is complete, too large to start, running, or stopped by the user.
+fn status(appearance: Appearance, search: &Search, forbidden_label: &str, columns: usize) -> SearchStatus {
+    if let (Some(findings), Some(conclusion)) = (search.findings(), search.conclusion()) {
+        return verdict::status(appearance, forbidden_label, findings, conclusion, columns);
+    }
+
+    if search.is_too_large() {
+        let headline = format!("This search may need more than {} runs.", thousands(Bounds::PLANS_MAX));
+        let advice = "Use fewer faults or calls, or run retryscope explore --force.";
+        return SearchStatus { headline, details: wrapped(appearance, StyleRole::Late, advice, columns) };
+    }
+
+    if search.task.is_running() {
+        let headline = "Trying every combination of faults.".to_owned();
+        return SearchStatus { headline, details: vec![progress_bar(appearance, search, columns)] };
+    }
+
+    let (headline, advice) = match search.findings() {
         None => ("Stopped before anything was found.".to_owned(), "Space searches again."),
-        Some(Some(found)) => (
-            format!("Stopped after {} with {}.", plans(found), counted(found.forbidden, "bad outcome")),
-            "The search is incomplete. Space searches again.",
-        ),
-    };
-    SearchStatus { headline, lines: wrapped(appearance, StyleRole::Late, advice, columns) }
-}
-
-fn answer(
-    appearance: Appearance,
-    target: &str,
-    findings: &Findings,
-    conclusion: &Conclusion,
-    columns: usize,
-) -> SearchStatus {
-    let plans = counted(findings.plans(), "fault combination");
-    let result = match conclusion.failure.as_ref().map(|failure| failure.trigger) {
-        None => format!("None of {plans} ends in {target}."),
-        Some(Trigger::Exhaustion) => format!("If every attempt fails, the run ends in {target}."),
-        Some(Trigger::Faults) => {
-            let verb = if findings.forbidden > 1 { "end" } else { "ends" };
-            format!("{} of {plans} {verb} in {target}.", thousands(findings.forbidden))
+        Some(findings) => {
+            let bad_outcomes = counted(findings.forbidden, "bad outcome");
+            let headline = format!("Stopped after {} with {bad_outcomes}.", combinations_tried(findings));
+            (headline, "The search is incomplete. Space searches again.")
         }
-        Some(Trigger::Witness) if conclusion.assumptions.never_works() => "This client never takes effect.".to_owned(),
-        Some(trigger) => format!("{} ends in {target}.", capital(coverage::event_of(trigger))),
+    };
+    SearchStatus { headline, details: wrapped(appearance, StyleRole::Late, advice, columns) }
+}
+
+/// For example, "80 fault combinations". The core calls a combination a *plan*.
+fn combinations_tried(findings: &Findings) -> String {
+    counted(findings.plans(), "fault combination")
+}
+
+fn progress_bar(appearance: Appearance, search: &Search, columns: usize) -> Line<'static> {
+    const PERCENTAGE_COLUMNS: usize = 8;
+    const BAR_COLUMNS_MAX: usize = 60;
+
+    let label = match search.findings() {
+        Some(findings) => combinations_tried(findings) + " so far",
+        None => "starting".to_owned(),
+    };
+    let bar_columns = columns.saturating_sub(width(&label) + PERCENTAGE_COLUMNS).min(BAR_COLUMNS_MAX);
+    let (done, total) = search.task.progress;
+    let thousandths = (done * 1_000).checked_div(total).unwrap_or(0) as u64;
+    LineBuilder::new(appearance)
+        .bar(StyleRole::Request, bar_columns, thousandths, Glyph::TimerFull, Glyph::TimerEmpty)
+        .text(StyleRole::Text, format!(" {:>3} % {label}", thousandths / 10))
+        .line()
+}
+
+/// A bar for each outcome that has occurred, which shows how many fault combinations end that way.
+fn chart(appearance: Appearance, search: &Search, columns: usize) -> Vec<Line<'static>> {
+    let Some(findings) = search.findings() else { return Vec::new() };
+    // The chart does not count extra runs. If only an extra run fails, the chart would wrongly suggest a pass.
+    let all_combinations_pass = findings.forbidden == 0;
+    if all_combinations_pass && search.failing_run().is_some() {
+        return Vec::new();
+    }
+
+    let outcomes = OutcomeKind::ALL.into_iter().filter(|kind| findings.counts.of(*kind) > 0);
+    outcomes.map(|kind| chart_row(appearance, findings, kind, columns)).collect()
+}
+
+fn chart_row(appearance: Appearance, findings: &Findings, kind: OutcomeKind, columns: usize) -> Line<'static> {
+    let count = findings.counts.of(kind);
+    let full_length = columns.saturating_sub(GLYPH_COLUMNS + OUTCOME_COLUMNS + COUNT_COLUMNS + 1);
+    let scaled_length = usize::try_from(count * full_length as u64 / findings.plans()).unwrap_or(full_length);
+    // Even a rare outcome gets a visible bar.
+    let length = scaled_length.max(1).min(full_length);
+
+    let OutcomeStyle { glyph, role } = outcome_style(kind);
+    let bar = appearance.glyph(if appearance.ascii { glyph } else { Glyph::Bar }).repeat(length);
+    outcome_label(appearance, kind, format!("{:<OUTCOME_COLUMNS$}", wording::outcome(kind)))
+        .text(role, format!("{:>COUNT_COLUMNS$}", thousands(count)))
+        .text(role, format!(" {bar}"))
+        .line()
+}
+
+/// The text below the chart: an example of a failure or the limits of a pass, and then the faults that were tried.
+fn notes(search: &Search, input: &ViewInput<'_>, columns: usize) -> Vec<Line<'static>> {
+    let appearance = input.appearance;
+    let Some(Conclusion { failure, extra_runs, .. }) = search.conclusion() else {
+        return tried_note(appearance, &search.bounds, &ExtraRuns::default(), columns);
     };
 
-    let mut sentences = Vec::new();
-    if conclusion.failure.is_none() {
-        sentences.extend(other_harm(findings, conclusion));
+    let mut notes = Vec::new();
+    if let Some(failure) = failure {
+        notes.extend(wrapped(appearance, StyleRole::Text, &verdict::example(failure), columns));
+        if let Some(hint) = failure.hint() {
+            notes.extend(wrapped(appearance, StyleRole::Text, &hint, columns));
+        }
+    } else {
+        let untested = format!("Not tested: {}.", coverage::untested(input.spec(), &search.bounds, extra_runs));
+        notes.extend(wrapped(appearance, StyleRole::Text, &untested, columns));
     }
-    sentences.extend(conclusion.left_out.iter().map(|clause| capital(clause) + "."));
-    if findings.too_long > 0 {
-        sentences.push(format!("{} skipped: too many events.", counted(findings.too_long, "run")));
-    } else if conclusion.extra_runs.is_partial() {
-        sentences.push("The longest runs were skipped: too many events.".to_owned());
-    }
-    if conclusion.failure.is_none() && conclusion.assumptions.never_works() {
-        sentences.push("But this client never takes effect.".to_owned());
-    }
-
-    let glyph = match (&conclusion.failure, sentences.is_empty()) {
-        (None, true) => Glyph::Done,
-        (None, false) => Glyph::Unsure,
-        (Some(_), _) => Glyph::Failed,
-    };
-    let mut lines = Vec::new();
-    if let Some(assumed) = assumed(conclusion) {
-        lines.extend(wrapped(appearance, StyleRole::Text, &assumed, columns));
-    }
-    if !sentences.is_empty() {
-        lines.extend(wrapped(appearance, StyleRole::Late, &sentences.join(" "), columns));
-    }
-    SearchStatus { headline: format!("{} {result}", appearance.glyph(glyph)), lines }
+    notes.extend(tried_note(appearance, &search.bounds, extra_runs, columns));
+    notes
 }
 
-/// The first assumption that has failed, or all on which a pass depends.
-fn assumed(conclusion: &Conclusion) -> Option<String> {
-    let assumptions = &conclusion.assumptions;
-    // Another sentence says that the client never takes effect.
-    if assumptions.never_works() {
-        return None;
-    }
-    if conclusion.failure.is_some() {
-        return assumptions.describe_failed().into_iter().next();
-    }
-    (!assumptions.named.is_empty()).then(|| format!("That holds{}.", proviso(&assumptions.named)))
-}
-
-/// A pass must not hide harm that the search was not looking for. Each outcome is mentioned once.
-fn other_harm(findings: &Findings, conclusion: &Conclusion) -> impl Iterator<Item = String> {
-    let extra = coverage::extra_outcomes(&conclusion.extra_runs);
-    OutcomeKind::ALL.into_iter().filter(|kind| is_wrong(*kind)).filter_map(move |kind| {
-        let condition = match findings.counts.of(kind) {
-            0 => match extra.iter().find(|outcome| outcome.worst == kind)? {
-                outcome if outcome.trigger == Trigger::Exhaustion => "if every attempt fails".to_owned(),
-                outcome => format!("after {}", outcome.event),
-            },
-            count => format!("in {}", thousands(count)),
-        };
-        Some(format!("But {condition}: {}.", wording::outcome(kind)))
-    })
-}
-
-fn progress_bar(appearance: Appearance, (done, of): (usize, usize), label: &str, columns: usize) -> Line<'static> {
-    let room = columns.saturating_sub(width(label) + 8).min(60);
-    // In thousandths.
-    let part = (done * 1_000).checked_div(of).unwrap_or(0) as u64;
-    let words = LineBuilder::new(appearance).bar(StyleRole::Request, room, part, Glyph::TimerFull, Glyph::TimerEmpty);
-    words.text(StyleRole::Text, format!(" {:>3} % {label}", part / 10)).line()
-}
-
-/// The number of fault combinations per outcome.
-fn bars(appearance: Appearance, found: &Findings, columns: usize) -> Vec<Line<'static>> {
-    let plans = found.plans();
-    let room = columns.saturating_sub(LABEL_COLUMNS + COUNT_COLUMNS + 1);
-    let line = |(kind, count): (OutcomeKind, u64)| {
-        let OutcomeStyle { glyph, role } = outcome_style(kind);
-        // Give every outcome at least one cell.
-        let cells = usize::try_from(count * room as u64 / plans).unwrap_or(room).max(1).min(room);
-        let fill = appearance.glyph(if appearance.ascii { glyph } else { Glyph::Bar }).repeat(cells);
-        outcome_label(appearance, kind, format!("{:<1$}", wording::outcome(kind), LABEL_COLUMNS - 2))
-            .text(role, format!("{:>COUNT_COLUMNS$}", thousands(count)))
-            .text(role, format!(" {fill}"))
-            .line()
-    };
-    counts(found).map(line).collect()
-}
-
-/// The outcomes that occurred, with their counts.
-fn counts(found: &Findings) -> impl Iterator<Item = (OutcomeKind, u64)> {
-    OutcomeKind::ALL.into_iter().map(|kind| (kind, found.counts.of(kind))).filter(|(_, count)| *count > 0)
+fn tried_note(appearance: Appearance, bounds: &Bounds, extra_runs: &ExtraRuns, columns: usize) -> Vec<Line<'static>> {
+    let note = format!("Tried: {}. The counts are not failure rates.", coverage::tried(bounds, extra_runs));
+    wrapped(appearance, StyleRole::Dim, &note, columns)
 }

@@ -1,4 +1,12 @@
-//! The text below the summary's table: the score, the recipe with its next step, and the service.
+//! The text below the summary's table. For the 16 standard runs, it gives the talk's advice:
+//!
+//! ```text
+//!  Reworded retry: hashed key 2 CHARGES, pinned key ✓ 1 charge
+//!  Pin the key. Without keys, send once, and ask a person after a timeout.
+//! ```
+//!
+//! It can also have the audience's score, a description of the service, and the speaker's notes. If rows are short,
+//! the parts get them in the order of their `Priority`: `Required`, `High`, `Low`, and last `Spacing`.
 
 use ratatui::text::Line;
 use retryscope_core::internal::recipe;
@@ -8,7 +16,7 @@ use retryscope_core::model::strategy::KeyPolicy;
 use retryscope_core::sim::details::{key_reuse, sources};
 use retryscope_core::trace::OutcomeKind;
 
-use super::heading::{count, is_duplicate, totals};
+use super::heading::{has_duplicate, runs_by_outcome, totals_sentence};
 use super::{GAPS_FROM, rewording};
 use crate::explain::wording;
 use crate::lesson::input::PageInput;
@@ -38,24 +46,27 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     text.add(Priority::Low, [Line::default()]);
 
     // The totals ("7 of 16 runs end in a duplicate") go below the table only on a lesson page without a headline.
-    if let Some(lesson) = input.open_lesson().filter(|lesson| lesson.staging().headline.is_none()) {
+    if let Some(lesson) = input.open_lesson()
+        && lesson.staging().headline.is_none()
+    {
         let priority = if lesson.is_at_end() { Priority::High } else { Priority::Required };
-        text.add(priority, wrapped(appearance, StyleRole::Title, &totals(input, columns), columns));
+        text.add(priority, wrapped(appearance, StyleRole::Title, &totals_sentence(input, columns), columns));
     }
 
-    // The *final pane* is the lesson's last summary.
+    // A lesson can show the summary several times. It draws conclusions only on the last of them, its *final pane*.
     if !input.view.is_lesson_page() || input.is_final_pane() {
         text.add(Priority::High, other_outcomes(input, columns));
         let score = page::score(appearance, input.lesson, columns);
         text.add(if input.view.is_lesson_page() { Priority::Required } else { Priority::Low }, score);
-        add_fix(&mut text, input, columns, screen_rows);
-        add_stored_errors(&mut text, input, columns);
+        add_advice(&mut text, input, columns, screen_rows);
+        add_note_on_server_errors(&mut text, input, columns);
         text.add(Priority::Required, page::handout_notice(input, columns));
     }
 
-    if !grid.has_own_contract() {
+    let has_switched_service = !grid.has_own_contract();
+    if has_switched_service {
         let rows = if screen_rows < TALL { 4 } else { 8 };
-        text.add(Priority::Required, contract(input, columns, rows));
+        text.add(Priority::Required, service_description(input, columns, rows));
         if !input.view.is_lesson_page() {
             let reuse = grid.base.task.effect().reword(&key_reuse(&grid.base.contract));
             text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, &reuse, columns));
@@ -63,60 +74,66 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     }
 
     text.add(Priority::Required, page::notes(input, columns, page::NOTE_ROWS));
-    // The first row is the blank one above. If nothing follows it, a second blank row is not needed.
+
+    // The text starts with a blank row. It also ends with one, unless nothing was added in between.
     if text.rows() > 1 {
         text.add(Priority::Low, [Line::default()]);
     }
     text
 }
 
-/// The recipe and where to get it, unless the table shows that a fixed key is not enough with this service.
-fn add_fix(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
+/// Recommends the pinned key, unless the table shows that a key is not enough with this service.
+fn add_advice(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
     let appearance = input.view.appearance;
     if !is_key_enough(input.view.grid) {
         let warning = "With this service, a key alone does not prevent every duplicate.";
-        return text.add(Priority::High, wrapped(appearance, StyleRole::Late, warning, columns));
-    }
-
-    let Some(rewording) = rewording::line(input, columns) else {
-        // This is not the table of the 16 standard runs, so state the recipe in place of the talk's closing words.
+        text.add(Priority::High, wrapped(appearance, StyleRole::Late, warning, columns));
+    } else if let Some(hashed_versus_pinned) = rewording::line(input, columns) {
+        // The usual case, as in the example at the top of this file.
+        text.add(Priority::Required, [hashed_versus_pinned]);
+        text.add_space();
+        add_closing_words(text, input, columns, screen_rows);
+    } else {
         let mut lines = wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns);
         lines.extend(prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
         let priority = if input.view.is_lesson_page() { Priority::Required } else { Priority::High };
-        return text.add(priority, lines);
-    };
+        text.add(priority, lines);
+    }
+}
 
-    text.add(Priority::Required, [rewording]);
-    text.add_space();
+fn add_closing_words(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
+    let appearance = input.view.appearance;
     let closing = best_fit(appearance, &CLOSING, columns);
     text.add(Priority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
 
     // `NEXT_STEP` names the command that writes the code. A lesson with a recipe page has shown it already.
     if !input.open_lesson().is_some_and(LessonState::has_recipe) {
-        let yields_to_gaps = screen_rows >= GAPS_FROM && !input.view.is_lesson_page();
-        let priority = if yields_to_gaps { Priority::Spacing } else { Priority::Required };
+        let blank_rows_matter_more = screen_rows >= GAPS_FROM && !input.view.is_lesson_page();
+        let priority = if blank_rows_matter_more { Priority::Spacing } else { Priority::Required };
         text.add(priority, prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
     }
 }
 
-/// Whether the service stores keys and, if the table has strategies with a fixed key, one of them has no duplicate.
+/// Whether an idempotency key prevents duplicates with this service, as far as the table shows.
 fn is_key_enough(grid: &Grid) -> bool {
     if !grid.scenario(grid.chosen).contract.stores_keys() {
         return false;
     }
 
-    let mut with_key =
+    // A `PerIntent` key stays the same on every attempt. Only a strategy with such a key can disprove the claim.
+    let mut with_fixed_key =
         (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();
-    with_key.peek().is_none() || with_key.any(|strategy| !has_duplicate(grid, strategy))
+    let is_untested = with_fixed_key.peek().is_none();
+    is_untested || with_fixed_key.any(|strategy| never_duplicates(grid, strategy))
 }
 
-fn has_duplicate(grid: &Grid, strategy: usize) -> bool {
-    let mut outcomes = (0..grid.faults.len()).filter_map(|fault| grid.outcome(Cell { strategy, fault }));
-    outcomes.any(|(tally, _)| is_duplicate(&tally.by_task))
+fn never_duplicates(grid: &Grid, strategy: usize) -> bool {
+    (0..grid.faults.len()).all(|fault| !has_duplicate(grid, Cell { strategy, fault }))
 }
 
-/// Notes that this service stores no errors. The What if screen has one that does, with a different result.
-fn add_stored_errors(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
+/// Qualifies the row of the fault `error-after`, in which the service responds with a 500. A service that stored that
+/// error under the key would replay it to every retry, and the row would have a different result.
+fn add_note_on_server_errors(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let grid = input.view.grid;
     let has_error_row = grid.faults.iter().any(|fault| Fault::preset("error-after").is_some_and(|one| one == *fault));
     let contract = &grid.open().scenario().contract;
@@ -127,11 +144,11 @@ fn add_stored_errors(text: &mut TextBlock, input: &PageInput<'_>, columns: usize
 }
 
 /// The guarantees of a service that the user switched to, and their source.
-fn contract(input: &PageInput<'_>, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn service_description(input: &PageInput<'_>, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let appearance = input.view.appearance;
     let grid = input.view.grid;
     let contract = &grid.base.contract;
-    let text = format!(
+    let guarantees = format!(
         "Service {} of {}: {}. {}",
         grid.contract_index() + 1,
         grid.contracts().len(),
@@ -140,25 +157,30 @@ fn contract(input: &PageInput<'_>, columns: usize, rows: usize) -> Vec<Line<'sta
     );
 
     let (source, assumptions) = sources(contract);
-    let mut sources: Vec<_> = [source, assumptions]
+    let source_lines: Vec<_> = [source, assumptions]
         .iter()
         .flatten()
         .flat_map(|text| wrapped(appearance, StyleRole::Dim, text, columns))
         .collect();
 
-    let guarantees = wrap_to_rows(appearance, &text, columns, rows - sources.len().min(1));
-    if guarantees.len() + sources.len() > rows {
-        let details = if input.view.is_seat() { "Details" } else { "d" };
-        sources =
-            wrapped(appearance, StyleRole::Dim, &format!("{details} shows the source and the assumptions."), columns);
+    // The guarantees leave at least one row for the source. If the source needs more, that row says where to find it.
+    let guarantee_rows = if source_lines.is_empty() { rows } else { rows - 1 };
+    let mut lines: Vec<_> =
+        styled(appearance, StyleRole::Text, wrap_to_rows(appearance, &guarantees, columns, guarantee_rows)).collect();
+    if lines.len() + source_lines.len() <= rows {
+        lines.extend(source_lines);
+    } else {
+        let button_or_key = if input.view.is_seat() { "Details" } else { "d" };
+        let pointer = format!("{button_or_key} shows the source and the assumptions.");
+        lines.extend(wrapped(appearance, StyleRole::Dim, &pointer, columns));
     }
-    styled(appearance, StyleRole::Text, guarantees).chain(sources).collect()
+    lines
 }
 
 /// The outcomes that are neither correct nor a duplicate, with their counts.
 fn other_outcomes(input: &PageInput<'_>, columns: usize) -> Vec<Line<'static>> {
     let appearance = input.view.appearance;
-    let (counts, _) = count(input.view.grid);
+    let counts = runs_by_outcome(input.view.grid);
     let others =
         [OutcomeKind::FalseSuccess, OutcomeKind::FalseFailure, OutcomeKind::HonestFailure, OutcomeKind::HonestUnknown];
     let others = others.into_iter().filter(|kind| counts.of(*kind) > 0);

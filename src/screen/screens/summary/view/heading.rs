@@ -1,4 +1,11 @@
-//! The text above the summary's table, which states only what the table shows.
+//! The text above the summary's table of strategies and faults. For the 16 standard runs, it is:
+//!
+//! ```text
+//!  Of these four strategies, only the pinned key survives all three faults.    headline
+//!  All 16 runs report "completed", and 7 end in a duplicate.                   totals
+//! ```
+//!
+//! That headline is used only if the table proves it. Any other table has its totals as the headline.
 
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::spec::Policy;
@@ -18,19 +25,24 @@ use crate::widgets::text_block::{Priority, TextBlock};
 /// The headline of the standard runs. The built-in lesson's last page has the same one.
 const ONLY_THE_PINNED_KEY: &str = "Of these four strategies, only the pinned key survives all three faults.";
 
-/// Adds the headline, and the totals if they are not the headline.
+/// The columns that are kept free around a headline.
+pub(super) const HEADLINE_MARGINS: usize = 4;
+
+/// Adds the heading of a summary that is not a lesson page.
 pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let appearance = input.view.appearance;
-    if sole_survivor(input.view.grid).is_none() {
-        headline::add(text, appearance, &totals(input, columns.saturating_sub(4)), columns);
+    let grid = input.view.grid;
+    if sole_survivor(grid).is_some() {
+        headline::add(text, appearance, ONLY_THE_PINNED_KEY, columns);
+        text.add_space();
+        add_totals(text, input, columns);
+    } else {
+        headline::add(text, appearance, &totals_sentence(input, columns.saturating_sub(HEADLINE_MARGINS)), columns);
         text.add(Priority::Required, circumstances::line(input.view, "In each run,", columns));
-        let grid = input.view.grid;
-        let row = (0..grid.strategies.len()).map(|strategy| grid.run(Cell { strategy, ..grid.chosen }));
-        return text.add(Priority::Required, retry_settings::line(appearance, "Column", row, columns));
+        // Point out if the strategies also differ in a setting, such as their number of attempts.
+        let run_per_strategy = (0..grid.strategies.len()).map(|strategy| grid.run(Cell { strategy, ..grid.chosen }));
+        text.add(Priority::Required, retry_settings::line(appearance, "Column", run_per_strategy, columns));
     }
-    headline::add(text, appearance, ONLY_THE_PINNED_KEY, columns);
-    text.add_space();
-    add_totals(text, input, columns);
 }
 
 /// Adds the circumstances to a lesson page, and the totals if it has a headline and no sentences.
@@ -42,7 +54,7 @@ pub(super) fn add_to_page(text: &mut TextBlock, input: &PageInput<'_>, columns: 
 }
 
 fn add_totals(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
-    page::add_sentences(text, input, &[Text::new(&totals(input, usize::MAX))], StyleRole::Title, columns);
+    page::add_sentences(text, input, &[Text::new(&totals_sentence(input, usize::MAX))], StyleRole::Title, columns);
 }
 
 /// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
@@ -51,45 +63,49 @@ pub(super) fn sole_survivor(grid: &Grid) -> Option<usize> {
         return None;
     }
 
-    let is_right = |cell| {
-        grid.outcome(cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right) && caveat_of(grid, cell).is_none()
-    };
-    let survives = |strategy: &usize| (0..grid.faults.len()).all(|fault| is_right(Cell { strategy: *strategy, fault }));
-    match (0..grid.strategies.len()).filter(survives).collect::<Vec<_>>()[..] {
-        [only] if Policy::stands_for_recipe(&grid.strategies[only]) => Some(only),
-        _ => None,
-    }
+    let survivors: Vec<_> =
+        (0..grid.strategies.len()).filter(|strategy| survives_every_fault(grid, *strategy)).collect();
+    let [survivor] = survivors[..] else { return None };
+    let is_pinned_key = Policy::stands_for_recipe(&grid.strategies[survivor]);
+    is_pinned_key.then_some(survivor)
 }
 
+fn survives_every_fault(grid: &Grid, strategy: usize) -> bool {
+    (0..grid.faults.len()).all(|fault| {
+        let cell = Cell { strategy, fault };
+        matches!(grid.outcome(cell), Some((_, OutcomeKind::Right))) && caveat_of(grid, cell).is_none()
+    })
+}
+
+/// A *caveat* is a problem that the number of charges does not show, such as a request that is still in flight.
 fn caveat_of(grid: &Grid, cell: Cell) -> Option<Caveat> {
     caveat::of_run(grid.run(cell)?)
 }
 
-pub(super) fn is_duplicate(effects_by_task: &[u16]) -> bool {
-    effects_by_task.iter().any(|effects| *effects > 1)
+pub(super) fn has_duplicate(grid: &Grid, cell: Cell) -> bool {
+    grid.outcome(cell).is_some_and(|(tally, _)| tally.by_task.iter().any(|effects| *effects > 1))
 }
 
-/// The number of runs by outcome, and the number with a duplicate.
-pub(super) fn count(grid: &Grid) -> (Counts, u64) {
+pub(super) fn runs_by_outcome(grid: &Grid) -> Counts {
     let mut counts = Counts::default();
-    let mut duplicates = 0;
-    for (tally, kind) in grid.cells().filter_map(|cell| grid.outcome(cell)) {
+    for (_, kind) in grid.cells().filter_map(|cell| grid.outcome(cell)) {
         counts.add(kind);
-        duplicates += u64::from(is_duplicate(&tally.by_task));
     }
-    (counts, duplicates)
+    counts
 }
 
-/// The table's point, in one row: how many runs end in a duplicate, and how many of those hide it.
-pub(super) fn totals(input: &PageInput<'_>, columns: usize) -> String {
-    let (counts, duplicates) = count(input.view.grid);
+/// Says how many runs end in a duplicate, and how many of those report "completed" all the same.
+pub(super) fn totals_sentence(input: &PageInput<'_>, columns: usize) -> String {
+    let grid = input.view.grid;
+    let counts = runs_by_outcome(grid);
     let runs = counts.all();
+    let duplicates = grid.cells().filter(|cell| has_duplicate(grid, *cell)).count() as u64;
 
-    if let Some(report) = input.view.grid.common_report()
+    if let Some(report) = grid.common_report()
         && super::states_report(input)
     {
         let duplicates = match duplicates {
-            0 if has_late_request(input.view.grid) => "none has a duplicate so far".to_owned(),
+            0 if has_late_request(grid) => "none has a duplicate so far".to_owned(),
             0 => "none ends in a duplicate".to_owned(),
             1 => "1 ends in a duplicate".to_owned(),
             several => format!("{several} end in a duplicate"),
@@ -98,7 +114,7 @@ pub(super) fn totals(input: &PageInput<'_>, columns: usize) -> String {
     }
 
     if duplicates == 0 {
-        let claim = if has_late_request(input.view.grid) { "has a duplicate so far" } else { "ends in a duplicate" };
+        let claim = if has_late_request(grid) { "has a duplicate so far" } else { "ends in a duplicate" };
         return format!("None of {runs} runs {claim}.");
     }
 
@@ -107,8 +123,8 @@ pub(super) fn totals(input: &PageInput<'_>, columns: usize) -> String {
         0 => String::new(),
         1 if duplicates == 1 => ", and it reports \"completed\"".to_owned(),
         1 => ", and 1 of them reports \"completed\"".to_owned(),
-        hidden if hidden == duplicates => format!(", and all {hidden} report \"completed\""),
-        hidden => format!(", and {hidden} of them report \"completed\""),
+        quiet if quiet == duplicates => format!(", and all {quiet} report \"completed\""),
+        quiet => format!(", and {quiet} of them report \"completed\""),
     };
     best_fit(input.view.appearance, &[format!("{start}{report}."), format!("{start}.")], columns)
 }

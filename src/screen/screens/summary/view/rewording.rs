@@ -1,4 +1,11 @@
-//! The line that adds a reworded retry to the 16 runs. Without it, a hashed key would seem as good as a pinned one.
+//! The line below the summary's table that compares a hashed key with the pinned key:
+//!
+//! ```text
+//!  If the model rewords its retry:  hashed key 2 CHARGES  pinned key ✓ 1 charge
+//! ```
+//!
+//! A hashed key survives every standard fault, so the table alone would make it seem as good as the pinned key. This
+//! line reports two more runs, in which a response is lost and the model rewords its retry.
 
 use ratatui::text::Line;
 use retryscope_core::internal::spec::Policy;
@@ -20,31 +27,39 @@ const FORMS: [[&str; 2]; 5] = [
     ["Reworded: hash ", " pin "],
 ];
 
-/// The width from which a duplicate has a fill. In a smaller window, the fill would run into the cell above it.
+/// The width from which a duplicate has a red background. In a smaller window, it would merge with the cell above.
 const FILLED_FROM: usize = 76;
 
-/// The results of the hashed and the pinned key. `None` unless the table shows the standard runs with their usual
-/// result, or shows `hashed-key` under faults alone, which it survives.
+/// The results of the hashed and of the pinned key, in that order. `None` if this summary does not have the line.
 fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> {
     let grid = input.view.grid;
-    let flatters_hash = !grid.has_circumstances() && grid.strategies.contains(&Policy::hashed().strategy);
-    if sole_survivor(grid).is_none() && !flatters_hash {
+    let recommends_pinned_key = sole_survivor(grid).is_some();
+    // Rewording is a circumstance, so a table without circumstances cannot show that weakness of a hashed key.
+    let hashed_key_looks_safe = !grid.has_circumstances() && grid.strategies.contains(&Policy::hashed().strategy);
+    if !recommends_pinned_key && !hashed_key_looks_safe {
         return None;
     }
+
+    // A lesson saves the line for its last summary.
     if input.view.is_lesson_page() && !input.is_final_pane() {
         return None;
     }
     grid.reworded_retry()
 }
 
-/// The line as plain text, for a page.
+/// The number of charges, or other effects, of the scenario's main task.
+const fn effect_count(tally: &Tally) -> u16 {
+    tally.by_task[0]
+}
+
+/// The line as plain text, for an exported lesson page.
 pub(super) fn sentence(input: &PageInput<'_>) -> Option<String> {
     let effect = input.view.grid.base.task.effect();
-    let [hashed, pinned] = outcomes(input)?.each_ref().map(|(tally, _)| effect.counted(tally.by_task[0]));
+    let [hashed, pinned] = outcomes(input)?.each_ref().map(|(tally, _)| effect.counted(effect_count(tally)));
     Some(format!("If the model rewords its retry, a hashed key gives {hashed}, and the pinned key gives {pinned}."))
 }
 
-/// The longest form that fits. The counts lose their noun only if no form fits with it.
+/// The longest form that fits. "2 charges" is shortened to "2" only if no form fits with the noun.
 pub(super) fn line(input: &PageInput<'_>, columns: usize) -> Option<Line<'static>> {
     let appearance = input.view.appearance;
     let grid = input.view.grid;
@@ -54,7 +69,7 @@ pub(super) fn line(input: &PageInput<'_>, columns: usize) -> Option<Line<'static
         for form in FORMS {
             let mut line = LineBuilder::new(appearance);
             for (words, (tally, kind)) in form.into_iter().zip(outcomes) {
-                let count = tally.by_task[0];
+                let count = effect_count(tally);
                 let counted = if has_noun { grid.base.task.effect().counted(count) } else { count.to_string() };
                 line = with_result(line.text(StyleRole::Text, words), *kind, &counted, columns);
             }

@@ -16,7 +16,7 @@ use ratatui::text::Line;
 use retryscope_core::internal::what_if::{Obstacle, Question};
 use retryscope_core::model::text::width;
 
-use super::draw_beside_list;
+use super::draw_runs;
 use crate::explain::what_if::answer::{self, Ending};
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
@@ -24,7 +24,7 @@ use crate::keys::{self, Action};
 use crate::screens::what_if::state::QuestionList;
 use crate::stage::scene::Scene;
 use crate::stage::{circumstances, comparison};
-use crate::theme::{Glyph, StyleRole};
+use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry::PHONE_BELOW;
 use crate::widgets::lines::{
     LineBuilder, best_fit, capped_u16, columns_in, paragraph, sentences, skip_rows, wrap, wrap_to_rows, write,
@@ -39,13 +39,12 @@ const NUMBER_COLUMNS: usize = 3;
 const GLYPH_COLUMNS: usize = 2;
 /// The rows in which the usual pair of runs fits.
 const PICTURE_ROWS: u16 = 19;
-/// Every reason gets the same rows, so that the list stays in place.
-const REASON_ROWS: usize = 2;
-const NARROW_REASON_ROWS: usize = 3;
-/// The width below which a reason may need three rows.
+/// The width below which the reason for an answer may need three rows.
 const NARROW: usize = 74;
-/// The width from which even the reason for several questions fits in two.
+/// The width from which every reason fits in two rows, even after several questions have been combined.
 const WIDE: usize = 116;
+/// The height from which a third row for the reason takes nothing from the runs.
+const TALL: u16 = PICTURE_ROWS + 7;
 
 /// The widths of the list's two columns.
 #[derive(Clone, Copy)]
@@ -58,7 +57,7 @@ impl Columns {
     const LONG_QUESTION: usize = 38;
     const SHORT_QUESTION: usize = 25;
     const OUTCOME: usize = 20;
-    /// The width from which two runs keep their words beside the long questions.
+    /// The width from which the long questions leave enough space for two runs with their labels.
     const LONG_FROM: u16 = 110;
 
     fn within(area: Rect) -> Self {
@@ -73,102 +72,139 @@ impl Columns {
 }
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &QuestionList) {
-    let body = draw_text(frame, area, input, list);
+    let body = draw_answer(frame, area, input, list);
     let columns = Columns::within(body);
 
     let scenes: Vec<Scene<'_>> = list.runs.traces().map(|trace| comparison::scene(input, trace)).collect();
-    let list_area = draw_beside_list(frame, body, capped_u16(columns.total()), scenes);
+    let list_area = draw_runs(frame, body, capped_u16(columns.total()), scenes);
     draw_list(frame, list_area, input, list, columns);
 }
 
-/// Draws the answer and its reason, and returns the rest of the area.
-fn draw_text(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &QuestionList) -> Rect {
-    let appearance = input.appearance;
+/// Draws the answer as a headline, and its reason below. Returns the rest of the area.
+///
+/// Both texts are padded to a fixed height, so that the list stays in place when the selection moves.
+fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &QuestionList) -> Rect {
     let columns = columns_in(area);
-    // One row of a phone has no room for the question, so the headline always gets two there.
-    let headline_rows = if area.width < PHONE_BELOW { 2 } else { 1 };
-    let headlines = answer::headlines(list.question(), input.trace(), list.ending(list.selected));
-    let room = columns.saturating_sub(2);
-    let fitting = headlines.iter().find(|headline| wrap(headline, room).len() <= headline_rows);
-    let headline = fitting.cloned().unwrap_or_else(|| best_fit(appearance, &headlines, room));
-    let mut headline_lines = headline::lines(appearance, &headline, columns);
+    let is_phone = area.width < PHONE_BELOW;
+
+    // The headline repeats the question, for which a phone needs a second row.
+    let headline_rows = if is_phone { 2 } else { 1 };
+    let headline = fitting_headline(input, list, columns, headline_rows);
+    let mut headline_lines = headline::lines(input.appearance, &headline, columns);
     headline_lines.resize(headline_rows, Line::default());
     input.announce(Topic::Goal, &headline);
     input.announce(Topic::Result, &list.reason);
-    let has_third_row = columns < NARROW || (columns < WIDE && area.height >= PICTURE_ROWS + 7);
-    let rows = if has_third_row { NARROW_REASON_ROWS } else { REASON_ROWS };
-    let whole_sentences = sentences(&list.reason, |text| wrap(text, columns.saturating_sub(1)).len() <= rows);
-    let reason = if whole_sentences.is_empty() { &list.reason } else { whole_sentences };
-    let mut reason = wrap_to_rows(appearance, reason, columns.saturating_sub(1), rows);
-    reason.resize(rows, String::new());
 
     let mut text = TextBlock::default();
     text.add_space();
     text.add(Priority::Required, circumstances::line(input, "In both runs,", columns));
     text.add(Priority::Required, headline_lines);
-    let style = appearance.style(StyleRole::Text);
-    text.add(Priority::Required, reason.iter().map(|line| Line::styled(format!(" {line}"), style)));
+    text.add(Priority::Required, reason_lines(input.appearance, &list.reason, area));
     text.add_space();
-    text.fit(if area.width < PHONE_BELOW { 0 } else { area.height.saturating_sub(PICTURE_ROWS) });
+
+    // `fit` always keeps the required lines, so a budget of 0 drops only the blank rows.
+    let row_budget = if is_phone { 0 } else { area.height.saturating_sub(PICTURE_ROWS) };
+    text.fit(row_budget);
     paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
-fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &QuestionList, columns: Columns) {
-    let appearance = input.appearance;
-    let task = &input.trace().scenario().task;
-    let heading = LineBuilder::new(appearance)
-        .pad_to(NUMBER_COLUMNS)
-        .text(StyleRole::Title, format!("What if{}", appearance.glyph(Glyph::Ellipsis)))
-        .pad_to(NUMBER_COLUMNS + columns.question)
-        .text(StyleRole::Title, "Outcome");
-    let rows_with_heading = capped_u16(Question::ALL.len() + 1);
-    // If the rows are scarce, the headline names the question.
-    let has_heading = area.height >= rows_with_heading;
-    if has_heading {
-        write(frame, area, &heading.line());
-    }
-
-    let rows = skip_rows(area, has_heading.into());
-    let pitch = if usize::from(rows.height) > 2 * Question::ALL.len() + 1 { 2 } else { 1 };
-    let shown = if input.is_seat() && (2..Question::ALL.len()).contains(&rows.height.into()) {
-        draw_page_turn(frame, rows, input, list.selected)
-    } else {
-        list::window(list.selected, Question::ALL.len(), rows.height / pitch)
-    };
-    for (index, row) in shown.zip(skip_rows(rows, usize::from(pitch - 1)).rows().step_by(pitch.into())) {
-        let is_selected = index == list.selected;
-        let key = format!("{} ", keys::of_question(index));
-        let question = best_fit(appearance, &Question::ALL[index].clauses(task), columns.question - 1);
-        let padding = " ".repeat((columns.question - 1).saturating_sub(width(&question)));
-
-        let line = LineBuilder::list_row(appearance, is_selected);
-        let line = if is_selected {
-            line.styled_text(format!("{key}{question}{padding}"), appearance.filled(StyleRole::Key))
-        } else {
-            line.text(StyleRole::Key, key).text(StyleRole::Text, question)
-        };
-        let outcome = outcome(input, list.ending(index), columns.outcome);
-        write(frame, row, &line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).line());
-        input.add_target(row, if is_selected { Action::Open } else { Action::Nth(index) });
+/// The longest form of the selected question's answer that fits in `rows`.
+fn fitting_headline(input: &ViewInput<'_>, list: &QuestionList, columns: usize, rows: usize) -> String {
+    let forms = answer::headlines(list.question(), input.trace(), list.ending(list.selected));
+    // A headline has a space on each side.
+    let text_columns = columns.saturating_sub(2);
+    match forms.iter().find(|form| wrap(form, text_columns).len() <= rows) {
+        Some(form) => form.clone(),
+        None => best_fit(input.appearance, &forms, text_columns),
     }
 }
 
-/// Draws the row that turns the page of a seat's list, and returns the questions above it. A list that scrolled would
-/// move between the tap that selects a question and the one that opens it.
-fn draw_page_turn(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, selected: usize) -> Range<usize> {
-    let count = Question::ALL.len();
-    let each = usize::from(area.height) - 1;
-    let start = selected / each * each;
-    let end = count.min(start + each);
+/// As many whole sentences of the reason as fit, indented by a space. If not even the first sentence fits, it is cut.
+fn reason_lines(appearance: Appearance, reason: &str, area: Rect) -> impl Iterator<Item = Line<'static>> {
+    let rows = match columns_in(area) {
+        0..NARROW => 3,
+        NARROW..WIDE if area.height >= TALL => 3,
+        _ => 2,
+    };
+    let columns = columns_in(area).saturating_sub(1);
 
-    let row = skip_rows(area, each);
-    let text = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
-    write(frame, row, &text.text(StyleRole::Dim, list::beyond(start, count - end)).line());
-    input.add_target(row, Action::Nth(end % count));
+    let whole_sentences = sentences(reason, |text| wrap(text, columns).len() <= rows);
+    let text = if whole_sentences.is_empty() { reason } else { whole_sentences };
+    let mut lines = wrap_to_rows(appearance, text, columns, rows);
+    lines.resize(rows, String::new());
+    lines.into_iter().map(move |line| Line::styled(format!(" {line}"), appearance.style(StyleRole::Text)))
+}
+
+fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, list: &QuestionList, columns: Columns) {
+    let count = Question::ALL.len();
+
+    // The column titles get a row only if every question has one.
+    if usize::from(area.height) > count {
+        let titles = LineBuilder::new(input.appearance)
+            .pad_to(NUMBER_COLUMNS)
+            .text(StyleRole::Title, format!("What if{}", input.appearance.glyph(Glyph::Ellipsis)))
+            .pad_to(NUMBER_COLUMNS + columns.question)
+            .text(StyleRole::Title, "Outcome");
+        write(frame, area, &titles.line());
+        area = skip_rows(area, 1);
+    }
+
+    // In a tall list, each question has a blank row above it.
+    let height = usize::from(area.height);
+    let is_double_spaced = height > 2 * count + 1;
+    let rows_per_question = if is_double_spaced { 2 } else { 1 };
+    let from_first_question = if is_double_spaced { skip_rows(area, 1) } else { area };
+
+    // On a seat, one tap selects a question and a second tap opens it. A list that scrolled would move between the
+    // taps, so it is split into pages. A page needs at least two rows: a question, and the link to the next page.
+    let is_paged = input.is_seat() && height < count && height >= 2;
+    let visible = if is_paged {
+        draw_next_page_link(frame, area, input, list.selected)
+    } else {
+        list::window(list.selected, count, area.height / rows_per_question)
+    };
+
+    for (index, row) in visible.zip(from_first_question.rows().step_by(rows_per_question.into())) {
+        write(frame, row, &question_line(input, list, index, columns));
+        input.add_target(row, if index == list.selected { Action::Open } else { Action::Nth(index) });
+    }
+}
+
+/// Draws a link such as "6 more below" in the last row, and returns the questions of the current page.
+fn draw_next_page_link(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, selected: usize) -> Range<usize> {
+    let count = Question::ALL.len();
+    let page_size = usize::from(area.height) - 1;
+    let start = selected / page_size * page_size;
+    let end = count.min(start + page_size);
+    let next_page_start = if end < count { end } else { 0 };
+
+    let row = skip_rows(area, page_size);
+    let indent = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
+    write(frame, row, &indent.text(StyleRole::Dim, list::beyond(start, count - end)).line());
+    input.add_target(row, Action::Nth(next_page_start));
     start..end
 }
 
-/// The answer's phrase. One that has a run also has the glyph and the colour of its outcome.
+fn question_line(input: &ViewInput<'_>, list: &QuestionList, index: usize, columns: Columns) -> Line<'static> {
+    let appearance = input.appearance;
+    let shortcut = format!("{} ", keys::of_question(index));
+    // One column stays blank before the outcome.
+    let text_columns = columns.question - 1;
+    let question = best_fit(appearance, &Question::ALL[index].clauses(&input.trace().scenario().task), text_columns);
+
+    let is_selected = index == list.selected;
+    let line = LineBuilder::list_row(appearance, is_selected);
+    let line = if is_selected {
+        let padding = " ".repeat(text_columns.saturating_sub(width(&question)));
+        line.styled_text(format!("{shortcut}{question}{padding}"), appearance.filled(StyleRole::Key))
+    } else {
+        line.text(StyleRole::Key, shortcut).text(StyleRole::Text, question)
+    };
+    let outcome = outcome(input, list.ending(index), columns.outcome);
+    line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).line()
+}
+
+/// A question's outcome, such as `× 2 charges`, or else the `Obstacle` that keeps it from being simulated.
 fn outcome(input: &ViewInput<'_>, answer: Result<&Ending, Obstacle>, columns: usize) -> LineBuilder {
     let appearance = input.appearance;
     let phrases = answer::phrases(answer, input.trace().scenario().task.effect());

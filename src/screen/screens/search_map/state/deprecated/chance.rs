@@ -12,7 +12,7 @@ use crate::runs::grid::{named_contracts, own_first};
 use crate::runs::task::Task;
 
 /// Branches that are less probable than this are not explored.
-const CUT: f64 = 1e-9;
+const PROBABILITY_MIN: f64 = 1e-9;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
@@ -26,37 +26,45 @@ pub struct Row {
 pub struct Odds {
     /// The selectable contracts, the scenario's own first.
     pub contracts: Vec<Contract>,
+    /// The index of the selected contract.
     pub contract: usize,
     /// The strategies, the scenario's own first.
     pub task: Task<Vec<Row>>,
+    /// The index of the selected row.
     pub choice: usize,
-    about: Option<Scenario>,
+    cached_scenario: Option<Scenario>,
 }
 
 impl Odds {
     /// Computes the odds of the scenario's strategy and of every preset.
     pub fn open(&mut self, scenario: &Scenario) {
-        if self.about.as_ref() != Some(scenario) {
+        if self.cached_scenario.as_ref() != Some(scenario) {
             self.contracts = own_first(&scenario.contract, named_contracts(&scenario.contract));
             self.contract = 0;
             self.choice = 0;
-            self.about = Some(scenario.clone());
+            self.cached_scenario = Some(scenario.clone());
             self.task.renew();
         }
+
         if self.task.is_due() {
-            let about = Scenario { contract: self.contracts[self.contract].clone(), ..scenario.clone() };
-            let strategies = own_first(&about.strategy, Strategy::all());
+            let base = Scenario { contract: self.contracts[self.contract].clone(), ..scenario.clone() };
+            let strategies = own_first(&base.strategy, Strategy::all());
             let mut rows: Vec<Row> = strategies.into_iter().map(|strategy| Row { strategy, odds: None }).collect();
             self.task.start(Some(rows.clone()), move |publisher| {
                 for n in 0..rows.len() {
-                    let scenario = Scenario { strategy: rows[n].strategy.clone(), ..about.clone() };
-                    let odds = || odds_in_time(&scenario, &Chances::default(), CUT, &publisher.stop);
-                    let found = scenario.check().is_ok().then(odds);
-                    // Cancelled before the first result.
-                    if found == Some(None) {
-                        return;
-                    }
-                    rows[n].odds = Some(found.flatten().and_then(Result::ok));
+                    let scenario = Scenario { strategy: rows[n].strategy.clone(), ..base.clone() };
+                    let odds = if scenario.check().is_ok() {
+                        let Some(result) =
+                            odds_in_time(&scenario, &Chances::default(), PROBABILITY_MIN, &publisher.stop)
+                        else {
+                            // Cancelled before the first result.
+                            return;
+                        };
+                        result.ok()
+                    } else {
+                        None
+                    };
+                    rows[n].odds = Some(odds);
                     publisher.publish(rows.clone(), (n + 1, rows.len()));
                 }
             });
@@ -67,6 +75,7 @@ impl Odds {
         self.task.latest.as_deref().unwrap_or_default()
     }
 
+    /// The selected contract.
     pub fn under(&self) -> Option<&Contract> {
         self.contracts.get(self.contract)
     }

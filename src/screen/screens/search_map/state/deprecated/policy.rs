@@ -1,4 +1,7 @@
 //! The former Policies tab: a grid of key and lookup settings, with one page per contract.
+//!
+//! Each cell is a *policy*: the current strategy with the key setting of its row and the lookup (`Verify`) setting of
+//! its column. A background task searches each policy for faults that break it.
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
@@ -21,6 +24,9 @@ pub type Page = Vec<Option<Findings>>;
 
 pub const POLICIES: usize = KEYS.len() * VERIFIES.len();
 
+/// Search chunks per step of the background task.
+const CHUNKS: usize = 64;
+
 #[derive(Debug, Default)]
 pub struct Policies {
     /// One contract per page, including the scenario's own.
@@ -29,7 +35,7 @@ pub struct Policies {
     /// Which policy of the page is under the cursor.
     pub cursor: usize,
     pub task: Task<Vec<Page>>,
-    about: Option<Scenario>,
+    cached_scenario: Option<Scenario>,
 }
 
 /// The bounds of each search.
@@ -40,36 +46,38 @@ pub fn bounds() -> Bounds {
 impl Policies {
     /// Searches the variations of the scenario's policy, starting with its own contract.
     pub fn open(&mut self, scenario: &Scenario) {
-        if self.about.as_ref() != Some(scenario) {
+        if self.cached_scenario.as_ref() != Some(scenario) {
             let mut contracts = named_contracts(&scenario.contract);
             if !contracts.contains(&scenario.contract) {
                 contracts.insert(0, scenario.contract.clone());
             }
-            let is_same = self.about.as_ref().is_some_and(|about| is_same_space(about, scenario));
-            if !is_same || self.contracts != contracts {
+            let is_same_grid = self.cached_scenario.as_ref().is_some_and(|cached| have_same_grid(cached, scenario));
+            if !is_same_grid || self.contracts != contracts {
                 self.task.renew();
                 self.task.latest = Some(vec![Page::new(); contracts.len()]);
                 self.contracts = contracts;
             }
-            self.about = Some(scenario.clone());
+            self.cached_scenario = Some(scenario.clone());
             self.home();
         }
+
         if self.task.is_due() {
             self.start(scenario.clone());
         }
     }
 
     /// Computes all pages, the current one first, and publishes after each policy.
-    fn start(&mut self, about: Scenario) {
+    fn start(&mut self, base: Scenario) {
         let contracts = self.contracts.clone();
         let first = self.page;
         let mut pages = self.pages().to_vec();
         let progress = |pages: &[Page]| (pages.iter().map(Vec::len).sum(), pages.len() * POLICIES);
-        let known = progress(&pages);
+        let initial_progress = progress(&pages);
+
         self.task.start(Some(pages.clone()), move |publisher| {
             for page in (first..contracts.len()).chain(0..first) {
                 for n in pages[page].len()..POLICIES {
-                    let scenario = at(&about, n, &contracts[page]);
+                    let scenario = scenario_of_cell(&base, n, &contracts[page]);
                     let found = scenario.check().is_ok().then(|| search(&scenario, publisher));
                     // Discard a cancelled search.
                     if publisher.is_stopped() {
@@ -80,13 +88,14 @@ impl Policies {
                 }
             }
         });
-        self.task.progress = known;
+        self.task.progress = initial_progress;
     }
 
     pub fn pages(&self) -> &[Page] {
         self.task.latest.as_deref().unwrap_or_default()
     }
 
+    /// The current page.
     pub fn shown(&self) -> &[Option<Findings>] {
         self.pages().get(self.page).map_or(&[], Vec::as_slice)
     }
@@ -98,11 +107,13 @@ impl Policies {
 
     /// The scenario that Enter opens: the counterexample if there is one, otherwise `of` with the selected policy.
     pub fn selected_scenario(&self, of: &Scenario) -> Option<Scenario> {
-        let scenario = at(of, self.cursor, self.contracts.get(self.page)?);
+        let scenario = scenario_of_cell(of, self.cursor, self.contracts.get(self.page)?);
         let findings = self.found()?.as_ref()?;
         if let Some(smallest) = &findings.smallest {
             return Some(smallest.scenario(&scenario));
         }
+
+        // No combination of faults breaks the policy, but another run may, such as one with a crash.
         let failure = ExtraRuns::new(&scenario, &bounds()).failure(&OutcomeKind::ALL.map(Forbid::Kind));
         Some(failure.map_or(scenario, |failure| failure.scenario))
     }
@@ -114,15 +125,15 @@ impl Policies {
 
     /// The page and cell index of the current run's policy.
     pub fn own(&self) -> Option<(usize, usize)> {
-        let Scenario { strategy, contract, .. } = self.about.as_ref()?;
+        let Scenario { strategy, contract, .. } = self.cached_scenario.as_ref()?;
         let page = self.contracts.iter().position(|known| known == contract)?;
         Some((page, (0..POLICIES).find(|n| key_and_verify(*n) == (strategy.key, strategy.verify))?))
     }
 
     pub fn step(&mut self, direction: Direction) {
-        let across = VERIFIES.len();
-        let (column, row) = direction.step((self.cursor % across, self.cursor / across), (across, KEYS.len()));
-        self.cursor = row * across + column;
+        let columns = VERIFIES.len();
+        let (column, row) = direction.step((self.cursor % columns, self.cursor / columns), (columns, KEYS.len()));
+        self.cursor = row * columns + column;
     }
 
     /// Moves the cursor to the current run's policy.
@@ -146,17 +157,17 @@ pub const fn key_and_verify(n: usize) -> (KeyPolicy, Verify) {
 }
 
 /// Whether two scenarios differ only in the settings that the grid varies.
-fn is_same_space(a: &Scenario, b: &Scenario) -> bool {
+fn have_same_grid(a: &Scenario, b: &Scenario) -> bool {
     let Strategy { name, key, verify, .. } = b.strategy.clone();
     let strategy = Strategy { name, key, verify, ..a.strategy.clone() };
     *b == Scenario { strategy, contract: b.contract.clone(), ..a.clone() }
 }
 
-/// The scenario `of` with the policy of cell `n`.
-fn at(of: &Scenario, n: usize, contract: &Contract) -> Scenario {
+/// `base` with the policy of cell `n`.
+fn scenario_of_cell(base: &Scenario, n: usize, contract: &Contract) -> Scenario {
     let (key, verify) = key_and_verify(n);
-    let mut scenario = Scenario { contract: contract.clone(), expect: None, about: None, ..of.clone() };
-    if (of.strategy.key, of.strategy.verify) != (key, verify) {
+    let mut scenario = Scenario { contract: contract.clone(), expect: None, about: None, ..base.clone() };
+    if (base.strategy.key, base.strategy.verify) != (key, verify) {
         let name = Text::new(&format!("{}, {}", wording::key(key), wording::lookup(verify)));
         scenario.strategy = Strategy { name, key, verify, ..scenario.strategy };
     }
@@ -165,6 +176,6 @@ fn at(of: &Scenario, n: usize, contract: &Contract) -> Scenario {
 
 fn search(scenario: &Scenario, publisher: &Publisher<Vec<Page>>) -> Findings {
     let mut search = Exploration::new(scenario, bounds(), Forbid::USUAL.to_vec());
-    while !publisher.is_stopped() && search.advance(64, || publisher.is_stopped()) {}
+    while !publisher.is_stopped() && search.advance(CHUNKS, || publisher.is_stopped()) {}
     search.findings().clone()
 }

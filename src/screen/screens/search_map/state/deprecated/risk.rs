@@ -17,7 +17,7 @@ pub struct RiskLane {
     pub shown: bool,
     /// The continuations at each event time, and the search steps taken so far.
     pub task: Task<(Vec<Moment>, u64)>,
-    about: Option<Scenario>,
+    cached_scenario: Option<Scenario>,
 }
 
 /// The bounds of the continuations.
@@ -30,8 +30,8 @@ impl RiskLane {
     pub fn open(&mut self, scenario: &Scenario) {
         if !self.shown {
             self.task.leave();
-        } else if self.about.as_ref() != Some(scenario) || self.task.is_due() {
-            self.about = Some(scenario.clone());
+        } else if self.cached_scenario.as_ref() != Some(scenario) || self.task.is_due() {
+            self.cached_scenario = Some(scenario.clone());
             let scenario = scenario.clone();
             self.task.start(None, move |publisher| {
                 let Ok(mut risk) = Risk::new(scenario, bounds()) else { return };

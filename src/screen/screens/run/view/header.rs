@@ -1,0 +1,97 @@
+//! The top of the run screen: a title bar, the strategy and fault selectors, or both.
+//!
+//! | On screen | Title | Selectors |
+//! |---|---|---|
+//! | A simulated run | The scenario's name, if it has one | Yes |
+//! | A lesson page | From the lesson | No |
+//! | An *observed* run, which was recorded from a real client | The run's name | No |
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use retryscope_core::model::text::width;
+
+use super::layout::{Band, Bands, Minimums};
+use super::{RunInput, selectors};
+use crate::frame::annotations::Topic;
+use crate::frame::input::Playback;
+use crate::frame::{chrome, titles};
+use crate::lesson::input::StopProgress;
+use crate::widgets::geometry::{NARROW, split};
+use crate::widgets::lines::{capped_u16, skip_rows, write};
+
+/// The columns of the line and the spaces around a title.
+const TITLE_MARGINS: usize = 5;
+
+/// The rows that the layout must reserve for the header.
+pub(super) fn minimums(input: &RunInput<'_>, columns: u16) -> Minimums {
+    let title_rows = u16::from(title(input, columns).is_some());
+    let selector_rows = if has_selectors(input) { selectors::ROWS } else { 0 };
+    let condition_rows = u16::from(has_selectors(input) && selectors::has_conditions(input.view));
+    Minimums { header: title_rows + selector_rows, above_text: condition_rows, ..Minimums::default() }
+}
+
+pub(super) fn draw(frame: &mut Frame<'_>, screen: Rect, bands: &Bands, input: &RunInput<'_>) {
+    let title = title(input, screen.width);
+    let announcement = title.clone().unwrap_or_else(|| titles::run_name(input.view.appearance, input.view.trace()));
+    input.view.announce(Topic::Goal, &announcement);
+
+    if has_selectors(input) {
+        let title_rows = usize::from(title.is_some());
+        let area = skip_rows(bands.area(Band::Header), title_rows);
+        selectors::draw(frame, area, bands.area(Band::AboveText), input.view);
+    }
+    if let Some(title) = title {
+        draw_title_bar(frame, Rect { height: 1, ..screen }, input, &title);
+    }
+}
+
+fn has_selectors(input: &RunInput<'_>) -> bool {
+    !input.view.is_observed() && !input.view.is_lesson_page()
+}
+
+/// The text of the title bar, or `None` if the screen has no title bar.
+fn title(input: &RunInput<'_>, columns: u16) -> Option<String> {
+    if let Some(lesson) = input.page.open_lesson() {
+        return Some(lesson.title());
+    }
+
+    let scenario_name = &input.view.trace().scenario().name;
+    if has_selectors(input) {
+        // The warning about a stale scenario file appears in the title bar, so it needs the bar even without a name.
+        let needs_title_bar = !scenario_name.is_empty() || input.view.is_file_stale;
+        return needs_title_bar.then(|| scenario_name.to_string());
+    }
+
+    let run_name = titles::run_name(input.view.appearance, input.view.trace());
+    Some(match scenario_name.as_str() {
+        "" if columns < NARROW => run_name,
+        "" => format!("retryscope  {run_name}"),
+        name => format!("{name}  {run_name}"),
+    })
+}
+
+/// The bar's right corner has a label, such as "paused", or else the fixes that the lesson has tried.
+fn draw_title_bar(frame: &mut Frame<'_>, row: Rect, input: &RunInput<'_>, title: &str) {
+    let label = corner_label(input, row.width).unwrap_or_default();
+    chrome::title_bar(frame, row, input.view, title, &label);
+
+    // Kiosk mode, in which the pages turn by themselves, never shows the fixes.
+    let is_corner_free = label.is_empty() && !input.page.is_kiosk;
+    let corner_columns = usize::from(row.width).saturating_sub(width(title) + TITLE_MARGINS);
+    if is_corner_free && let Some(fixes) = input.state.earlier_fixes.line(input.page, corner_columns) {
+        let [_, corner] = split(row, row.width - capped_u16(fixes.width() + 1));
+        write(frame, corner, &fixes.line());
+    }
+}
+
+fn corner_label(input: &RunInput<'_>, columns: u16) -> Option<String> {
+    let view = input.view;
+    if view.is_observed() {
+        return titles::contract_label(view, columns);
+    }
+
+    let is_stopped = matches!(view.clock.playback, Playback::Paused | Playback::NextPageIn(_));
+    // A lesson page can stop by design, to wait for the speaker. Such a stop is not labelled "paused".
+    let is_planned_stop = input.page.stop == StopProgress::Waiting;
+    if view.is_lesson_page() && is_stopped && !is_planned_stop { Some(titles::playback(view)) } else { None }
+}

@@ -1,0 +1,140 @@
+//! The sentences with which the Search tab reports a complete search.
+//!
+//! A search *fails* if any run ends in the forbidden outcome, such as "a duplicate", and *passes* otherwise. Besides
+//! the fault combinations, it checks some *extra runs*, such as one with a crash. A failure's `Trigger` says which kind
+//! of run failed.
+//!
+//! A strategy may rely on *assumptions*, such as "the service's work never outlasts its 60 s lock". A *witness* is an
+//! extra run in which an assumption does not hold, such as a run with 61 s of work.
+
+use retryscope_core::internal::assumption::{harm_of, proviso};
+use retryscope_core::internal::coverage;
+use retryscope_core::model::number::{counted, thousands};
+use retryscope_core::model::text::capital;
+use retryscope_core::search::explore::Findings;
+use retryscope_core::search::fix::is_wrong;
+use retryscope_core::search::safety::{Failure, Trigger};
+use retryscope_core::trace::OutcomeKind;
+
+use super::{SearchStatus, combinations_tried};
+use crate::explain::wording;
+use crate::screens::search_map::state::search::Conclusion;
+use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::widgets::lines::wrapped;
+
+/// The result as a headline, with the assumptions and any warnings below it.
+pub(super) fn status(
+    appearance: Appearance,
+    forbidden_label: &str,
+    findings: &Findings,
+    conclusion: &Conclusion,
+    columns: usize,
+) -> SearchStatus {
+    let warnings = warnings(findings, conclusion);
+    let glyph = match conclusion.failure {
+        Some(_) => Glyph::Failed,
+        None if warnings.is_empty() => Glyph::Done,
+        None => Glyph::Unsure,
+    };
+    let headline = format!("{} {}", appearance.glyph(glyph), result_sentence(forbidden_label, findings, conclusion));
+
+    let mut details = Vec::new();
+    if let Some(sentence) = assumption_sentence(conclusion) {
+        details.extend(wrapped(appearance, StyleRole::Text, &sentence, columns));
+    }
+    if !warnings.is_empty() {
+        details.extend(wrapped(appearance, StyleRole::Late, &warnings.join(" "), columns));
+    }
+    SearchStatus { headline, details }
+}
+
+fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &Conclusion) -> String {
+    let combinations = combinations_tried(findings);
+    let Some(failure) = &conclusion.failure else {
+        return format!("None of {combinations} ends in {forbidden_label}.");
+    };
+    match failure.trigger {
+        Trigger::Faults => {
+            let verb = if findings.forbidden > 1 { "end" } else { "ends" };
+            format!("{} of {combinations} {verb} in {forbidden_label}.", thousands(findings.forbidden))
+        }
+        Trigger::Exhaustion => format!("If every attempt fails, the run ends in {forbidden_label}."),
+        Trigger::Witness if conclusion.assumptions.never_works() => "This client never takes effect.".to_owned(),
+        trigger => format!("{} ends in {forbidden_label}.", capital(coverage::event_of(trigger))),
+    }
+}
+
+/// The reasons not to rely on the headline alone: other harm, and runs that were not simulated.
+fn warnings(findings: &Findings, conclusion: &Conclusion) -> Vec<String> {
+    let has_passed = conclusion.failure.is_none();
+    let mut warnings = if has_passed { other_harm(findings, conclusion) } else { Vec::new() };
+
+    // Each clause names a circumstance that could not be simulated.
+    warnings.extend(conclusion.left_out.iter().map(|clause| capital(clause) + "."));
+    if findings.too_long > 0 {
+        warnings.push(format!("{} skipped: too many events.", counted(findings.too_long, "run")));
+    } else if conclusion.extra_runs.is_partial() {
+        warnings.push("The longest runs were skipped: too many events.".to_owned());
+    }
+
+    if has_passed && conclusion.assumptions.never_works() {
+        warnings.push("But this client never takes effect.".to_owned());
+    }
+    warnings
+}
+
+/// A sentence for each wrong outcome that occurred in a search that passed. For example, a search for a missing charge
+/// must not hide the duplicates that it came across.
+fn other_harm(findings: &Findings, conclusion: &Conclusion) -> Vec<String> {
+    let extra_runs = coverage::extra_outcomes(&conclusion.extra_runs);
+    let mut sentences = Vec::new();
+    for kind in OutcomeKind::ALL.into_iter().filter(|kind| is_wrong(*kind)) {
+        let outcome = wording::outcome(kind);
+        let combinations = findings.counts.of(kind);
+        if combinations > 0 {
+            sentences.push(format!("But in {}: {outcome}.", thousands(combinations)));
+        } else if let Some(run) = extra_runs.iter().find(|run| run.worst == kind) {
+            sentences.push(match run.trigger {
+                Trigger::Exhaustion => format!("But if every attempt fails: {outcome}."),
+                _ => format!("But after {}: {outcome}.", run.event),
+            });
+        }
+    }
+    sentences
+}
+
+/// After a failure, the assumption that caused it. After a pass, all the assumptions on which the pass depends.
+fn assumption_sentence(conclusion: &Conclusion) -> Option<String> {
+    let assumptions = &conclusion.assumptions;
+    // The headline or a warning says that the client never takes effect.
+    if assumptions.never_works() {
+        return None;
+    }
+    if conclusion.failure.is_some() {
+        return assumptions.describe_failed().into_iter().next();
+    }
+
+    // `proviso` gives ", if A, and if B".
+    if assumptions.named.is_empty() { None } else { Some(format!("That holds{}.", proviso(&assumptions.named))) }
+}
+
+/// If several assumptions have failed, a sentence about those after the first.
+pub(super) fn further_failed_assumptions(conclusion: &Conclusion) -> Option<String> {
+    match conclusion.assumptions.describe_failed().as_slice() {
+        [_about_first, about_others] => Some(about_others.clone()),
+        _ => None,
+    }
+}
+
+/// Describes the run that failed.
+pub(super) fn example(failure: &Failure) -> String {
+    let outcome = wording::outcome(failure.counterexample.kind);
+    match failure.trigger {
+        Trigger::Faults => {
+            format!("Smallest example: {}. Result: {outcome}.", wording::faults(&failure.counterexample.plan))
+        }
+        // A witness may do harm that no outcome describes, such as a single charge of the wrong amount.
+        Trigger::Witness => format!("Example: {}. It can {}.", failure.describe(), harm_of(failure)),
+        _ => format!("Example: {}. Result: {outcome}.", failure.describe()),
+    }
+}

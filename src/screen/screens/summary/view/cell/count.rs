@@ -1,0 +1,159 @@
+//! The usual cell of the summary: the number of charges at a given time, and the agent's status.
+//!
+//! ```text
+//!  Normal type      Large type          On a phone
+//!                   ▀▀█
+//!   2 CHARGES       █▀▀  CHARGES            2
+//!  "completed"      ▀▀▀  "completed"     CHARGES
+//! ```
+
+use ratatui::Frame;
+use ratatui::layout::{Rect, Size};
+use ratatui::text::Line;
+use retryscope_core::internal::names;
+use retryscope_core::model::Time;
+use retryscope_core::model::text::width;
+use retryscope_core::trace::world::Activity;
+use retryscope_core::trace::{OutcomeKind, Report, Snapshot, Trace};
+
+use super::{TEXT_COLUMNS_MIN, count_label, joined_counts};
+use crate::lesson::input::PageInput;
+use crate::screens::summary::view::is_large_type;
+use crate::stage::pending::Pending;
+use crate::theme::{Appearance, StyleRole};
+use crate::widgets::letters::{self, FULL, QUARTER};
+use crate::widgets::lines::{best_fit, capped_u16, centered, columns_in, first_fitting, join_values, skip_rows, write};
+use crate::widgets::outcome::outcome_style;
+use crate::widgets::{geometry, pane};
+
+/// The width of `"completed"`.
+const REPORT_COLUMNS: u16 = 11;
+/// The space and the tick in `charge ✓`.
+const TICK_COLUMNS: usize = 2;
+
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run: &Trace, now: Time) {
+    let appearance = input.view.appearance;
+    let effect = run.scenario().task.effect();
+    let world = Snapshot::at(run, now);
+    let Count { number, noun, labels, role } = Count::of(appearance, run, &world);
+    let status_labels = agent_status_labels(run, &world);
+
+    let is_alarm = role == StyleRole::Alarm;
+    let count_style = appearance.line_style(role);
+    let status_style = if is_alarm { appearance.quiet(role) } else { appearance.style(StyleRole::Dim) };
+    if is_alarm {
+        pane::fill(frame, area, " ", count_style);
+    }
+
+    // Large type. Every form of the noun gets the same columns, so that the number stays in place while the run plays.
+    let noun_columns = capped_u16(width(&effect.plural).max(width(&effect.noun)) + TICK_COLUMNS).max(TEXT_COLUMNS_MIN);
+    if is_large_type(input)
+        && let Some(layout) = LargeLayout::fit(area, &number, noun_columns)
+    {
+        let status = first_fitting(&status_labels, layout.text.width.into()).map_or("", String::as_str);
+        letters::draw_centered(frame, layout.number, appearance, layout.font, &number, count_style);
+        write(frame, layout.text, &Line::styled(noun, count_style));
+        write(frame, skip_rows(layout.text, 1), &Line::styled(status, status_style));
+        return;
+    }
+
+    // Normal type.
+    let columns = usize::from(area.width);
+    let first_row = skip_rows(area, usize::from(area.height.saturating_sub(1) / 2));
+    let second_row = skip_rows(first_row, 1);
+    centered(frame, first_row, &best_fit(appearance, &labels, columns), count_style);
+
+    // On a phone, the noun may not fit beside the number. It then takes the place of the agent's status.
+    let [label_with_noun, _] = &labels;
+    let needs_row_for_noun = area.width <= TEXT_COLUMNS_MIN && width(label_with_noun) > columns;
+    // The first row has the tick already (`✓ 1`), so `charge ✓` becomes `charge`.
+    let short_noun = if role == StyleRole::Good && world.charged() == 1 { effect.noun.as_str() } else { &noun };
+    if needs_row_for_noun && width(short_noun) <= columns {
+        centered(frame, second_row, short_noun, count_style);
+    } else {
+        let status = first_fitting(&status_labels, columns_in(area)).map_or("", String::as_str);
+        centered(frame, second_row, status, status_style);
+    }
+}
+
+/// A number in block letters, and two rows of text to its right.
+struct LargeLayout {
+    /// The size of one block letter.
+    font: Size,
+    number: Rect,
+    text: Rect,
+}
+
+impl LargeLayout {
+    /// Centres the number and the text in a cell, with the largest font that fits. `None` if no font does.
+    fn fit(cell: Rect, number: &str, noun_columns: u16) -> Option<Self> {
+        const GAP: u16 = 1;
+        let digits = capped_u16(number.len());
+        let font = [FULL, QUARTER]
+            .into_iter()
+            .find(|font| font.height <= cell.height && font.width * digits + GAP + noun_columns <= cell.width)?;
+
+        let number_columns = font.width * digits + GAP;
+        let content = geometry::centered_columns(cell, number_columns + noun_columns.max(REPORT_COLUMNS));
+        let top_margin = (cell.height - font.height).div_ceil(2);
+        let [number, text] = geometry::split(skip_rows(content, top_margin.into()), number_columns);
+
+        // The text is level with the middle of the number, and may extend to the edge of the cell.
+        let text = skip_rows(Rect { width: cell.right() - text.x, ..text }, usize::from(font.height / 2 - 1));
+        Some(Self { font, number, text })
+    }
+}
+
+/// A run's count at one time.
+struct Count {
+    number: String,
+    /// The word beside a number in large type.
+    noun: String,
+    /// The count in normal type, with its noun and without: `✓ 1 charge` and `✓ 1`.
+    labels: [String; 2],
+    role: StyleRole,
+}
+
+impl Count {
+    fn of(appearance: Appearance, run: &Trace, world: &Snapshot<'_>) -> Self {
+        let effect = run.scenario().task.effect();
+        let counts = world.charged_each();
+        let number = joined_counts(&counts);
+        let noun = if counts == [1] { &effect.noun } else { &effect.plural };
+        let neutral_labels = [effect.counted_each(&counts), number.clone()];
+        let labels_for_outcome = |kind| neutral_labels.each_ref().map(|count| count_label(appearance, kind, count));
+        let is_completed = run.agents().all(|agent| matches!(world.report_of(agent), Some((_, Report::Completed))));
+
+        let (role, noun, labels) = if world.is_duplicate() {
+            (StyleRole::Alarm, noun.to_uppercase(), labels_for_outcome(OutcomeKind::QuietDuplicate))
+        } else if world.charged() == 0 {
+            (StyleRole::Dim, noun.to_string(), neutral_labels)
+        } else if !is_completed || counts.contains(&0) {
+            // It is too early for a tick: an agent has not reported "completed", or a task has no charge.
+            (StyleRole::Title, noun.to_string(), neutral_labels)
+        } else if Pending::in_run(run, world).is_some() {
+            // The count can still grow, for example because a request is in flight.
+            (StyleRole::Late, "so far".to_owned(), [format!("{number} so far"), number.clone()])
+        } else {
+            let right = outcome_style(OutcomeKind::Right);
+            (right.role, format!("{noun} {}", appearance.glyph(right.glyph)), labels_for_outcome(OutcomeKind::Right))
+        };
+        Self { number, noun, labels, role }
+    }
+}
+
+/// The report or, until there is one, what the agent is doing. Longest first.
+fn agent_status_labels(run: &Trace, world: &Snapshot<'_>) -> [String; 2] {
+    if let Some(agent) = run.agents().find(|agent| world.report_of(*agent).is_none()) {
+        let verb = match world.doing_of(agent) {
+            Activity::Attempting(2..) => "retries",
+            Activity::LookingUp(_) => "checks",
+            Activity::Down { .. } => "crashed",
+            _ => "waits",
+        };
+        return [format!("agent {verb}"), verb.to_owned()];
+    }
+    let reports = run.agents().filter_map(|agent| world.report_of(agent));
+    let status = join_values(reports.map(|(_, report)| names::of_report(report).to_owned()));
+    [format!("\"{status}\""), status]
+}

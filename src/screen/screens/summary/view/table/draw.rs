@@ -1,0 +1,199 @@
+//! Draws the summary's table, which has a column per strategy and a row per fault. [`Table`] gives the positions.
+//!
+//! Two kinds of cell get an outline. The *cursor* is the cell that the user has selected. A cell is *marked* if a
+//! lesson page points to it, or if its strategy is the only one that survives every fault.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use retryscope_core::internal::spec::Policy;
+use retryscope_core::trace::OutcomeKind;
+
+use super::{COLUMN_MIN, FAULT_NAMES_MIN, Table};
+use crate::explain::wording;
+use crate::lesson::input::PageInput;
+use crate::runs::grid::Cell;
+use crate::screens::summary::view::cell;
+use crate::screens::summary::view::heading::sole_survivor;
+use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
+use crate::theme::{Appearance, StyleRole};
+use crate::widgets::lines::{LineBuilder, best_fit, centered, cut, skip_rows, wrap_to_rows, write};
+use crate::widgets::pane::{Border, fill};
+
+impl Table {
+    pub(crate) fn draw(&self, frame: &mut Frame<'_>, input: &PageInput<'_>) {
+        let appearance = input.view.appearance;
+        // While the runs play, marks would give the end away. Of a lesson's summaries, only the last has a cursor.
+        let is_playing = input.view.clock.summary.is_some();
+        let has_cursor = !input.view.is_lesson_page() || input.is_final_pane();
+        let cursor = if has_cursor && !is_playing { Some(input.view.grid.choice) } else { None };
+        let marked = if is_playing { Vec::new() } else { self.marked_cells(input) };
+
+        self.draw_lines(frame, appearance);
+        self.draw_strategy_names(frame, input, cursor, &marked);
+        self.draw_fault_names(frame, input, cursor);
+        for cell in self.cells() {
+            cell::draw(frame, self.area_of(cell), input, cell);
+        }
+        if !is_playing {
+            self.draw_cursor_and_marks(frame, input, cursor, &marked);
+        }
+    }
+
+    fn draw_cursor_and_marks(
+        &self,
+        frame: &mut Frame<'_>,
+        input: &PageInput<'_>,
+        cursor: Option<Cell>,
+        marked: &[Cell],
+    ) {
+        let appearance = input.view.appearance;
+
+        // The cursor's outline is drawn first, so that it does not break the outline of a marked neighbour.
+        let visible_cursor = self.cells().find(|cell| cursor == Some(*cell));
+        if let Some(cell) = visible_cursor
+            && !marked.contains(&cell)
+        {
+            self.draw_outline(frame, appearance, &[cell], StyleRole::Key);
+        }
+
+        for strategy in self.strategies.clone() {
+            // Splitting a column at its unmarked cells leaves the groups of adjacent marked cells.
+            for group in self.column(strategy).split(|cell| !marked.contains(cell)) {
+                self.draw_outline(frame, appearance, group, mark_role(input, group));
+                // Arrows point at the marked cells only if there is no cursor for them to point at.
+                if cursor.is_none() {
+                    self.draw_arrows(frame, appearance, group);
+                }
+            }
+        }
+        self.draw_arrows(frame, appearance, visible_cursor.as_slice());
+    }
+
+    fn marked_cells(&self, input: &PageInput<'_>) -> Vec<Cell> {
+        let survivor = if input.view.is_lesson_page() { None } else { sole_survivor(input.view.grid) };
+        self.cells().filter(|cell| survivor == Some(cell.strategy) || is_marked_by_lesson(input, *cell)).collect()
+    }
+
+    /// The visible cells of one strategy.
+    fn column(&self, strategy: usize) -> Vec<Cell> {
+        self.faults.clone().map(|fault| Cell { strategy, fault }).collect()
+    }
+
+    fn draw_lines(&self, frame: &mut Frame<'_>, appearance: Appearance) {
+        let [left, right] = [self.strategies.start, self.strategies.end].map(|strategy| self.left_of(strategy));
+        let [top, bottom] = [self.faults.start, self.faults.end].map(|fault| self.top_of(fault));
+        let verticals = (left..=right).step_by(self.column_pitch.into());
+        for x in verticals.clone() {
+            self.draw_line(frame, appearance, Rect::new(x, top, 1, bottom - top), UP | DOWN);
+        }
+        if !self.has_row_lines {
+            return;
+        }
+
+        for y in (top..=bottom).step_by(self.row_pitch.into()) {
+            self.draw_line(frame, appearance, Rect::new(left, y, right - left, 1), LEFT | RIGHT);
+            for x in verticals.clone() {
+                // A crossing has an arm on each side on which the table continues.
+                let sides = [(UP, y > top), (DOWN, y < bottom), (LEFT, x > left), (RIGHT, x < right)];
+                let arms = sides.iter().filter(|(_, continues)| *continues).map(|(side, _)| side).sum();
+                self.draw_line(frame, appearance, Rect::new(x, y, 1, 1), arms);
+            }
+        }
+    }
+
+    /// Fills an area with a box-drawing character. `arms` is a set of bits: `UP | DOWN` gives `│`.
+    fn draw_line(&self, frame: &mut Frame<'_>, appearance: Appearance, area: Rect, arms: u8) {
+        fill(frame, area.intersection(self.area), appearance.junction(arms), appearance.style(StyleRole::Dim));
+    }
+
+    fn draw_strategy_names(&self, frame: &mut Frame<'_>, input: &PageInput<'_>, cursor: Option<Cell>, marked: &[Cell]) {
+        let appearance = input.view.appearance;
+        let grid = input.view.grid;
+        for strategy in self.strategies.clone() {
+            let header = Rect::new(self.left_of(strategy) + 1, self.area.y, self.column_pitch - 1, self.header_rows);
+            let title = wording::column_title(&grid.strategies, strategy);
+            let title = if self.column_pitch < COLUMN_MIN { wording::short_strategy_name(&title) } else { title };
+            let lines = wrap_to_rows(appearance, &title, header.width.into(), header.height.into());
+
+            let column = self.column(strategy);
+            let style = if column.iter().all(|cell| marked.contains(cell)) {
+                appearance.filled(mark_role(input, &column))
+            } else if cursor.is_some_and(|cell| cell.strategy == strategy) {
+                appearance.style(StyleRole::Key)
+            } else {
+                appearance.style(StyleRole::Title)
+            };
+
+            // A name ends in the row just above its column.
+            for (line, row) in lines.iter().rev().zip(header.intersection(self.area).rows().rev()) {
+                centered(frame, row, line, style);
+            }
+        }
+    }
+
+    fn draw_fault_names(&self, frame: &mut Frame<'_>, input: &PageInput<'_>, cursor: Option<Cell>) {
+        let appearance = input.view.appearance;
+        let grid = input.view.grid;
+        for fault in self.faults.clone() {
+            let cell = self.area_of(Cell { strategy: self.strategies.start, fault });
+            let middle = skip_rows(cell, usize::from(cell.height.saturating_sub(1) / 2));
+            // On the narrowest phones, the names have no margin.
+            let margin = u16::from(self.names_width >= FAULT_NAMES_MIN);
+            let row = Rect { x: self.area.x + margin, width: self.names_width - margin, ..middle };
+
+            let name = cut(appearance, &grid.faults[fault].name, row.width.into());
+            let is_selected = cursor.is_some_and(|cell| cell.fault == fault);
+            let style = appearance.style(if is_selected { StyleRole::Key } else { StyleRole::Title });
+            write(frame, row, &LineBuilder::new(appearance).styled_text(name, style).line());
+
+            if let Some(descriptions) = wording::main_fault(&grid.faults[fault]) {
+                let description = best_fit(appearance, &descriptions, row.width.into());
+                write(
+                    frame,
+                    skip_rows(row, 1),
+                    &LineBuilder::new(appearance).text(StyleRole::Text, description).line(),
+                );
+            }
+        }
+    }
+
+    /// Draws one outline around vertically adjacent cells, or only its sides if the table has no lines between its
+    /// rows.
+    fn draw_outline(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell], role: StyleRole) {
+        let areas = cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty());
+        let Some(area) = areas.reduce(Rect::union) else { return };
+        if self.has_row_lines {
+            let outline = Rect::new(area.x - 1, area.y - 1, area.width + 2, area.height + 2);
+            Border { role, ..Border::new(appearance, "") }.draw(frame, outline);
+        } else {
+            for x in [area.x - 1, area.right()] {
+                fill(frame, Rect { x, width: 1, ..area }, appearance.junction(UP | DOWN), appearance.style(role));
+            }
+        }
+    }
+
+    /// Draws arrows on both sides of each cell.
+    fn draw_arrows(&self, frame: &mut Frame<'_>, appearance: Appearance, cells: &[Cell]) {
+        for area in cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty()) {
+            let row = area.y + (area.height - 1) / 2;
+            for (x, side) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
+                fill(frame, Rect::new(x, row, 1, 1), appearance.arrowhead(side), appearance.style(StyleRole::Key));
+            }
+        }
+    }
+}
+
+/// Marked cells get the colour of success if all their runs end correctly, and the usual highlight otherwise.
+fn mark_role(input: &PageInput<'_>, cells: &[Cell]) -> StyleRole {
+    let is_right = |cell: &Cell| input.view.grid.outcome(*cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right);
+    if cells.iter().all(is_right) { StyleRole::Good } else { StyleRole::Key }
+}
+
+/// Whether the lesson page points to this cell.
+fn is_marked_by_lesson(input: &PageInput<'_>, cell: Cell) -> bool {
+    let Some(lesson) = input.open_lesson() else { return false };
+    let strategy = &input.view.grid.strategies[cell.strategy];
+    let fault = &input.view.grid.faults[cell.fault];
+    let marked_runs = &lesson.beat().mark;
+    marked_runs.iter().any(|run| Policy::names_column(&run.strategy, strategy) && run.fault == fault.name)
+}
