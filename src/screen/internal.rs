@@ -80,7 +80,7 @@ pub fn timed_key(app: &mut App, key: KeyEvent, repeated_after: Option<Duration>)
 
 /// Makes the list of challenges show how to join a room, and count its seats.
 pub fn host(app: &mut App, audience: Audience) {
-    app.host(audience);
+    app.host_seats(audience);
 }
 
 /// Like [`Phones::new`], for a room whose address can change. `find` returns the candidates, the best first.
@@ -92,13 +92,13 @@ pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> V
 
 /// A flag that is set whenever the talk that `phones` follow is on its summary. The caller may clear it.
 pub fn summary_signal(phones: &Phones) -> Arc<AtomicBool> {
-    Arc::clone(&phones.has_reached_summary)
+    Arc::clone(&phones.is_handout_offered)
 }
 
 /// Makes the talk say that its handout is being prepared. The caller then sets the returned cell: to `true` once the
 /// file is ready, or to `false` if it could not be made.
 pub fn announce_handout(phones: &mut Phones) -> Arc<OnceLock<bool>> {
-    Arc::clone(phones.export.insert(Arc::default()))
+    Arc::clone(phones.handout_export.insert(Arc::default()))
 }
 
 /// Which picture the phones show: the lesson's open page at its start, at its pause for the speaker, or at its end.
@@ -149,7 +149,7 @@ pub fn unsaved_quizzes(app: &App) -> Vec<(WorkshopQuiz, &LessonState)> {
 
 /// The answers to each question that a file of results counts.
 pub fn quiz_results(quiz: &LessonState) -> Vec<QuestionScore> {
-    quiz.results()
+    quiz.answer_counts()
 }
 
 /// Whether a quiz has reached its results.
@@ -166,7 +166,7 @@ pub fn turn_page(app: &mut App) -> bool {
 
 /// The playback of a lesson's open page, which shows these runs.
 pub fn page_schedule(lesson: &LessonState, runs: &[&retryscope_core::trace::Trace]) -> Schedule {
-    lesson.schedule(runs, lesson.page_start())
+    lesson.playback_schedule(runs, lesson.page_start())
 }
 
 /// Makes the app draw the current screen as if playback had reached `position`. `None` means that it has finished.
@@ -176,7 +176,7 @@ pub fn show_position(app: &mut App, position: Option<Position>) {
 
 /// Whether the open page of a lesson leads to the recipe and the tools.
 pub fn offers_next_steps(lesson: &LessonState) -> bool {
-    lesson.offers_next_steps()
+    lesson.is_on_selectable_summary()
 }
 
 /// What a lesson's advanced chapters are called together, such as `Questions from the audience`.
@@ -186,17 +186,17 @@ pub fn advanced_heading(lesson: &LessonState) -> &'static str {
 
 /// The sentences that a summary page derives from its runs, and adds to the lesson's text.
 pub fn summary_sentences(app: &App) -> Vec<String> {
-    app.with_page_input(summary::sentences)
+    app.with_page_input(summary::exported_sentences)
 }
 
 /// Whether a summary states the reported status once, above its table, and not in each cell.
 pub fn states_common_report(app: &App) -> bool {
-    app.with_page_input(summary::states_report)
+    app.with_page_input(summary::states_common_report)
 }
 
 /// A description in everyday words of one of the summary's four faults.
 pub fn fault_description(fault: &Fault) -> Option<&'static str> {
-    crate::explain::wording::main_fault(fault).map(|[long, _]| long)
+    crate::explain::wording::summary_fault_descriptions(fault).map(|[long, _]| long)
 }
 
 /// The fixes that the lesson has tried up to the open page, with their marks, if that page names one.
@@ -214,17 +214,17 @@ pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
 
 /// The game on screen, as far as it has been played.
 pub fn game(app: &App) -> Option<&Game> {
-    Some(app.game()?.game())
+    Some(app.visible_game_state()?.game())
 }
 
 /// The buttons of the game on screen. There are none on any other screen.
 pub fn game_buttons(app: &App) -> Vec<Button> {
-    app.game().map(crate::screens::game::buttons::of).unwrap_or_default()
+    app.visible_game_state().map(crate::screens::game::buttons::available).unwrap_or_default()
 }
 
 /// The run to save as a scenario file: the one that breaks a player's fix, the moves of a game, or the editor's run.
 pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
-    let shows_failure_of_fix = app.is_challenged() && app.challenges().failure.is_some();
+    let shows_failure_of_fix = app.is_in_level() && app.challenges().failure.is_some();
     if shows_failure_of_fix {
         return Some(app.spec().clone());
     }
@@ -236,7 +236,7 @@ pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
 
 /// The advice that Ctrl-S saves on the Advice screen, once its search has ended.
 pub fn advice_to_save(app: &App) -> Option<retryscope_core::internal::advise::SpecAdvice> {
-    app.advising()?.whole_advice_to_save()
+    app.advising()?.spec_advice_to_save()
 }
 
 /// Gives a finding the location that a narrow column shows.

@@ -77,7 +77,7 @@ impl Binding {
 
 /// The action of a key press, or `None` if the key is not bound in this context.
 pub(crate) fn action(context: Context, event: &KeyEvent) -> Option<Action> {
-    let binding = named(context, &table_name(event)?)?;
+    let binding = binding_of_key(context, &table_name(event)?)?;
     if binding.keys == DIGITS {
         let number = digit(event)?.to_digit(10)? as usize;
         return Some(Action::Nth(number - 1));
@@ -91,7 +91,7 @@ pub(crate) fn bindings(context: Context) -> impl Iterator<Item = &'static Bindin
 }
 
 /// The binding of a key, given by its name in the table.
-pub(crate) fn named(context: Context, name: &str) -> Option<&'static Binding> {
+pub(crate) fn binding_of_key(context: Context, name: &str) -> Option<&'static Binding> {
     bindings(context).find(|binding| binding.has_key(name))
 }
 
@@ -102,7 +102,7 @@ pub(crate) fn key_of(action: Action) -> Option<&'static str> {
 
 /// The digit key that selects the question at `index` in a list, such as `1` for index 0. Questions after the ninth
 /// have no key, and get a space.
-pub(crate) fn of_question(index: usize) -> String {
+pub(crate) fn digit_for_index(index: usize) -> String {
     if index < 9 { (index + 1).to_string() } else { " ".to_owned() }
 }
 
@@ -172,7 +172,7 @@ fn pressed_name(event: &KeyEvent) -> Option<String> {
 
 /// Parses a key name that a player's browser has sent. This is the reverse of [`pressed_name`], but without the
 /// function keys and Ctrl keys, which the browser keeps for itself.
-pub(crate) fn with_name(name: &str) -> Option<KeyEvent> {
+pub(crate) fn event_from_name(name: &str) -> Option<KeyEvent> {
     let code = match name {
         "Shift-←" => return Some(KeyEvent::new(KeyCode::Left, KeyModifiers::SHIFT)),
         "Shift-→" => return Some(KeyEvent::new(KeyCode::Right, KeyModifiers::SHIFT)),
@@ -226,7 +226,7 @@ pub(crate) fn unbound_key_hint(context: Context, event: &KeyEvent) -> Option<Str
     let table_name = table_name(event)?;
     // If several screens bind the key, prefer its meaning on the run screen.
     let binding_elsewhere =
-        named(Context::Run, &table_name).or_else(|| BINDINGS.iter().find(|row| row.has_key(&table_name)));
+        binding_of_key(Context::Run, &table_name).or_else(|| BINDINGS.iter().find(|row| row.has_key(&table_name)));
 
     let advice = match binding_elsewhere {
         Some(binding) => {

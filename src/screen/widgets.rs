@@ -3,7 +3,7 @@
 pub(crate) mod code;
 pub(crate) mod geometry;
 pub(crate) mod headline;
-pub(crate) mod key_type;
+pub(crate) mod key_font;
 pub(crate) mod letters;
 pub(crate) mod lines;
 pub(crate) mod list;

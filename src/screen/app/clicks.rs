@@ -24,7 +24,7 @@ impl App {
     }
 
     /// The game of a challenge, if it is on screen.
-    pub(crate) fn game(&self) -> Option<&GameState> {
+    pub(crate) fn visible_game_state(&self) -> Option<&GameState> {
         if self.layer() == Layer::Place(View::Game) { self.challenges().game() } else { None }
     }
 

@@ -74,7 +74,7 @@ impl App {
                 self.overlay = None;
                 Command::Act(action)
             }
-            Layer::Join if action == Action::Join && self.has_address_choice() => Command::Act(action),
+            Layer::Join if action == Action::ShowJoinAddress && self.has_address_choice() => Command::Act(action),
             Layer::Join if action == Action::Replay && self.has_workshop_just_resumed() => Command::StartAfresh,
             Layer::Blank | Layer::Join => Command::AnyKey,
             Layer::Place(_) => self.resolve_in_place(self.action_on_page(action)),
@@ -128,8 +128,10 @@ impl App {
     pub(super) fn depth_after(&self, command: Command) -> usize {
         match command {
             Command::Act(action) | Command::Choose(Target::Screen(action)) => self.depth_after_action(action),
-            Command::Choose(Target::Chapter(chapter) | Target::Answer(chapter)) => self.depth_after_opening(chapter),
-            Command::Choose(Target::AllAnswers) => {
+            Command::Choose(Target::Chapter(chapter) | Target::PreparedAnswer(chapter)) => {
+                self.depth_after_opening(chapter)
+            }
+            Command::Choose(Target::AllPreparedAnswers) => {
                 self.depth_after_opening(self.main_lesson().advanced_chapters().start)
             }
             Command::BackToPage => self.depth_down_to(View::Page, self.depth()),

@@ -9,7 +9,7 @@ use ratatui::style::Style;
 use super::{App, Layer};
 use crate::frame::annotations::Annotations;
 use crate::frame::input::ViewInput;
-use crate::frame::window::{SIZE_MIN, replace_non_ascii, too_small};
+use crate::frame::window::{SIZE_MIN, draw_too_small_notice, replace_non_ascii};
 use crate::stage::caption;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
@@ -50,7 +50,7 @@ fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App, view: &ViewInput<'_>) -
     let (min_width, min_height) = SIZE_MIN;
     let is_too_small = area.width < min_width || area.height < min_height;
     if is_too_small && app.layer() != Layer::Blank {
-        too_small(frame, area, appearance);
+        draw_too_small_notice(frame, area, appearance);
     } else {
         app.draw_layer(frame, area, app.layer(), view);
     }

@@ -55,7 +55,7 @@ impl App {
             return true;
         }
         // One press closes the menu or undoes a jump, and removes any message as well.
-        if self.is_covered() || self.talk.before_jump.is_some() {
+        if self.has_overlay_or_modal() || self.talk.before_jump.is_some() {
             return false;
         }
 
@@ -141,7 +141,7 @@ impl App {
     pub(super) fn is_over_summary(&self) -> bool {
         match self.place_below().map(Place::view) {
             Some(View::Summary) => true,
-            Some(View::Page) => self.lesson_or_quiz.offers_next_steps(),
+            Some(View::Page) => self.lesson_or_quiz.is_on_selectable_summary(),
             _ => false,
         }
     }
@@ -149,7 +149,7 @@ impl App {
     /// The command with which a clicker's key leads back to the page. `None` if the key has its usual `action`.
     pub(super) fn clicker_command(&self, key: KeyCode, action: Option<Action>) -> Option<Command> {
         // Over a lesson page, PgUp closes the help, the details or the menu, once it cannot go further back in them.
-        if self.is_covered() {
+        if self.has_overlay_or_modal() {
             let has_no_earlier_page = match self.layer() {
                 Layer::Help { page: 0 } | Layer::Details { first_paragraph: 0 } => true,
                 Layer::Modal(Modal::Menu { .. }) => !self.is_menu_on_chapters(),
@@ -161,7 +161,8 @@ impl App {
 
         let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
         // A step past the end of the run would open the summary, which gives the talk's ending away.
-        let steps_past_end = action == Some(Action::Tick(StepDirection::Forward)) && self.at() >= self.end_of_run();
+        let steps_past_end =
+            action == Some(Action::StepClock(StepDirection::Forward)) && self.at() >= self.end_of_run();
         let leads_back = if self.place.origin.is_escape_from_page() {
             is_page_key || (steps_past_end && self.is_mid_talk())
         } else {

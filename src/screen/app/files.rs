@@ -36,10 +36,10 @@ impl App {
         self.clear_message();
 
         // If the editor holds the run on screen, the reload becomes one more edit, which `u` can undo.
-        let edit_of_run = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.place.grid.open_spec());
+        let edit_of_run = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.place.grid.current_spec());
         if let Some(edit) = edit_of_run {
             edit.replace_spec(spec.clone());
-            self.place.grid.reopen(spec);
+            self.place.grid.replace_opened_scenario(spec);
             self.show_edited();
             // Report the error even if the editor is closed.
             match self.edit().and_then(|edit| edit.refused.as_ref()) {
@@ -47,7 +47,7 @@ impl App {
                 None => self.clear_message(),
             }
         } else {
-            self.open_grid(Grid::sharing(&spec));
+            self.open_grid(Grid::with_shared_circumstances(&spec));
         }
         // Both branches show a problem if the run has too many events.
         self.file_is_wrong = matches!(self.message(), Some(StatusMessage::Problem(_)));
@@ -62,7 +62,7 @@ impl App {
             (View::Editor, _) if self.file_is_wrong => {}
             (View::Editor, _) => self.show_news("Reloaded the saved file. Press u to undo."),
             (View::Compare, Some(by)) => self.prepare_comparison(by),
-            _ => self.prepare(),
+            _ => self.prepare_screen_state(),
         }
         self.update_tasks();
     }

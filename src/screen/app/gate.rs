@@ -163,7 +163,7 @@ impl App {
                 self.must_not_rush_past_page() && self.has_voting_audience()
             }
             // A step past the end of a run opens another screen, so a held key has to stop at that end.
-            Command::Act(Action::Tick(Forward) | Action::Event(Forward)) => {
+            Command::Act(Action::StepClock(Forward) | Action::JumpToEvent(Forward)) => {
                 is_held && self.context() == Context::Run && self.at() >= self.end_of_run()
             }
             Command::BackToPage => is_held,

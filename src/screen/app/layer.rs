@@ -40,7 +40,7 @@ impl App {
     }
 
     /// Whether an overlay or a modal list hides the current screen.
-    pub(crate) const fn is_covered(&self) -> bool {
+    pub(crate) const fn has_overlay_or_modal(&self) -> bool {
         self.overlay.is_some() || self.modal.is_some()
     }
 
@@ -61,7 +61,7 @@ impl App {
     /// The context whose keys the key bar and the help list. The lesson's title page has more keys than other pages.
     pub(super) fn context_for_hints(&self) -> Context {
         match self.context() {
-            Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::Opening,
+            Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,
             context => context,
         }
     }

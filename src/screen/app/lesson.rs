@@ -61,7 +61,7 @@ impl App {
 
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
     pub(super) fn is_on_text_only_page(&self) -> bool {
-        self.lesson_if_on_page().is_some_and(|lesson| lesson.is_on_plain_page(self.medium))
+        self.lesson_if_on_page().is_some_and(|lesson| lesson.is_on_text_only_page(self.medium))
     }
 
     pub(super) fn is_on_recipe(&self) -> bool {
@@ -95,10 +95,10 @@ impl App {
             Action::Move(direction) => lesson.choose(direction.way()),
             Action::Hand(way) => lesson.count_hand(way),
             Action::TypeCounts => lesson.start_typing_counts(),
-            Action::Count => lesson.switch_round(),
+            Action::SwitchVotingRound => lesson.switch_round(),
             // With phones, this key shows their votes. Without, it starts or stops counting an audience's hands.
-            Action::Room if lesson.phones => lesson.show_votes(),
-            Action::Room => lesson.room = !lesson.room,
+            Action::HandsOrVotes if lesson.phones => lesson.show_votes(),
+            Action::HandsOrVotes => lesson.room = !lesson.room,
             Action::Lock => lesson.locked = !lesson.locked,
 
             Action::PageForward => self.press_forward(),
@@ -111,17 +111,17 @@ impl App {
                 self.open_modal(Modal::PreparedAnswers { selected: 0 });
                 return true;
             }
-            Action::Summary if lesson.is_advanced() => lesson.summary_page(),
+            Action::Summary if lesson.is_advanced() => lesson.go_to_summary_page(),
             Action::Chapter(StepDirection::Forward) => lesson.chapter_forward(),
             Action::Chapter(StepDirection::Back) => lesson.chapter_back(),
             Action::FirstPage => self.go_to_first_page(),
-            Action::End => lesson.summary_page(),
-            Action::Kiosk => self.talk.autoplay_timer = Some(Duration::ZERO),
+            Action::End => lesson.go_to_summary_page(),
+            Action::Autoplay => self.talk.autoplay_timer = Some(Duration::ZERO),
             _ => return false,
         }
 
         let is_jump = matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary);
-        if is_jump || action == Action::Kiosk {
+        if is_jump || action == Action::Autoplay {
             self.show_finished_page();
         }
         self.close_prepared_answer_if_left(action);
@@ -201,7 +201,7 @@ impl App {
 
     fn has_talk_begun(&self) -> bool {
         let lesson = self.main_lesson();
-        let is_quiz = lesson.has_results_page();
+        let is_quiz = lesson.is_quiz_or_review();
         lesson.begun && !is_quiz
     }
 }

@@ -12,7 +12,7 @@ use super::{App, Escape, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::runs::live_feed::{Feed, Live};
+use crate::runs::live_feed::{ArmedFault, Feed, Live};
 
 /// The resolution of a live run's clock, in milliseconds.
 const CLOCK_MS: u64 = 100;
@@ -24,7 +24,7 @@ impl App {
     /// Follows a live run, which continues the open one.
     pub fn go_live(&mut self, feed: Box<dyn Feed>) {
         // The lab numbers its runs. None has the number `u32::MAX`, so the lab's current run counts as new.
-        self.live = Some(Live { feed, run: u32::MAX, now: Time::ZERO, follows: true, armed: None });
+        self.live = Some(Live { feed, run_number: u32::MAX, now: Time::ZERO, follows: true, armed: None });
         self.catch_up_with_lab();
     }
 
@@ -45,7 +45,7 @@ impl App {
 
     /// The caption of a live run that has no events yet.
     pub fn live_awaits(&self) -> Option<&'static str> {
-        self.live.as_ref()?.awaits(self.trace())
+        self.live.as_ref()?.waiting_caption(self.trace())
     }
 
     pub fn end_of_run(&self) -> Time {
@@ -59,16 +59,16 @@ impl App {
 
         let trace = Arc::make_mut(observed);
         let events_before = trace.event_count();
-        let previous_run = live.run;
-        let now = live.feed.catch_up(trace, &mut live.run);
-        let is_new_run = live.run != previous_run;
+        let previous_run = live.run_number;
+        let now = live.feed.catch_up(trace, &mut live.run_number);
+        let is_new_run = live.run_number != previous_run;
 
         // A `News` message hides the caption, so a new event removes it, unless a fault was armed a moment ago.
-        if is_new_run && let Some((_, armed_at)) = &mut live.armed {
-            *armed_at = Time::ZERO;
+        if is_new_run && let Some(fault) = &mut live.armed {
+            fault.armed_at = Time::ZERO;
         }
         let is_news_outdated = trace.event_count() > events_before
-            && live.armed.is_none_or(|(_, armed_at)| now >= armed_at + FAULT_MESSAGE_DURATION);
+            && live.armed.is_none_or(|fault| now >= fault.armed_at + FAULT_MESSAGE_DURATION);
 
         let present = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());
         live.now = present;
@@ -119,7 +119,7 @@ impl App {
                 self.catch_up_with_lab();
             }
             // Moving the clock stops following the run. The usual handler then moves it.
-            Action::Tick(_) | Action::Event(_) | Action::Start | Action::Open => {
+            Action::StepClock(_) | Action::JumpToEvent(_) | Action::Start | Action::Open => {
                 live.follows = false;
                 return false;
             }
@@ -134,9 +134,9 @@ impl App {
         let is_injectable = |fault: &Fault| !fault.plan.calls.is_empty() || fault.plan == FaultPlan::default();
         let faults: Vec<Fault> = Fault::all().into_iter().filter(is_injectable).collect();
 
-        let current = live.armed.map_or(0, |(index, _)| index);
+        let current = live.armed.map_or(0, |fault| fault.preset_index);
         let next = wrapping_step(current, faults.len(), direction);
-        live.armed = Some((next, live.now));
+        live.armed = Some(ArmedFault { preset_index: next, armed_at: live.now });
         let fault = &faults[next];
         live.feed.arm(fault);
 

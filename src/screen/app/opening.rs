@@ -49,14 +49,14 @@ impl App {
         let subject = self.subject_run();
         // A game or an incident keeps its run outside the place's grid, so that run needs a grid of its own.
         if matches!(self.view(), View::Game | View::Incidents) {
-            return Place::new(view, Grid::sharing(subject.spec()), subject.end());
+            return Place::new(view, Grid::with_shared_circumstances(subject.spec()), subject.end());
         }
 
         let mut place = Place::new(view, self.grid().clone(), self.at().min(self.end_of_run()));
         if let Some(cell) = self.selected_cell().filter(|cell| self.grid().run(*cell).is_some()) {
             place.at = place.grid.choose(cell, self.at());
         }
-        place.run.code = self.place.run.code;
+        place.run.code_subject = self.place.run.code_subject;
         place
     }
 
@@ -71,7 +71,7 @@ impl App {
         // Why can be open twice, about two runs. These screens have one state for the whole app, whatever the run.
         let is_same_for_any_run = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
         let is_same = |open: &Place| {
-            open.view() == view && (is_same_for_any_run || open.grid.open_spec() == place.grid.open_spec())
+            open.view() == view && (is_same_for_any_run || open.grid.current_spec() == place.grid.current_spec())
         };
         let open_depth = self.places().rposition(is_same);
         if let Some(depth) = open_depth
@@ -81,7 +81,7 @@ impl App {
         }
 
         self.push(place);
-        self.prepare();
+        self.prepare_screen_state();
     }
 
     /// Opens a view, or closes it if it is on top.
@@ -90,7 +90,7 @@ impl App {
     }
 
     /// Computes the state that the top place's screen needs for its run, such as the causes that Why lists.
-    pub(super) fn prepare(&mut self) {
+    pub(super) fn prepare_screen_state(&mut self) {
         match self.view() {
             View::Why => {
                 // Why explains the run up to the clock. If there is no duplicate by then, it explains the whole run.
@@ -136,7 +136,7 @@ impl App {
     pub(super) fn prepare_editor(&mut self) {
         if self.edit().is_none_or(|edit| edit.spec() != self.spec()) {
             // The empty JSON pointer makes the whole scenario editable.
-            self.analysis.edit = Some(Edit::of(self.spec(), ""));
+            self.analysis.edit = Some(Edit::from_spec(self.spec(), ""));
         }
     }
 
@@ -156,7 +156,7 @@ impl App {
         self.push(Place::new(view, self.grid().clone(), Time::ZERO));
         match self.grid().cell_of(run) {
             Some(cell) if self.grid().has_own_contract() => self.select_run(cell),
-            _ => self.open_grid(Grid::sharing(run)),
+            _ => self.open_grid(Grid::with_shared_circumstances(run)),
         }
         self.pause_at(Time::ZERO);
     }
@@ -220,7 +220,7 @@ impl App {
             }
             let has_wanted_runs = match talk_run {
                 Some(run) => place.grid.has_runs_around(run),
-                None => place.grid.cell_of(current.open_spec()).is_some(),
+                None => place.grid.cell_of(current.current_spec()).is_some(),
             };
             if has_wanted_runs {
                 return Some(depth);
@@ -257,8 +257,8 @@ impl App {
 
         self.open_run(self.view_of_challenge(), &start);
         self.set_clock(self.trace().end());
-        self.analysis.edit = Some(Edit::of(&start, editable_part));
-        self.analysis.challenges.start(&self.spawner);
+        self.analysis.edit = Some(Edit::from_spec(&start, editable_part));
+        self.analysis.challenges.open_selected(&self.spawner);
 
         if draft.is_some() {
             self.analysis.edit = draft;

@@ -11,16 +11,17 @@
 //! `live` is `Some` while the app follows a real client in the lab.
 //!
 //! The *prepared answers* are the lesson's advanced chapters, which a speaker opens if the audience asks a question.
-//! `Action::Answers` lists them. A *planned stop* is a point at which a page pauses its run and waits for the speaker.
+//! `Action::PreparedAnswers` lists them. A *planned stop* is a point at which a page pauses its run and waits for the
+//! speaker.
 
 use super::command::Command;
 use super::message::hint;
 use super::{Analysis, App, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action::{
-    self, Advise, Big, Cases, Challenges, Chapter, Check, Close, Code, Compare, Count, Details, Edit, Explore,
-    ExploreTab, Finer, Hand, Hint, Kiosk, Lesson, Menu, Move, Notes, Nth, Open, PageBack, PageForward, Summary, WhatIf,
-    Why,
+    self, Advise, Autoplay, Challenges, Chapter, Check, Close, Code, Compare, Details, Edit, Finer, Hand, Hint,
+    Incidents, LargeType, Lesson, Menu, Move, Notes, Nth, Open, PageBack, PageForward, SearchAndMap, SearchAndMapTab,
+    Summary, SwitchVotingRound, WhatIf, Why,
 };
 use crate::keys::step::StepDirection;
 use crate::keys::{Context, Direction};
@@ -47,7 +48,7 @@ impl App {
         }
         if let Some(reason) = self.refusal(action) {
             // `News` replaces the caption of a run, and a hint replaces the footer. A page or a list keeps its text.
-            let has_own_caption = self.is_on_page() || self.is_covered();
+            let has_own_caption = self.is_on_page() || self.has_overlay_or_modal();
             return Some(if has_own_caption { hint(reason) } else { StatusMessage::News(reason.to_owned()) });
         }
 
@@ -57,7 +58,7 @@ impl App {
         if count == 0 {
             return Some(hint("There is nothing to select here."));
         }
-        (index >= count).then(|| StatusMessage::unlisted(index, count))
+        (index >= count).then(|| StatusMessage::no_such_entry(index, count))
     }
 
     /// Why an action is unavailable, or `None` if it may run. The first rule that applies decides.
@@ -75,7 +76,7 @@ impl App {
         }
 
         match action {
-            Action::Answers if self.lesson_or_quiz.advanced_chapters().is_empty() => {
+            Action::PreparedAnswers if self.lesson_or_quiz.advanced_chapters().is_empty() => {
                 Some("This lesson has no prepared questions.")
             }
             // The keys act on the list of prepared answers, so the rules for the page below it do not apply.
@@ -87,8 +88,8 @@ impl App {
                 Some("This room has no other quiz. retryscope --room has both quizzes.")
             }
             // In the menu, this key saves the results of a workshop's quizzes.
-            Action::Export if self.context() == Context::Menu => self.reason_not_to_save(),
-            Action::Export if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
+            Action::Save if self.context() == Context::Menu => self.reason_not_to_save(),
+            Action::Save if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
             // The host may leave a workshop's quiz at any time, because it keeps its page and its votes.
             Menu | Challenges if self.is_on_workshop_quiz() => None,
             WhatIf if self.drawn_view() != View::WhatIf && self.would_reveal_answer() => {
@@ -117,13 +118,13 @@ impl App {
             PageBack if self.back_key_rewinds_to_stop() => None,
 
             Action::Replay if !self.can_page_play() => Some("This page has no run to play."),
-            Action::Tick(_) if self.slide().is_some() => Some("This page has no clock."),
+            Action::StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
             PageForward if lesson.next_index().is_none() && !lesson.is_quiz() => Some("This is the last page."),
             Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
                 Some("This is the last chapter.")
             }
             PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
-            Count | Hand(_) if !self.has_voting_audience() => Some("Press v to start counting hands."),
+            SwitchVotingRound | Hand(_) if !self.has_voting_audience() => Some("Press v to start counting hands."),
             Nth(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
 
             // These screens would give the answer away.
@@ -132,12 +133,12 @@ impl App {
             | Action::End
             | Details
             | Summary
-            | Cases
-            | Explore
-            | ExploreTab(_)
+            | Incidents
+            | SearchAndMap
+            | SearchAndMapTab(_)
             | Challenges
             | Advise
-            | Kiosk
+            | Autoplay
             | Why
             | Compare
             | Edit
@@ -165,8 +166,8 @@ impl App {
                 }
             }
             // On the summary, this key lists the prepared answers.
-            Chapter(StepDirection::Forward) if drawn_view == View::Summary => self.refusal(Action::Answers),
-            Chapter(_) | Action::FirstPage | Kiosk | Action::Lock => {
+            Chapter(StepDirection::Forward) if drawn_view == View::Summary => self.refusal(Action::PreparedAnswers),
+            Chapter(_) | Action::FirstPage | Autoplay | Action::Lock => {
                 Some("That key works in the lesson. Press l to open it.")
             }
             // The editor shares its keys with the challenges, but those are `View::Game` and `View::Fix`.
@@ -175,7 +176,7 @@ impl App {
                 Some("This map has only one outcome. X and Y vary other settings.")
             }
             Finer(_) if self.appearance().is_plain() => Some("The finer map needs colours and Unicode."),
-            Notes | Big if !matches!(drawn_view, View::Run | View::Summary) => {
+            Notes | LargeType if !matches!(drawn_view, View::Run | View::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary.")
             }
             Open if self.context() == Context::Why => self.reason_not_to_play_fix(),
@@ -192,7 +193,7 @@ impl App {
 
     /// The reason if the action opens a screen about the current run, and there is none that it may show.
     fn refusal_without_run(&self, action: Action) -> Option<&'static str> {
-        let shows_outcome = matches!(action, Why | WhatIf | Compare | Edit | Explore | ExploreTab(_));
+        let shows_outcome = matches!(action, Why | WhatIf | Compare | Edit | SearchAndMap | SearchAndMapTab(_));
         if shows_outcome && self.current_game().is_some_and(|game| !game.is_over()) {
             return Some("That screen would show how this game ends. It opens after the game.");
         }
@@ -216,7 +217,7 @@ impl App {
     fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
         let item_count = match self.context() {
-            Context::Why => why::choices(why.as_ref()?, action),
+            Context::Why => why::selectable_count(why.as_ref()?, action),
             Context::WhatIf => what_if.as_ref()?.listed(),
             Context::Search | Context::Map if action == Open && self.evidence_scenario().is_none() => 0,
             _ => return None,
@@ -232,9 +233,9 @@ impl App {
     fn refused_for_recording(&self, action: Action) -> Option<&'static str> {
         let changes_run = action.reruns() && self.context() == Context::Recorded;
         let needs_simulation =
-            changes_run || matches!(action, Action::PickRun | WhatIf | Edit | Explore | ExploreTab(_));
+            changes_run || matches!(action, Action::PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_));
         let opens_other_run =
-            matches!(action, Summary | Cases | Lesson | Action::Quiz | Notes | Compare | Challenges | Advise);
+            matches!(action, Summary | Incidents | Lesson | Action::Quiz | Notes | Compare | Challenges | Advise);
         if self.live.is_some() && (needs_simulation || opens_other_run) {
             // Another run would disconnect the view from the lab.
             Some("Not available in the lab. Run retryscope without arguments to see it.")

@@ -66,7 +66,7 @@ impl App {
         }
 
         let lesson = self.lesson_if_on_page()?;
-        if command.action() == Some(Action::Kiosk) && self.has_voting_audience() && lesson.has_answers() {
+        if command.action() == Some(Action::Autoplay) && self.has_voting_audience() && lesson.has_answers() {
             return Some(Risk::AutoplayClearsVotes);
         }
         let hides_answer = lesson.is_quiz() || (self.has_voting_audience() && lesson.has_open_question());

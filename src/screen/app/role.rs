@@ -18,7 +18,7 @@ pub(super) enum Role {
 }
 
 impl App {
-    pub(crate) fn host(&mut self, audience: Audience) {
+    pub(crate) fn host_seats(&mut self, audience: Audience) {
         self.role = Role::Host(audience);
         self.share_address_with_seats();
     }
@@ -27,7 +27,7 @@ impl App {
     pub(super) fn share_address_with_seats(&mut self) {
         if let (Role::Host(audience), Some(phones)) = (&mut self.role, &self.analysis.phones) {
             audience.address.clone_from(&phones.address);
-            audience.reach = phones.reach;
+            audience.who_can_join = phones.reach;
         }
     }
 

@@ -50,11 +50,11 @@ const fn view_opened_by(action: Action) -> Option<View> {
     Some(match action {
         Action::PickRun => View::Run,
         Action::Summary => View::Summary,
-        Action::Cases => View::Incidents,
+        Action::Incidents => View::Incidents,
         Action::Why => View::Why,
         Action::WhatIf => View::WhatIf,
         Action::Compare => View::Compare,
-        Action::Explore => View::Search,
+        Action::SearchAndMap => View::Search,
         Action::Edit => View::Editor,
         Action::Challenges => View::Levels,
         Action::Advise => View::Advice,
@@ -67,10 +67,10 @@ impl App {
     pub(super) fn open_screen(&mut self, action: Action) {
         match action {
             Action::Menu => self.open_modal(Modal::Menu { selected: self.initial_menu_row() }),
-            Action::Answers => self.open_modal(Modal::PreparedAnswers { selected: 0 }),
+            Action::PreparedAnswers => self.open_modal(Modal::PreparedAnswers { selected: 0 }),
             Action::Summary if self.view() == View::Summary => self.pop(),
             Action::Summary => self.open_summary(Origin::Ordinary),
-            Action::ExploreTab(tab) => {
+            Action::SearchAndMapTab(tab) => {
                 self.open_view(View::Search);
                 self.evidence.turn_to(tab);
             }
@@ -85,8 +85,8 @@ impl App {
             }
             Action::Details => self.open_overlay(Overlay::Details(0)),
             Action::Blank => self.open_overlay(Overlay::Blank),
-            Action::Join if self.has_phone_voting() => self.show_join_screen(),
-            Action::Join => self.show_news("No room is open: retryscope --room opens one."),
+            Action::ShowJoinAddress if self.has_phone_voting() => self.show_join_screen(),
+            Action::ShowJoinAddress => self.show_news("No room is open: retryscope --room opens one."),
             Action::Help => self.open_overlay(Overlay::Help(0)),
             _ => {
                 if let Some(view) = view_opened_by(action) {
@@ -126,7 +126,7 @@ impl App {
             View::Run if self.live.is_some() => Context::Live,
             View::Run if self.is_observed() => Context::Recorded,
             View::Run => Context::Run,
-            View::Incidents => Context::Cases,
+            View::Incidents => Context::Incidents,
             View::Why => Context::Why,
             View::WhatIf => Context::WhatIf,
             View::Compare => Context::Compare,
@@ -144,7 +144,7 @@ impl App {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
         let listed = match self.context_for_hints() {
             Context::Question => Some(self.lesson_or_quiz.poll().hands.len()),
-            Context::Run | Context::Summary | Context::Opening => Some(self.place.grid.strategies.len()),
+            Context::Run | Context::Summary | Context::FirstPage => Some(self.place.grid.strategies.len()),
             Context::PreparedAnswers => Some(self.lesson_or_quiz.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),
@@ -152,7 +152,7 @@ impl App {
                 what_if.as_ref().map(WhatIf::listed).or(self.question_list().map(|list| list.answers.len()))
             }
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
-            Context::Cases => Some(self.analysis.cases.listed().count()),
+            Context::Incidents => Some(self.analysis.cases.listed().count()),
             Context::Challenges => Some(self.challenges().each().len()),
             // A move always has the same digit, so the digits on offer may have gaps, and cannot be counted.
             Context::Game => Some(9),
@@ -213,7 +213,7 @@ impl App {
                 what_if::actions::act(self.place.questions.as_mut(), what_if, action, &self.place.grid, time_below)
             }
             View::Compare => compare::actions::act(compare.as_mut()?, action, &self.place.grid),
-            View::Search => search_map::actions::act(&mut self.evidence, action, self.place.grid.open_spec()),
+            View::Search => search_map::actions::act(&mut self.evidence, action, self.place.grid.current_spec()),
             View::Editor => editor::actions::act(edit.as_mut()?, action),
             View::Game | View::Fix => challenges::actions::act(challenges, edit.as_mut()?, action, &self.spawner),
             View::Levels => challenges::actions::act_in_list(challenges, action),

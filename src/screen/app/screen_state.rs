@@ -46,7 +46,7 @@ impl App {
     }
 
     /// Whether the open screen is a level of the game.
-    pub(crate) fn is_challenged(&self) -> bool {
+    pub(crate) fn is_in_level(&self) -> bool {
         matches!(self.view(), View::Game | View::Fix)
     }
 
@@ -66,7 +66,7 @@ impl App {
 
     /// Whether the menu's selection is a chapter of the lesson. The chapters are numbered after the screens.
     pub(crate) fn is_menu_on_chapters(&self) -> bool {
-        matches!(self.modal, Some(Modal::Menu { selected }) if selected >= self.menu_contents().screens())
+        matches!(self.modal, Some(Modal::Menu { selected }) if selected >= self.menu_contents().screen_count())
     }
 
     /// The run selected on Search or Map. `None` if there is none or it exceeds the event limit.

@@ -109,7 +109,7 @@ impl Seat {
         let mut challenges = Challenges::of_catalogue(catalogue, Progress::default());
         // A seat does not save its progress to a file.
         challenges.is_kept = false;
-        challenges.adopt_standing(standing);
+        challenges.restore_standing(standing);
         app.show_challenges(challenges);
         app.open_challenge();
         Self { app, annotations: Annotations::default() }
@@ -123,7 +123,7 @@ impl Seat {
     pub fn input(&mut self, input: &SeatInput) {
         match *input {
             SeatInput::Key(ref name) => {
-                if let Some(key) = keys::with_name(name) {
+                if let Some(key) = keys::event_from_name(name) {
                     self.app.key(key);
                 }
             }
@@ -181,9 +181,9 @@ impl Seat {
             return;
         }
 
-        let was_grading = grading.runs().is_some();
+        let was_grading = grading.submission_run_count().is_some();
         grading.cancel_submission();
-        let was_advising = self.app.analysis.advising.as_mut().is_some_and(|advising| advising.told.stop());
+        let was_advising = self.app.analysis.advising.as_mut().is_some_and(|advising| advising.search_mut().stop());
         if was_grading || was_advising {
             let message = "The search was stopped, because it took too long on the computer that all seats share.";
             self.app.show_problem(message);
@@ -216,7 +216,7 @@ impl Seat {
             message.text().clone_into(&mut announcement.prompt);
         }
         // A screen reader would repeat the progress of a search at every frame.
-        if self.app.is_challenged() && !self.app.is_covered() && self.app.is_grading_submission() {
+        if self.app.is_in_level() && !self.app.has_overlay_or_modal() && self.app.is_grading_submission() {
             "Grading.".clone_into(&mut announcement.prompt);
         }
 
@@ -230,7 +230,7 @@ impl Seat {
         if self.app.layer() != Layer::Place(View::Advice) || !self.app.shows_advice_result() {
             return None;
         }
-        advice::text::of(self.app.advising()?)
+        advice::text::clipboard_text(self.app.advising()?)
     }
 
     /// The open challenge and the result of each challenge, for the host.

@@ -22,7 +22,7 @@ impl App {
         }
         // The code pane follows what the user changes: the harness for a strategy, and the service for a contract.
         if cell.strategy != self.place.grid.chosen.strategy {
-            self.place.run.code = CodeSubject::Harness;
+            self.place.run.code_subject = CodeSubject::Harness;
         }
         self.place.at = self.place.grid.choose(cell, self.place.at);
     }
@@ -77,7 +77,7 @@ impl App {
             self.show_problem(format!("This contract cannot be shown: {error}."));
             return;
         }
-        self.place.run.code = CodeSubject::Service;
+        self.place.run.code_subject = CodeSubject::Service;
         self.player.pause();
 
         let number = self.place.grid.contract_index() + 1;
@@ -100,7 +100,7 @@ impl App {
     pub(super) fn show_edited(&mut self) {
         let Some(spec) = self.edit().map(|edit| edit.spec().clone()) else { return };
         let was_at_end = self.place.at >= self.end_of_run();
-        if let Err(error) = self.replace_grid(self.place.grid.with_edit(&spec)) {
+        if let Err(error) = self.replace_grid(self.place.grid.around_edited_spec(&spec)) {
             if let Some(edit) = &mut self.analysis.edit {
                 edit.undo();
                 edit.refused = Some(format!("{error}."));
@@ -109,7 +109,7 @@ impl App {
         }
 
         // In a level of the game, every edit is graded.
-        if self.is_challenged() {
+        if self.is_in_level() {
             let has_new_progress = self.analysis.challenges.grade_run(self.place.grid.open());
             if has_new_progress {
                 self.save_request = Some(SaveRequest::Progress);

@@ -1,6 +1,6 @@
 //! Starts and stops the background tasks of the screens.
 //!
-//! Three parts have tasks: Search and Map (`evidence`), Advice (`advising.told`), and the grading of a challenge. To
+//! Three parts have tasks: Search and Map (`evidence`), Advice (`advising`), and the grading of a challenge. To
 //! *leave* a task is to cancel it until its screen is shown again.
 
 use retryscope_core::internal::spec::HasSpec as _;
@@ -23,12 +23,12 @@ impl App {
             if is_advising {
                 advising.start_search_with(&self.spawner);
             } else {
-                advising.told.leave();
+                advising.search_mut().leave();
             }
         }
 
         if self.drawn_view() == View::Search && !self.is_on_page() {
-            self.evidence.show(self.place.grid.open_spec(), &mut self.screens.map_run, self.look, &self.spawner);
+            self.evidence.show(self.place.grid.current_spec(), &mut self.screens.map_run, self.look, &self.spawner);
         } else {
             self.evidence.leave();
         }
@@ -45,12 +45,12 @@ impl App {
 
     /// Whether the challenge on screen waits for a search.
     pub(super) fn is_grading(&self) -> bool {
-        self.is_challenged() && self.challenges().grading.is_running()
+        self.is_in_level() && self.challenges().grading.is_running()
     }
 
     /// Whether a search is grading the player's submission. `is_grading` also counts the search for a level's par.
     pub(super) fn is_grading_submission(&self) -> bool {
-        self.challenges().grading.runs().is_some()
+        self.challenges().grading.submission_run_count().is_some()
     }
 
     /// Records the results of the challenge's searches that have ended.
@@ -59,9 +59,9 @@ impl App {
             && let Some(finished) = self.analysis.challenges.grading.poll()
         {
             let Analysis { challenges, edit, .. } = &mut self.analysis;
-            let graded = edit.as_mut().and_then(|edit| challenges::collect(challenges, edit, finished));
-            let Some(Graded { grade, is_edited, failure }) = graded else { continue };
-            if is_edited {
+            let graded = edit.as_mut().and_then(|edit| challenges::apply_finished_search(challenges, edit, finished));
+            let Some(Graded { grade, editor_has_counterexample, failure }) = graded else { continue };
+            if editor_has_counterexample {
                 self.show_edited();
             }
             if let Some(failure) = failure {
@@ -78,7 +78,7 @@ impl App {
     /// Shows a counterexample: a run in which the player's fixed strategy still fails. The run is not copied to the
     /// editor, because a crash in it would then become a part of the player's next submission.
     fn show_failure(&mut self, failure: Failure) {
-        if self.replace_grid(self.place.grid.with_edit(failure.spec())).is_ok() {
+        if self.replace_grid(self.place.grid.around_edited_spec(failure.spec())).is_ok() {
             self.pause_at(self.trace().end());
             self.analysis.challenges.failure = Some(failure);
         }
@@ -87,7 +87,7 @@ impl App {
     /// The tasks of Search, Map and Advice. Grading is polled separately, by `collect_grades`.
     pub(super) fn tasks(&mut self) -> impl Iterator<Item = &mut dyn AnyTask> {
         let Analysis { advising, .. } = &mut self.analysis;
-        let advising = advising.iter_mut().map(|advising| &mut advising.told as &mut dyn AnyTask);
+        let advising = advising.iter_mut().map(|advising| advising.search_mut() as &mut dyn AnyTask);
         self.evidence.tasks().into_iter().chain(advising)
     }
 }

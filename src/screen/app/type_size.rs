@@ -7,7 +7,7 @@
 use ratatui::layout::{Position, Rect, Size};
 
 use super::{App, View, draw};
-use crate::frame::input::TypeSize;
+use crate::frame::input::LetterSize;
 use crate::screens::run;
 use crate::widgets::picture::Picture;
 
@@ -29,12 +29,12 @@ impl App {
         self.big == Some(true)
     }
 
-    pub(crate) const fn type_size(&self, screen: Size) -> TypeSize {
+    pub(crate) const fn type_size(&self, screen: Size) -> LetterSize {
         match self.big {
             Some(true) => largest_type(screen),
             // A recorded run has no rows to spare, and ASCII lacks the block characters that form large letters.
-            None if fits(screen, LARGE_FROM) && !self.is_observed() && !self.appearance().ascii => TypeSize::Large,
-            None | Some(false) => TypeSize::Normal,
+            None if fits(screen, LARGE_FROM) && !self.is_observed() && !self.appearance().ascii => LetterSize::Large,
+            None | Some(false) => LetterSize::Normal,
         }
     }
 
@@ -67,16 +67,16 @@ impl App {
         let area = Rect::from((Position::ORIGIN, screen));
         let view = self.view_input(area);
         // A verdict in a bar, rather than a banner, is in normal type whatever the terminal's size.
-        let shows_bar =
-            self.drawn_view() == View::Run && run::view::shows_bar(&self.run_input(&self.page_input(&view)));
-        let current_size = if shows_bar { TypeSize::Normal } else { self.type_size(screen) };
+        let is_status_a_bar =
+            self.drawn_view() == View::Run && run::view::is_status_a_bar(&self.run_input(&self.page_input(&view)));
+        let current_size = if is_status_a_bar { LetterSize::Normal } else { self.type_size(screen) };
         let can_grow = current_size != largest_type(screen);
         self.big = Some(can_grow);
     }
 }
 
-const fn largest_type(screen: Size) -> TypeSize {
-    if fits(screen, HUGE_FROM) { TypeSize::Huge } else { TypeSize::Large }
+const fn largest_type(screen: Size) -> LetterSize {
+    if fits(screen, HUGE_FROM) { LetterSize::Huge } else { LetterSize::Large }
 }
 
 const fn fits(screen: Size, least: Size) -> bool {

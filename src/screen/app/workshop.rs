@@ -137,14 +137,14 @@ impl App {
         workshop.server.publish(broadcast);
 
         match new_seats {
-            Some(Ok(audience)) => self.host(audience),
+            Some(Ok(audience)) => self.host_seats(audience),
             Some(Err(problem)) => self.show_problem(problem),
             None => {}
         }
     }
 
     fn activity_of_phones(&self) -> Activity {
-        let is_vote_open = self.analysis.phones.as_ref().is_some_and(|phones| phones.asked.is_some());
+        let is_vote_open = self.analysis.phones.as_ref().is_some_and(|phones| phones.open_question.is_some());
         if self.is_in_levels() {
             Activity::Levels
         } else if is_vote_open {
@@ -162,7 +162,7 @@ impl App {
         if self.lesson_or_quiz.workshop_quiz.is_some() {
             return None;
         }
-        let is_page_visible = self.is_on_page() && !self.is_covered();
+        let is_page_visible = self.is_on_page() && !self.has_overlay_or_modal();
         if is_page_visible { Some(self.still()) } else { previous }
     }
 
@@ -175,7 +175,7 @@ impl App {
         } else {
             Moment::Start
         };
-        Still { page: self.lesson_or_quiz.index(), moment }
+        Still { page: self.lesson_or_quiz.page_index(), moment }
     }
 
     /// Phones can download the lesson, but not during a quiz, because the lesson contains the answers.

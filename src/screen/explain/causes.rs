@@ -25,7 +25,7 @@ use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{ChargeId, Event, EventKind, Message, MessageId, Payload, Snapshot, Trace};
 
-use crate::runs::clock::events_until;
+use crate::runs::clock::event_count_until;
 
 const CAUSES_MAX: usize = 4;
 
@@ -42,13 +42,13 @@ pub(crate) struct Explanation {
 #[derive(Clone, Debug)]
 pub(crate) struct Cause {
     pub(crate) at: Time,
-    pub(crate) place: Place,
+    pub(crate) place: StageAnchor,
     pub(crate) sentence: String,
 }
 
 /// Where a cause can be seen on the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum StageAnchor {
     Arrow(MessageId),
     /// The agent's entry for an event.
     Agent(Event),
@@ -66,14 +66,14 @@ pub(crate) enum Place {
 pub(crate) struct History<'a> {
     pub(crate) trace: &'a Trace,
     /// The run's state at the time on the clock.
-    pub(crate) world: &'a Snapshot<'a>,
+    pub(crate) snapshot: &'a Snapshot<'a>,
 }
 
 impl<'a> History<'a> {
     /// Explains the latest duplicate, or the outcome if there is no duplicate. If there are several duplicates, the
     /// headline covers all of them.
     pub(crate) fn explain(self) -> Explanation {
-        let Some(duplicate) = self.world.ledger.iter().rfind(|charge| charge.nth > 1) else {
+        let Some(duplicate) = self.snapshot.ledger.iter().rfind(|charge| charge.nth > 1) else {
             return self.explain_outcome();
         };
         let latest = self.explain_duplicate(duplicate);
@@ -83,7 +83,10 @@ impl<'a> History<'a> {
     /// Why the task was sent again, and why the service did not recognise the repeat.
     pub(crate) fn explain_duplicate(self, duplicate: &Charge) -> Explanation {
         let Some(original) = self.original_of(duplicate) else {
-            return Explanation::of(format!("{} repeats an earlier entry.", self.trace.effect_id(duplicate.id)));
+            return Explanation::without_causes(format!(
+                "{} repeats an earlier entry.",
+                self.trace.effect_id(duplicate.id)
+            ));
         };
         let from_closest_sender = self.earlier_effect_from_closest_sender(duplicate).unwrap_or(original);
         let Repeat { reason, mut causes } = self.explain_repeat(from_closest_sender, duplicate);
@@ -113,7 +116,7 @@ impl<'a> History<'a> {
     }
 
     fn earlier_effects_of_task(self, duplicate: &Charge) -> impl DoubleEndedIterator<Item = &'a Charge> {
-        self.world.ledger[..duplicate.id.index()].iter().filter(|other| other.task == duplicate.task)
+        self.snapshot.ledger[..duplicate.id.index()].iter().filter(|other| other.task == duplicate.task)
     }
 
     /// The last of `candidates` that came from the same request as `effect`, or else from the same agent, or else from
@@ -152,27 +155,27 @@ impl<'a> History<'a> {
     fn has_arrived(self, message: &Message) -> bool {
         // A run has a time limit for late messages. One that is due after that limit stays in flight, even if the
         // clock passes its arrival time.
-        let is_in_flight = self.world.wire.binary_search_by_key(&message.id, |sent| sent.message.id).is_ok();
-        message.arrives_at().is_some_and(|at| at <= self.world.at) && !is_in_flight
+        let is_in_flight = self.snapshot.wire.binary_search_by_key(&message.id, |sent| sent.message.id).is_ok();
+        message.arrives_at().is_some_and(|at| at <= self.snapshot.at) && !is_in_flight
     }
 
     /// Whether the service was down when a message reached it.
     fn arrived_during_outage(self, id: MessageId) -> bool {
-        let arrival = self.trace.message(id).arrives_at().filter(|at| *at <= self.world.at);
+        let arrival = self.trace.message(id).arrives_at().filter(|at| *at <= self.snapshot.at);
         arrival.is_some_and(|at| self.trace.scenario().fault.plan.outage(at).is_some())
     }
 
     /// The events of a message's agent, from just after the message was sent up to the time on the clock.
     fn events_after(self, message: &'a Message) -> impl Iterator<Item = &'a Event> {
-        // Jump to the millisecond in which the message was sent. `events_until` counts the events up to a time.
+        // Jump to the millisecond in which the message was sent. `event_count_until` counts the events up to a time.
         let first_index = if message.sent_at == Time::ZERO {
             0
         } else {
-            events_until(self.trace, message.sent_at.back(SimDuration::ms(1)))
+            event_count_until(self.trace, message.sent_at.back(SimDuration::ms(1)))
         };
         (first_index..)
             .map_while(move |index| self.trace.event(index))
-            .take_while(move |event| event.at <= self.world.at)
+            .take_while(move |event| event.at <= self.snapshot.at)
             .skip_while(move |event| !matches!(event.what, EventKind::Sent(sent) if sent.id == message.id))
             .skip(1)
             .filter(move |event| event.agent == message.agent)
@@ -181,22 +184,22 @@ impl<'a> History<'a> {
 
 impl Explanation {
     /// An explanation without causes.
-    pub(crate) const fn of(headline: String) -> Self {
+    pub(crate) const fn without_causes(headline: String) -> Self {
         Self { headline, detail: String::new(), causes: Vec::new() }
     }
 }
 
 impl Cause {
-    fn new(at: Time, place: Place, clause: &str) -> Self {
+    fn new(at: Time, place: StageAnchor, clause: &str) -> Self {
         Self { at, place, sentence: sentence(clause) }
     }
 
     fn of_agent(event: &Event, clause: &str) -> Self {
-        Self::new(event.at, Place::Agent(*event), clause)
+        Self::new(event.at, StageAnchor::Agent(*event), clause)
     }
 
     fn of_sender(request: &Message, clause: &str) -> Self {
-        Self::new(request.sent_at, Place::Sender(request.id), clause)
+        Self::new(request.sent_at, StageAnchor::Sender(request.id), clause)
     }
 }
 

@@ -81,18 +81,18 @@ impl<Step: Copy + PartialEq> Statement<Step> {
 
 impl CodeView {
     /// The retry loop of the run's strategy, as a diff if there is a `previous` one.
-    pub(crate) fn harness(trace: &Trace, world: &Snapshot<'_>, previous: Option<&RunSpec>) -> Self {
+    pub(crate) fn harness(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&RunSpec>) -> Self {
         let task = &trace.scenario().task;
-        let listing = with_flaw(harness::listing(trace.spec(), task), harm::of_harness(trace, world));
+        let listing = with_flaw(harness::listing(trace.spec(), task), harm::of_harness(trace, snapshot));
         let old = previous.map(|run| harness::listing(run, task));
-        let lines = diff(listing, old, harness::current_step(trace, world));
+        let lines = diff(listing, old, harness::current_step(trace, snapshot));
         Self::generated("Harness code", lines, previous.map(|run| names::of_strategy(&run.plain().strategy)))
     }
 
     /// The request handler of the run's contract, as a diff if there is a `previous` one.
-    pub(crate) fn service(trace: &Trace, world: &Snapshot<'_>, previous: Option<&Contract>) -> Self {
-        let listing = with_flaw(service::listing(&trace.scenario().contract), harm::of_service(trace, world));
-        let lines = diff(listing, previous.map(service::listing), service::current_step(trace, world.at));
+    pub(crate) fn service(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&Contract>) -> Self {
+        let listing = with_flaw(service::listing(&trace.scenario().contract), harm::of_service(trace, snapshot));
+        let lines = diff(listing, previous.map(service::listing), service::current_step(trace, snapshot.at));
         Self::generated("Service code", lines, previous.map(|contract| contract.name.to_string()))
     }
 
@@ -105,7 +105,7 @@ impl CodeView {
     }
 
     /// A listing that the speaker wrote in the lesson's file.
-    pub(crate) fn own(listing: &Listing) -> Self {
+    pub(crate) fn from_lesson_listing(listing: &Listing) -> Self {
         let is_diff = listing.language.as_deref() == Some("diff");
         let lines = listing.lines.iter().zip(1..).map(|(text, number)| {
             let (change, text) = if is_diff { split_marker(text) } else { (Change::Same, &**text) };

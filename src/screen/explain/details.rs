@@ -41,10 +41,10 @@ pub(crate) fn headline(trace: &Trace) -> String {
 }
 
 /// Inserts a first paragraph that lists the circumstances, such as `The agent restarts.`, if there are any.
-pub(crate) fn name_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid) {
+pub(crate) fn prepend_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid) {
     let circumstances = wording::circumstances(grid);
     if !circumstances.is_empty() {
-        paragraphs.insert(0, (Topic::WhatIf, sentence(&wording::listed(&circumstances))));
+        paragraphs.insert(0, (Topic::WhatIf, sentence(&wording::join_with_and(&circumstances))));
     }
 }
 

@@ -65,7 +65,7 @@ pub(crate) fn faults(plan: &FaultPlan) -> String {
 }
 
 /// What one of the summary's four faults does, in a long and a short form.
-pub(crate) fn main_fault(fault: &Fault) -> Option<[&'static str; 2]> {
+pub(crate) fn summary_fault_descriptions(fault: &Fault) -> Option<[&'static str; 2]> {
     // In the order of the presets: none, lost-ack, late-commit and redelivery.
     const WORDS: [[&str; 2]; 4] = [
         ["nothing fails", "no fault"],
@@ -91,13 +91,13 @@ pub(crate) fn column_title(strategies: &[Strategy], column: usize) -> String {
 
 /// The circumstances that all runs of a grid meet, each as a clause: `the agent restarts`.
 pub(crate) fn circumstances(grid: &Grid) -> Vec<String> {
-    let settings = grid.open_spec().settings();
+    let settings = grid.current_spec().settings();
     simulated_circumstances(grid).iter().map(|circumstance| circumstance.describe_in(settings)).collect()
 }
 
 /// The circumstances of a grid, without any that would add an agent to a run that already has the most agents allowed.
 pub(crate) fn simulated_circumstances(grid: &Grid) -> Vec<Circumstance> {
-    let left_out = grid.open_spec().left_out();
+    let left_out = grid.current_spec().left_out();
     grid.circumstances().into_iter().filter(|circumstance| !left_out.contains(&circumstance)).collect()
 }
 
@@ -109,7 +109,7 @@ pub(crate) fn has_changed_call(run: &Trace) -> bool {
 }
 
 /// `a`, `a and b`, or `a, b and c`.
-pub(crate) fn listed(names: &[String]) -> String {
+pub(crate) fn join_with_and(names: &[String]) -> String {
     match names.split_last() {
         Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
         _ => names.concat(),
@@ -139,7 +139,7 @@ pub(crate) fn strategy_names(strategies: &[Strategy]) -> Vec<[String; 2]> {
 
 /// `the agent`. If there are several, `the agent for invoice-8` or `agent 2`.
 pub(crate) fn agent_name(trace: &Trace, agent: AgentId) -> String {
-    match operation_of(trace, agent) {
+    match distinguishing_operation_id(trace, agent) {
         Some(id) => format!("the agent for {id}"),
         None if trace.agents().len() > 1 => agent.to_string(),
         None => "the agent".to_owned(),
@@ -151,7 +151,7 @@ pub(crate) fn agent_name(trace: &Trace, agent: AgentId) -> String {
 /// The name may start a sentence, so the user's operation ID never comes first.
 pub(crate) fn message_name(trace: &Trace, message: &Message) -> String {
     let name = trace.message_label(message.id);
-    match operation_of(trace, message.agent) {
+    match distinguishing_operation_id(trace, message.agent) {
         Some(id) => format!("{name} of {id}"),
         None if trace.agents().len() > 1 => format!("{}'s {name}", message.agent),
         None => name,
@@ -160,7 +160,7 @@ pub(crate) fn message_name(trace: &Trace, message: &Message) -> String {
 
 /// The operation ID that names an agent, if there are several agents and no two work on the same operation. It is
 /// always `None` in a recording of a real client.
-pub(crate) fn operation_of(trace: &Trace, agent: AgentId) -> Option<&str> {
+pub(crate) fn distinguishing_operation_id(trace: &Trace, agent: AgentId) -> Option<&str> {
     if trace.agents().len() <= 1 || trace.observed().is_some() {
         return None;
     }

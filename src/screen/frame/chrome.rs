@@ -9,7 +9,7 @@
 //!  Esc back  q quit                            footer: the key bar, or a status message in its place
 //! ```
 //!
-//! Most screens call [`page`], and then [`headline()`].
+//! Most screens call [`draw_title_and_footer`], and then [`headline()`].
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -19,7 +19,9 @@ use retryscope_core::model::text::width;
 use super::input::{StatusMessage, ViewInput};
 use super::key_bar;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{capped_u16, columns_in, cut, paragraph, skip_rows, styled, wrap_to_rows, write};
+use crate::widgets::lines::{
+    capped_u16, columns_in, skip_rows, styled, truncate, wrap_to_rows, write, write_paragraph,
+};
 use crate::widgets::{headline, pane};
 
 /// The separator between the parts of a title.
@@ -41,7 +43,13 @@ const DESCRIPTION_ROWS: u16 = 10;
 const MESSAGE_ROWS_MAX: usize = 4;
 
 /// Draws the title bar and the footer, and returns the area between them. An export has neither.
-pub(crate) fn page(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, title: &str, status: &str) -> Rect {
+pub(crate) fn draw_title_and_footer(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    input: &ViewInput<'_>,
+    title: &str,
+    status: &str,
+) -> Rect {
     if input.medium.is_export() {
         return area;
     }
@@ -56,11 +64,11 @@ pub(crate) fn title_bar(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>,
     // If the scenario file was saved with an error, the screen still shows its earlier version. The error message
     // disappears at the next key, so the title keeps a reminder.
     let reminder = if input.is_file_stale { format!("saved file not shown{GAP}") } else { String::new() };
-    bar(frame, row, input.appearance, (reminder + title).trim_end(), status);
+    rule_with_titles(frame, row, input.appearance, (reminder + title).trim_end(), status);
 }
 
 /// Draws a rule with a text at each end. If both do not fit, the left text is shortened.
-pub(crate) fn bar(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut left: &str, right: &str) {
+pub(crate) fn rule_with_titles(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut left: &str, right: &str) {
     let left_columns = usize::from(row.width).saturating_sub(width(right) + 2 * TITLE_PADDING);
     // Drop trailing parts of the title until it fits: `Help  Keys` becomes `Help`.
     while width(left) > left_columns
@@ -68,7 +76,7 @@ pub(crate) fn bar(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut 
     {
         left = head;
     }
-    rule(frame, row, appearance, &[(0, &cut(appearance, left, left_columns))], Glyph::TeeDown);
+    rule(frame, row, appearance, &truncate(appearance, left, left_columns));
 
     if !right.is_empty() {
         let right = Line::styled(format!(" {right} "), appearance.style(StyleRole::Title));
@@ -88,7 +96,7 @@ pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>) {
         key_bar::draw(frame, rows, input.appearance, &input.key_hints);
     } else {
         pane::fill(frame, rows, " ", input.appearance.background());
-        paragraph(frame, rows, &message);
+        write_paragraph(frame, rows, &message);
     }
 }
 
@@ -101,10 +109,9 @@ pub(crate) fn headline(
     text: &str,
     rows_needed: usize,
 ) -> Rect {
-    let columns = columns_in(area);
     // User text can be of any length.
-    let text = wrap_to_rows(appearance, text, columns.saturating_sub(HEADLINE_PADDING), HEADLINE_ROWS_MAX).join(" ");
-    let lines = headline::lines(appearance, &text, columns);
+    let text = wrap_to_rows(appearance, text, headline_columns(area), HEADLINE_ROWS_MAX).join(" ");
+    let lines = headline::lines(appearance, &text, columns_in(area));
 
     let spare_rows = usize::from(area.height).saturating_sub(lines.len() + rows_needed);
     let (margin_above, margin_below) = match spare_rows {
@@ -112,18 +119,29 @@ pub(crate) fn headline(
         1 => (0, 1),
         _ => (1, 1),
     };
-    let below_headline = paragraph(frame, skip_rows(area, margin_above), &lines);
+    let below_headline = write_paragraph(frame, skip_rows(area, margin_above), &lines);
     skip_rows(below_headline, margin_below)
 }
 
+/// The columns that one line of a headline's text can take in an area.
+pub(crate) fn headline_columns(area: Rect) -> usize {
+    columns_in(area).saturating_sub(HEADLINE_PADDING)
+}
+
+/// The area between the title bar and the footer.
+pub(crate) fn body_area(area: Rect, input: &ViewInput<'_>) -> Rect {
+    let [_title_bar, body, _footer] = parts(area, input);
+    body
+}
+
 /// The areas of the title bar, the body and the footer.
-pub(crate) fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
+fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
     let footer_height = capped_u16(footer_message(input, area).len().max(1));
     Layout::vertical([Constraint::Length(1), Constraint::Fill(1), Constraint::Length(footer_height)]).areas(area)
 }
 
 /// The lines of the status message that replaces the key bar, if any. A screen with a caption shows errors and
-/// confirmations there, through [`notice`]. A hint about a key (`Elsewhere`) is always in the footer.
+/// confirmations there, through [`message_in_caption`]. A hint about a key (`Elsewhere`) is always in the footer.
 fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match input.message {
         Some(StatusMessage::Elsewhere(text)) => (StyleRole::Late, text),
@@ -135,7 +153,7 @@ fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
 }
 
 /// An error or a confirmation, for a screen that shows it in place of its caption.
-pub(crate) fn notice(input: &ViewInput<'_>, columns: usize, rows: usize) -> Option<Vec<Line<'static>>> {
+pub(crate) fn message_in_caption(input: &ViewInput<'_>, columns: usize, rows: usize) -> Option<Vec<Line<'static>>> {
     let (role, text) = match input.message? {
         StatusMessage::Problem(problem) => (StyleRole::Bad, problem),
         StatusMessage::News(news) => (StyleRole::Title, news),
@@ -144,35 +162,17 @@ pub(crate) fn notice(input: &ViewInput<'_>, columns: usize, rows: usize) -> Opti
     Some(styled(input.appearance, role, wrap_to_rows(input.appearance, text, columns, rows)).collect())
 }
 
-/// Draws a horizontal rule with titles at given columns, and a joint before each but the first: `─ One ──┬─ Two ──`.
-pub(crate) fn rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, titles: &[(u16, &str)], joint: Glyph) {
-    fill(frame, row, appearance, Glyph::Horizontal);
-    for (index, &(column, title)) in titles.iter().enumerate() {
-        if column >= row.width {
-            continue;
-        }
-        if index > 0 {
-            fill(frame, Rect { x: row.x + column - 1, width: 1, ..row }, appearance, joint);
-        }
-        if title.is_empty() {
-            continue;
-        }
-
-        // A title starts after one column of the rule, and ends at the next joint at the latest.
-        let start = column + 1;
-        let end = match titles.get(index + 1) {
-            Some((next_column, _)) => next_column.saturating_sub(1).min(row.width),
-            None => row.width,
-        };
-        let columns = usize::from(end.saturating_sub(start));
-        let padded = cut(appearance, &format!(" {title}"), columns) + " ";
-        let line = Line::styled(padded, appearance.style(StyleRole::Title));
-        write(frame, Rect { x: row.x + start, width: capped_u16(columns), ..row }, &line);
+/// Draws a horizontal rule with a title, which may be empty: `─ Title ─────`.
+pub(crate) fn rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, title: &str) {
+    pane::fill(frame, row, appearance.glyph(Glyph::Horizontal), appearance.border());
+    if row.width == 0 || title.is_empty() {
+        return;
     }
-}
 
-fn fill(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, glyph: Glyph) {
-    pane::fill(frame, area, appearance.glyph(glyph), appearance.border());
+    // The title starts after one column of the rule.
+    let title_area = Rect { x: row.x + 1, width: row.width - 1, ..row };
+    let padded = truncate(appearance, &format!(" {title}"), title_area.width.into()) + " ";
+    write(frame, title_area, &Line::styled(padded, appearance.style(StyleRole::Title)));
 }
 
 /// Splits an area for a list and its description: side by side, or stacked if it is narrow.
@@ -186,6 +186,6 @@ pub(crate) fn list_and_description(frame: &mut Frame<'_>, area: Rect, appearance
     let list_rows = area.height.saturating_sub(divider_rows + DESCRIPTION_ROWS).max(LIST_ROWS_MIN);
     let rows = [Constraint::Length(list_rows), Constraint::Length(divider_rows), Constraint::Fill(1)];
     let [list, divider, description] = Layout::vertical(rows).areas(area);
-    rule(frame, divider, appearance, &[], Glyph::TeeUp);
+    rule(frame, divider, appearance, "");
     [list, description]
 }

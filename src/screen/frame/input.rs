@@ -27,7 +27,7 @@ pub(crate) struct ViewInput<'a> {
     pub(crate) grid: &'a Grid,
     pub(crate) appearance: Appearance,
     pub(crate) medium: Medium,
-    pub(crate) type_size: TypeSize,
+    pub(crate) type_size: LetterSize,
     pub(crate) clock: Clock,
     /// Whether previews show the events after the clock, dimmed.
     pub(crate) shows_future: bool,
@@ -53,7 +53,7 @@ impl<'a> ViewInput<'a> {
 
     /// The inputs of the current run: its scenario and its circumstances.
     pub(crate) fn spec(&self) -> &'a RunSpec {
-        self.grid.open_spec()
+        self.grid.current_spec()
     }
 
     /// Whether the current run was recorded from a real client, and not simulated.
@@ -67,7 +67,7 @@ impl<'a> ViewInput<'a> {
     }
 
     /// How a sentence names a control. A phone has no keys, so a seat quotes the label of its button.
-    pub(crate) fn control(&self, key: &str, button: &str) -> String {
+    pub(crate) fn control_name(&self, key: &str, button: &str) -> String {
         if self.is_seat() { format!("\"{button}\"") } else { key.to_owned() }
     }
 
@@ -118,7 +118,7 @@ impl<'a> ViewInput<'a> {
 pub(crate) struct Clock {
     pub(crate) at: Time,
     /// `at`, plus the part of the next step that has passed during playback.
-    pub(crate) motion: Time,
+    pub(crate) animated_at: Time,
     /// How far playback has got, while it plays, is paused or waits where a lesson page stops.
     pub(crate) position: Option<Position>,
     /// The end of the longest run on screen.
@@ -126,12 +126,12 @@ pub(crate) struct Clock {
     /// The present time of a live run.
     pub(crate) live_end: Option<Time>,
     /// The time until the next event, if stepping there would take several presses.
-    pub(crate) idle: Option<SimDuration>,
+    pub(crate) long_wait: Option<SimDuration>,
     pub(crate) playback: Playback,
     /// Whether playback is hurrying through a wait.
     pub(crate) is_hurried: bool,
     /// The time of the summary's runs while they play or are paused. `None` once they have finished.
-    pub(crate) summary: Option<Time>,
+    pub(crate) summary_playback_time: Option<Time>,
 }
 
 #[derive(Clone, Copy)]
@@ -199,14 +199,14 @@ impl StatusMessage {
     }
 
     /// The hint for a digit key beyond the end of a list of `count` entries. The key `1` has the `index` 0.
-    pub(crate) fn unlisted(index: usize, count: usize) -> Self {
+    pub(crate) fn no_such_entry(index: usize, count: usize) -> Self {
         Self::Elsewhere(format!("There is no {} here: the last is {count}.", index + 1))
     }
 }
 
 /// The size of the letters in which a verdict is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum TypeSize {
+pub(crate) enum LetterSize {
     Normal,
     Large,
     Huge,

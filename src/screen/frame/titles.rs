@@ -8,8 +8,8 @@ use retryscope_core::trace::Trace;
 use super::input::{Playback, ViewInput};
 use crate::explain::wording;
 use crate::theme::{Appearance, Glyph};
-use crate::widgets::geometry::NARROW;
-use crate::widgets::lines::cut;
+use crate::widgets::geometry::SHORT_TITLES_BELOW;
+use crate::widgets::lines::truncate;
 
 /// The strategy (or the source of a recorded run) and the fault.
 pub(crate) fn run_name(appearance: Appearance, trace: &Trace) -> String {
@@ -38,9 +38,9 @@ pub(crate) fn contract_label(input: &ViewInput<'_>, columns: u16) -> Option<Stri
         return None;
     }
 
-    let prefix = if columns < NARROW { "" } else { "service: " };
+    let prefix = if columns < SHORT_TITLES_BELOW { "" } else { "service: " };
     let name_columns_max = usize::from(columns / 4);
-    Some(format!("{prefix}{}", cut(input.appearance, &wording::service(contract), name_columns_max)))
+    Some(format!("{prefix}{}", truncate(input.appearance, &wording::service(contract), name_columns_max)))
 }
 
 /// The state of playback, such as `▮▮ paused`. The time is on the stage's axis.

@@ -11,7 +11,7 @@ use crate::widgets::lines;
 pub const SIZE_MIN: (u16, u16) = (44, 16);
 
 /// Draws the notice that replaces every screen in a window below `SIZE_MIN`.
-pub(crate) fn too_small(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
+pub(crate) fn draw_too_small_notice(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
     let (columns_min, rows_min) = SIZE_MIN;
     let words = [
         format!("Too small: {}x{}.", area.width, area.height),

@@ -13,7 +13,7 @@ pub(crate) struct ButtonGroups {
     /// The screen's own controls. In a level, the buttons for the player's moves or settings come before these.
     pub(crate) main: &'static [KeyButton],
     /// The last row of buttons. They stay in place while they are disabled, whereas `main` buttons disappear.
-    pub(crate) other: &'static [KeyButton],
+    pub(crate) bottom_row: &'static [KeyButton],
 }
 
 const BACK: KeyButton = ("Esc", "back");
@@ -31,15 +31,15 @@ const OPEN: KeyButton = ("Enter", "open");
 /// The pages of Advice after its questions.
 pub(crate) const ADVICE_PAGES: ButtonGroups = ButtonGroups {
     main: &[("Enter", "next page"), ("=", "apply the fix"), ("space", "play the run")],
-    other: &[LEVELS, MENU, BACK],
+    bottom_row: &[LEVELS, MENU, BACK],
 };
 
 /// A run that was opened to be watched, such as the fix after a win.
-pub(crate) const REPLAY: ButtonGroups = ButtonGroups { main: &[("space", "play")], other: &[BACK] };
+pub(crate) const REPLAY: ButtonGroups = ButtonGroups { main: &[("space", "play")], bottom_row: &[BACK] };
 
 /// A screen's usual buttons. The caller substitutes [`ADVICE_PAGES`] or [`REPLAY`] when they apply.
-pub(crate) const fn of(context: Context) -> ButtonGroups {
-    let (main, other): (&[KeyButton], &[KeyButton]) = match context {
+pub(crate) const fn for_context(context: Context) -> ButtonGroups {
+    let (main, bottom_row): (&[KeyButton], &[KeyButton]) = match context {
         Context::Game => (&[("Tab", "all settings")], &[SKIP, UNDO, HINT, IMPOSSIBLE, BACK]),
         Context::GameOver => (&[], &[SKIP, UNDO, HINT, IMPOSSIBLE, BACK]),
         Context::FixIt => (&[("Enter", "submit")], &[UNDO, HINT, BACK]),
@@ -83,5 +83,5 @@ pub(crate) const fn of(context: Context) -> ButtonGroups {
         Context::Help => (&[("←", "previous page"), ("→", "next page")], &[BACK]),
         _ => (&[], &[BACK]),
     };
-    ButtonGroups { main, other }
+    ButtonGroups { main, bottom_row }
 }

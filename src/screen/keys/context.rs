@@ -12,7 +12,7 @@ pub(crate) enum Context {
     #[strum(serialize = "in the lesson")]
     Lesson,
     #[strum(serialize = "on the first page")]
-    Opening,
+    FirstPage,
     #[strum(serialize = "at a question")]
     Question,
     #[strum(serialize = "in the list of questions from the audience")]
@@ -40,11 +40,11 @@ pub(crate) enum Context {
     #[strum(serialize = "in the comparison")]
     Compare,
     #[strum(serialize = "in the list of incidents")]
-    Cases,
+    Incidents,
     #[strum(serialize = "in the run details")]
     Details,
     #[strum(serialize = "on Search and Map")]
-    Explore,
+    SearchAndMap,
     #[strum(serialize = "on the Search tab")]
     Search,
     #[strum(serialize = "on the Map tab")]
@@ -73,10 +73,10 @@ impl Context {
         let (before, after): (&[Self], &[Self]) = match self {
             Self::Run | Self::Recorded | Self::WhatIf | Self::Compare => (&[Self::Clock], &[Self::Anywhere]),
             Self::Lesson | Self::Summary => (&[], &[Self::Playback, Self::Anywhere]),
-            Self::Opening => (&[], &[Self::Lesson, Self::Playback, Self::Anywhere]),
+            Self::FirstPage => (&[], &[Self::Lesson, Self::Playback, Self::Anywhere]),
             // A question counts hands with `+` and `-`, so it omits `Playback`, which binds them to the speed.
             Self::Question => (&[], &[Self::Lesson, Self::Anywhere]),
-            Self::Search | Self::Map => (&[], &[Self::Explore, Self::Anywhere]),
+            Self::Search | Self::Map => (&[], &[Self::SearchAndMap, Self::Anywhere]),
             Self::Anywhere => (&[], &[]),
             _ => (&[], &[Self::Anywhere]),
         };
@@ -84,6 +84,6 @@ impl Context {
     }
 
     pub(crate) const fn is_lesson(self) -> bool {
-        matches!(self, Self::Lesson | Self::Opening | Self::Question)
+        matches!(self, Self::Lesson | Self::FirstPage | Self::Question)
     }
 }

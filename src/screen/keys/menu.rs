@@ -32,11 +32,11 @@ pub(crate) const ENTRIES: &[Entry] = &[
     entry(THIS_RUN, "Details", "its fault, numbers and service", Action::Details),
     entry(APPLY, "Quiz", "predict how runs end", Action::Quiz),
     entry(APPLY, "Challenges", "break a strategy, or fix one", Action::Challenges),
-    entry(APPLY, "Incidents", "real reports, each as a run", Action::Cases),
+    entry(APPLY, "Incidents", "real reports, each as a run", Action::Incidents),
     entry(APPLY, "Advice", "check your own service, get a fix", Action::Advise),
     entry(ADVANCED, "Editor", "change any setting of this run", Action::Edit),
-    entry(ADVANCED, "Search", "try thousands of fault combinations", Action::ExploreTab(Tab::Search)),
-    entry(ADVANCED, "Map", "see how two settings decide the outcome", Action::ExploreTab(Tab::Map)),
+    entry(ADVANCED, "Search", "try thousands of fault combinations", Action::SearchAndMapTab(Tab::Search)),
+    entry(ADVANCED, "Map", "see how two settings decide the outcome", Action::SearchAndMapTab(Tab::Map)),
 ];
 
 /// The parts of a workshop in their order. They take the place of the lesson, the quiz and the challenges.

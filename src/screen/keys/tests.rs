@@ -15,15 +15,15 @@ fn action_of_char(context: Context, key: char, modifiers: KeyModifiers) -> Optio
 /// The actions that share the meaning of a key in [`CONVENTIONS`].
 fn equivalent_actions(key: &str) -> Vec<Action> {
     match key {
-        "→" => vec![Action::Tick(Forward), Action::PageForward, Action::Move(Right)],
-        "←" => vec![Action::Tick(Back), Action::PageBack, Action::Move(Left)],
-        "PgDn" => vec![Action::Event(Forward), Action::PageForward, Action::Move(Right)],
-        "PgUp" => vec![Action::Event(Back), Action::PageBack, Action::Move(Left)],
-        "]" => vec![Action::Event(Forward), Action::Chapter(Forward)],
-        "[" => vec![Action::Event(Back), Action::Chapter(Back)],
+        "→" => vec![Action::StepClock(Forward), Action::PageForward, Action::Move(Right)],
+        "←" => vec![Action::StepClock(Back), Action::PageBack, Action::Move(Left)],
+        "PgDn" => vec![Action::JumpToEvent(Forward), Action::PageForward, Action::Move(Right)],
+        "PgUp" => vec![Action::JumpToEvent(Back), Action::PageBack, Action::Move(Left)],
+        "]" => vec![Action::JumpToEvent(Forward), Action::Chapter(Forward)],
+        "[" => vec![Action::JumpToEvent(Back), Action::Chapter(Back)],
         "+" => vec![Action::Speed(Forward), Action::Hand(Forward), Action::Finer(Forward)],
         "-" => vec![Action::Speed(Back), Action::Hand(Back), Action::Finer(Back)],
-        "Tab" => vec![Action::Tab(Forward), Action::Count],
+        "Tab" => vec![Action::Tab(Forward), Action::SwitchVotingRound],
         "Home" => vec![Action::Start, Action::FirstPage],
         "space" => vec![Action::Play, Action::PageForward],
         "r" => vec![Action::Replay, Action::ResetLedger],

@@ -24,7 +24,7 @@ pub(crate) struct PageInput<'a> {
     /// The lesson, even if the user has left it.
     pub(crate) lesson: &'a LessonState,
     /// Whether the pages turn by themselves.
-    pub(crate) is_kiosk: bool,
+    pub(crate) is_autoplay: bool,
     /// Whether an answer page's run is still playing, so that the answer is not revealed yet.
     pub(crate) is_playing_answer: bool,
     pub(crate) stop: StopProgress,
@@ -37,7 +37,7 @@ pub(crate) struct PageInput<'a> {
     /// The presenter's note, if notes are switched on.
     pub(crate) note: Option<String>,
     /// The most votes that came from one IP address.
-    pub(crate) most_of_one_address: usize,
+    pub(crate) most_votes_from_one_address: usize,
     /// The confirmation or the error of the latest attempt to save the quiz.
     pub(crate) quiz_save: Option<&'a Result<String, String>>,
     /// The first quiz of a workshop, for comparison with its second quiz.
@@ -53,12 +53,12 @@ impl<'a> PageInput<'a> {
     }
 
     /// Whether the page is the lesson's last summary, in which a run can be selected.
-    pub(crate) fn is_final_pane(&self) -> bool {
-        self.open_lesson().is_some_and(LessonState::offers_next_steps)
+    pub(crate) fn is_selectable_summary(&self) -> bool {
+        self.open_lesson().is_some_and(LessonState::is_on_selectable_summary)
     }
 
     /// The page's moment.
-    pub(crate) fn page_time(&self) -> Time {
-        self.lesson.page_time(self.view.trace())
+    pub(crate) fn page_end_time(&self) -> Time {
+        self.lesson.page_end_time(self.view.trace())
     }
 }

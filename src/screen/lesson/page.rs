@@ -4,16 +4,16 @@
 //! slide and the columns that it hides. A page's *stop* is a point at which its run waits for the speaker.
 
 mod comparison;
-pub(crate) mod plain;
 mod question;
 mod score;
+pub(crate) mod text_only;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::lesson::paragraph as join_sentences;
 use retryscope_core::model::Text;
-pub(crate) use score::lines as score;
+pub(crate) use score::lines as score_lines;
 
 use super::slide;
 use super::state::{HandoutStatus, LessonState, Link, PageKind};
@@ -23,7 +23,7 @@ use crate::stage::caption;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::headline;
-use crate::widgets::lines::{self, LineBuilder, capped_u16, columns_in, paragraph, skip_rows, styled};
+use crate::widgets::lines::{self, LineBuilder, capped_u16, columns_in, skip_rows, styled, write_paragraph};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
@@ -51,7 +51,7 @@ pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
             question::add_above_stage(text, input, question, columns);
         }
         _ => {
-            narration(text, input, columns);
+            add_narration(text, input, columns);
             add_score_and_links(text, input, columns, LinkStyle::Button);
         }
     }
@@ -115,7 +115,7 @@ pub(crate) fn add_headline(text: &mut TextBlock, input: &PageInput<'_>, columns:
 }
 
 /// Adds the page's headline, its sentences and its source.
-pub(crate) fn narration(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
+pub(crate) fn add_narration(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let lesson = input.lesson;
     let has_headline = add_headline(text, input, columns);
     let role = if has_headline { StyleRole::Text } else { StyleRole::Title };
@@ -149,14 +149,14 @@ pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, c
         return;
     }
     if lesson.is_at_end() {
-        text.add(Priority::Required, score(input.view.appearance, lesson, columns));
+        text.add(Priority::Required, score_lines(input.view.appearance, lesson, columns));
         text.add(Priority::Required, handout_notice(input, columns));
         text.add_space();
     }
     for Link { key, label, .. } in lesson.links() {
-        let Some(binding) = keys::named(Context::Lesson, key) else { continue };
+        let Some(binding) = keys::binding_of_key(Context::Lesson, key) else { continue };
         let key_label = LineBuilder::new(input.view.appearance).text(StyleRole::Key, format!("{key}  "));
-        let line = key_label.cut(StyleRole::Text, label, columns).line();
+        let line = key_label.truncated_text(StyleRole::Text, label, columns).line();
         match link_style {
             LinkStyle::Button => text.add_button(line, binding.action),
             LinkStyle::OptionalText => text.add(Priority::Low, [line]),
@@ -176,21 +176,21 @@ pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<
 }
 
 /// Draws the narration at the top of an area and returns the rest.
-pub(crate) fn draw_above(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>) -> Rect {
+pub(crate) fn draw_narration_above(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>) -> Rect {
     // An exported page has its text in HTML, outside the picture.
     if input.view.medium.is_export() {
         return area;
     }
     let mut text = TextBlock::for_screen(frame.area().height);
-    narration(&mut text, input, columns_in(area));
+    add_narration(&mut text, input, columns_in(area));
     add_score_and_links(&mut text, input, columns_in(area), LinkStyle::Button);
     // Optional lines are kept only while the text takes at most a sixth of the area.
     text.fit(area.height / 6);
-    paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
+    write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
 /// The presenter's note for the page in at most `rows`, if notes are switched on.
-pub(crate) fn notes(input: &PageInput<'_>, columns: usize, rows: usize) -> impl Iterator<Item = Line<'static>> {
+pub(crate) fn note_lines(input: &PageInput<'_>, columns: usize, rows: usize) -> impl Iterator<Item = Line<'static>> {
     let lines = input
         .note
         .as_ref()
@@ -199,9 +199,9 @@ pub(crate) fn notes(input: &PageInput<'_>, columns: usize, rows: usize) -> impl 
 }
 
 /// Draws the note at the bottom of an area and returns the rest.
-pub(crate) fn notes_below(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, rows: usize) -> Rect {
-    let notes: Vec<_> = notes(input, columns_in(area), rows).collect();
+pub(crate) fn draw_notes_below(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, rows: usize) -> Rect {
+    let notes: Vec<_> = note_lines(input, columns_in(area), rows).collect();
     let height = area.height.saturating_sub(capped_u16(notes.len()));
-    paragraph(frame, skip_rows(area, height.into()), &notes);
+    write_paragraph(frame, skip_rows(area, height.into()), &notes);
     Rect { height, ..area }
 }

@@ -25,7 +25,7 @@ use super::page::{self, LinkStyle};
 use crate::frame::{chrome, titles};
 use crate::lesson::input::PageInput;
 use crate::widgets::geometry;
-use crate::widgets::lines::{capped_u16, columns_in, cut, paragraph, skip_rows};
+use crate::widgets::lines::{capped_u16, columns_in, skip_rows, truncate, write_paragraph};
 use crate::widgets::listing::Listing;
 use crate::widgets::text_block::{Priority, TextBlock};
 
@@ -40,9 +40,9 @@ const SLIDE_ROWS_MIN: u16 = 12;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, slide: &Slide) {
     let status = title_bar_status(input, slide, area.width);
-    let body = chrome::page(frame, area, input.view, &input.lesson.title(), &status);
+    let body = chrome::draw_title_and_footer(frame, area, input.view, &input.lesson.title(), &status);
     let body = geometry::centered_columns(body, COLUMNS_MAX);
-    let body = page::notes_below(frame, body, input, page::NOTE_ROWS);
+    let body = page::draw_notes_below(frame, body, input, page::NOTE_ROWS);
     let body = draw_at_bottom(frame, body, &footnotes(input, body));
 
     match slide {
@@ -75,7 +75,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
 /// The text beside the page's title. During autoplay, it is the state of the playback. Otherwise it repeats the slide's
 /// large type, which is made of block characters that a screen reader cannot read.
 fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> String {
-    if input.is_kiosk {
+    if input.is_autoplay {
         return titles::playback(input.view);
     }
     let bars = bars(input.lesson.staging());
@@ -83,7 +83,7 @@ fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> Strin
         return bars.iter().map(Bar::value).collect::<Vec<_>>().join(", ");
     }
     match slide {
-        Slide::Text { title: Some(title), .. } => cut(input.view.appearance, title, usize::from(columns / 2)),
+        Slide::Text { title: Some(title), .. } => truncate(input.view.appearance, title, usize::from(columns / 2)),
         _ => String::new(),
     }
 }
@@ -106,7 +106,7 @@ fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
 
 /// A status message, or on the last page the score and the link to the advanced chapters.
 fn footnotes(input: &PageInput<'_>, body: Rect) -> Vec<Line<'static>> {
-    if let Some(status_message) = chrome::notice(input.view, columns_in(body), NOTICE_ROWS) {
+    if let Some(status_message) = chrome::message_in_caption(input.view, columns_in(body), NOTICE_ROWS) {
         return status_message;
     }
     let mut text = TextBlock::default();
@@ -118,13 +118,13 @@ fn footnotes(input: &PageInput<'_>, body: Rect) -> Vec<Line<'static>> {
 /// Draws lines at the bottom of an area and returns the rest.
 fn draw_at_bottom(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -> Rect {
     let height = area.height.saturating_sub(capped_u16(lines.len()));
-    paragraph(frame, skip_rows(area, height.into()), lines);
+    write_paragraph(frame, skip_rows(area, height.into()), lines);
     Rect { height, ..area }
 }
 
 /// Draws text at the top of an area and returns the rest.
 fn draw_at_top(frame: &mut Frame<'_>, area: Rect, text: &TextBlock) -> Rect {
-    paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
+    write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
 /// Draws the page's headline and sentences, and returns the area below them. Optional lines are dropped to leave
@@ -139,7 +139,7 @@ fn draw_narration(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, figu
     if input.lesson.is_on_recipe() || input.lesson.narration().is_empty() {
         page::add_headline(&mut text, input, columns_in(area));
     } else {
-        page::narration(&mut text, input, columns_in(area));
+        page::add_narration(&mut text, input, columns_in(area));
         text.add_space();
     }
     text.fit(area.height.saturating_sub(figure_rows));

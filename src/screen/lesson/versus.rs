@@ -17,7 +17,7 @@ use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
 use crate::stage::status;
 use crate::theme::StyleRole;
-use crate::widgets::geometry::split;
+use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{skip_rows, write};
 
 /// A run with at least this many rows gives one to its title.
@@ -40,8 +40,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, oth
 
 fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Trace, title: &str) {
     // The picture ends where the page stops playing, unless the user has stepped the clock further.
-    let until = input.page_time().max(input.view.clock.at);
-    let scene = Scene { until, future: false, ..Scene::of(input.view, trace) };
+    let until = input.page_end_time().max(input.view.clock.at);
+    let scene = Scene { until, shows_future: false, ..Scene::of(input.view, trace) };
 
     // If the title gets no row of its own, it is written over the bottom border.
     let bottom_row = skip_rows(area, usize::from(area.height.saturating_sub(1)));
@@ -54,9 +54,9 @@ fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Tr
 
     let columns = stage.columns();
     let title_indent = columns.agent.x + 1 - area.x;
-    let [_, title_area] = split(title_area, title_indent);
+    let [_, title_area] = split_at_column(title_area, title_indent);
     write(frame, title_area, &Line::styled(format!(" {title} "), scene.appearance.style(StyleRole::Title)));
 
     let count_area = Rect { y: bottom_row.y, height: 1, ..columns.ledger }.inner(Margin::new(1, 0));
-    status::draw_ledger(frame, count_area, &scene);
+    status::draw_ledger_bar(frame, count_area, &scene);
 }

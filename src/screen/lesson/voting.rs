@@ -16,7 +16,7 @@ use retryscope_core::lesson::{self, Choice, Code};
 
 use super::join_address::AddressChoice;
 use super::state::{FIRST_ROUND, HandoutStatus, LessonState, PageKind, SECOND_ROUND};
-use super::workshop::{RightVote, WorkshopQuiz, rounds_of};
+use super::workshop::{RightVote, WorkshopQuiz, round_numbers_of};
 
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -131,11 +131,11 @@ pub struct Phones {
     /// The candidates for `address`, if the room listens on all interfaces.
     pub(crate) address_choice: Option<AddressChoice>,
     /// The question that is open on the server.
-    pub(crate) asked: Option<Question>,
+    pub(crate) open_question: Option<Question>,
     /// Shared with the voting server. While it is true, the server offers the lesson as a file, the *handout*.
-    pub(crate) has_reached_summary: Arc<AtomicBool>,
+    pub(crate) is_handout_offered: Arc<AtomicBool>,
     /// Whether the handout's export succeeded. The cell is empty until the export ends. `None` if there is no handout.
-    pub(crate) export: Option<Arc<OnceLock<bool>>>,
+    pub(crate) handout_export: Option<Arc<OnceLock<bool>>>,
 }
 
 impl Phones {
@@ -147,9 +147,9 @@ impl Phones {
             has_colours: true,
             most_of_one_address: 0,
             address_choice: None,
-            asked: None,
-            has_reached_summary: Arc::default(),
-            export: None,
+            open_question: None,
+            is_handout_offered: Arc::default(),
+            handout_export: None,
         }
     }
 
@@ -181,8 +181,8 @@ impl Phones {
             is_second: round == SECOND_ROUND,
         });
         // Close the question before reading the votes, so that every accepted vote is counted.
-        if self.asked != asked {
-            self.asked.clone_from(&asked);
+        if self.open_question != asked {
+            self.open_question.clone_from(&asked);
             self.ballot.ask_with_premise(asked, premise(lesson));
         }
 
@@ -198,8 +198,8 @@ impl Phones {
     /// Tells the server whether it may offer the lesson as a file yet, and tells the lesson whether that file is ready.
     fn sync_handout(&self, lesson: &mut LessonState) {
         lesson.has_reached_ending |= lesson.is_on_ending();
-        self.has_reached_summary.store(lesson.has_reached_ending, Ordering::Relaxed);
-        lesson.handout = self.export.as_ref().and_then(|export| match export.get() {
+        self.is_handout_offered.store(lesson.has_reached_ending, Ordering::Relaxed);
+        lesson.handout = self.handout_export.as_ref().and_then(|export| match export.get() {
             None => Some(HandoutStatus::Preparing),
             Some(true) => Some(HandoutStatus::Ready),
             Some(false) => None,
@@ -213,7 +213,7 @@ fn premise(lesson: &LessonState) -> Vec<String> {
 
 /// The [`Question::number`] of both rounds of each question of a quiz. Empty for any other lesson.
 pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
-    if !lesson.has_results_page() {
+    if !lesson.is_quiz_or_review() {
         return Vec::new();
     }
     let asked = lesson.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
@@ -239,10 +239,10 @@ fn both_round_numbers(lesson: &LessonState, beat: usize) -> [u32; 2] {
 
 /// The server's number for a round of voting. `quiz` is `None` for a question of the lesson itself.
 pub(super) fn round_number(quiz: Option<WorkshopQuiz>, beat: usize, round: usize) -> u32 {
-    rounds_of(quiz).start.saturating_add(u32::try_from(beat * 2 + round).unwrap_or(u32::MAX))
+    round_numbers_of(quiz).start.saturating_add(u32::try_from(beat * 2 + round).unwrap_or(u32::MAX))
 }
 
 /// The beat and the round of a [`round_number`], such as `(3, 1)` for 7. `None` if it belongs to a workshop's quiz.
 pub(super) fn beat_of_round(number: u32) -> Option<(usize, usize)> {
-    rounds_of(None).contains(&number).then_some((number as usize / 2, number as usize % 2))
+    round_numbers_of(None).contains(&number).then_some((number as usize / 2, number as usize % 2))
 }

@@ -35,7 +35,7 @@ impl WorkshopQuiz {
 
 /// The round numbers that are reserved for a quiz, or for the lesson if `quiz` is `None`. The ranges do not overlap, so
 /// one server can keep the votes of all three.
-pub(crate) const fn rounds_of(quiz: Option<WorkshopQuiz>) -> Range<u32> {
+pub(crate) const fn round_numbers_of(quiz: Option<WorkshopQuiz>) -> Range<u32> {
     match quiz {
         None => 0..1_000_000,
         Some(WorkshopQuiz::Before) => 1_000_000..2_000_000,

@@ -92,7 +92,7 @@ pub struct Grid {
     /// One entry for each cell, row by row. `None` if the run exceeds the event limit.
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// The outcomes of a hashed and of a pinned key after a reworded retry, simulated on first use.
-    reworded_retry: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
+    hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
     /// The full traces in the same order as `outcomes`, simulated on first use.
     traces: Vec<OnceLock<Option<Arc<Trace>>>>,
     /// The requested time and the actual one. Switching at 90 s to a run that ends at 34 s gives 90 s and 34 s, so that
@@ -113,11 +113,11 @@ impl Grid {
 
     /// The standard grid around an edited scenario.
     pub fn edited(&self, edited: Scenario) -> Self {
-        self.with_edit(&RunSpec::of(edited))
+        self.around_edited_spec(&RunSpec::of(edited))
     }
 
     /// Like [`Self::edited`], for a spec.
-    pub(crate) fn with_edit(&self, edited: &RunSpec) -> Self {
+    pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
         // In a challenge, an edited strategy or fault keeps its name. It then replaces the original, because the user
         // could not tell two columns or rows with the same name apart.
         let [opened, _] = self.own_specs();
@@ -129,11 +129,11 @@ impl Grid {
                 opened.plain.fault = edited.plain().fault.clone();
             }
         });
-        Self::build(edited, Sets::default(), [opened, edited.clone()], Circumstances::sharing(edited))
+        Self::build(edited, Sets::default(), [opened, edited.clone()], Circumstances::shared_from(edited))
     }
 
     /// Makes a reloaded file the scenario as opened.
-    pub(crate) fn reopen(&mut self, opened: RunSpec) {
+    pub(crate) fn replace_opened_scenario(&mut self, opened: RunSpec) {
         let [opened_scenario, _edited] = &mut self.own;
         let [opened_spec, _edited] = &mut self.own_runs;
         *opened_scenario = opened.plain().clone();
@@ -192,7 +192,7 @@ impl Grid {
             shows_seen: false,
             circumstances,
             outcomes: Vec::new(),
-            reworded_retry: OnceLock::new(),
+            hashed_and_pinned_outcomes: OnceLock::new(),
             traces: vec![OnceLock::new(); cell_count],
             clock: [Time::ZERO; 2],
         };
@@ -303,8 +303,8 @@ impl Grid {
     }
 
     /// The outcomes of a hashed and of a pinned key, if a response is lost and the model rewords its retry.
-    pub(crate) fn reworded_retry(&self) -> Option<&[(Tally, OutcomeKind); 2]> {
-        self.reworded_retry.get_or_init(|| self.simulate_reworded_retry()).as_ref()
+    pub(crate) fn hashed_and_pinned_outcomes(&self) -> Option<&[(Tally, OutcomeKind); 2]> {
+        self.hashed_and_pinned_outcomes.get_or_init(|| self.simulate_reworded_retry()).as_ref()
     }
 
     fn simulate_reworded_retry(&self) -> Option<[(Tally, OutcomeKind); 2]> {

@@ -12,17 +12,24 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub struct Live {
     pub(crate) feed: Box<dyn Feed>,
     /// The number of the lab's current run.
-    pub(crate) run: u32,
+    pub(crate) run_number: u32,
     pub(crate) now: Time,
     /// Whether the clock follows live traffic.
     pub(crate) follows: bool,
-    /// The index of the fault preset that the user last *armed* (scheduled for the client's next call), and when.
-    pub(crate) armed: Option<(usize, Time)>,
+    /// The fault that the user last armed.
+    pub(crate) armed: Option<ArmedFault>,
+}
+
+/// A fault that the user has *armed*: scheduled for the client's next call.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ArmedFault {
+    pub(crate) preset_index: usize,
+    pub(crate) armed_at: Time,
 }
 
 impl Live {
     /// The caption of a live run, `trace`, that has no events yet.
-    pub(crate) fn awaits(&self, trace: &Trace) -> Option<&'static str> {
+    pub(crate) fn waiting_caption(&self, trace: &Trace) -> Option<&'static str> {
         if !self.follows || trace.event_count() > 0 {
             return None;
         }

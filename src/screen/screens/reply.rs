@@ -20,15 +20,15 @@ pub(crate) enum Reply {
     CloseAndPassOn,
     Go(Target),
     /// Opens a run at its start. Esc returns to the screen.
-    Open(RunSpec),
+    OpenRun(RunSpec),
     /// Opens a run in the same way, and plays it.
-    Play(RunSpec),
+    PlayRun(RunSpec),
     /// Switches to another run of the grid, at its start.
-    Choose(Cell),
+    SelectCell(Cell),
     /// Switches to other strategies or faults.
-    Show(Sets),
+    ShowSets(Sets),
     /// Opens the current run as changed by a "What if" question, such as a restart. Esc undoes the change.
-    Ask(RunChange),
+    ApplyWhatIf(RunChange),
     /// The runs side by side have changed, so the clock must fit their length.
     RunsChanged,
     /// The editor's run or the game's position has changed, so the app must show the new run.
@@ -61,9 +61,9 @@ pub(crate) enum Target {
     /// The list of prepared answers to questions from the audience.
     PreparedAnswers,
     /// The chapter that answers a question from the audience.
-    Answer(usize),
+    PreparedAnswer(usize),
     /// The first of those chapters, with the others following in order.
-    AllAnswers,
+    AllPreparedAnswers,
 }
 
 /// A request to write a file. The runtime performs it, because the state does no I/O.

@@ -8,7 +8,7 @@
 //! | 00:02 | The charge exists, but the agent does not know. The response is lost. |
 //! | 00:31 | The agent tries again. |
 //!
-//! `trace` holds all the events of the run, and `world` is its state at the clock's time. A run is *recorded* if it
+//! `trace` holds all the events of the run, and `snapshot` is its state at the clock's time. A run is *recorded* if it
 //! comes from a real client, and not from the simulator.
 
 use retryscope_core::internal::Argument;
@@ -22,9 +22,9 @@ use retryscope_core::trace::{Belief, Delivery, EventKind, Key, Payload, Snapshot
 use super::opening;
 use super::scene::Scene;
 use crate::explain::causes::{Explanation, History};
-use crate::explain::wording::{agent_name, key_name, message_name, operation_of};
+use crate::explain::wording::{agent_name, distinguishing_operation_id, key_name, message_name};
 use crate::theme::StyleRole;
-use crate::widgets::lines::{self, sentences, wrap};
+use crate::widgets::lines::{self, fitting_sentences, wrap};
 use crate::widgets::outcome::{WITH_CAVEAT, outcome_style};
 
 pub(crate) struct Caption {
@@ -46,13 +46,13 @@ impl Caption {
 
 /// The caption at the current time.
 pub(crate) fn of(scene: &Scene<'_>) -> Caption {
-    let Scene { trace, world, .. } = scene;
-    if world.ended {
+    let Scene { trace, snapshot, .. } = scene;
+    if snapshot.ended {
         return at_end(scene);
     }
 
     let is_lesson_page = scene.page_end.is_some();
-    if world.at == Time::ZERO && !is_recorded(scene) && !is_lesson_page {
+    if snapshot.at == Time::ZERO && !is_recorded(scene) && !is_lesson_page {
         let headline = [opening::job(trace), opening::fault(trace)].join(" ").trim_end().to_owned();
         return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy(trace)] };
     }
@@ -65,7 +65,7 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
 
     let moment = describe_moment(scene);
     let late_message = describe_late_message(scene).unwrap_or_default();
-    if trace.events_at(world.at).is_empty() {
+    if trace.events_at(snapshot.at).is_empty() {
         let unseen_effect = describe_unseen_effect(scene).unwrap_or_default();
         Caption::from_texts(StyleRole::Text, &[moment, unseen_effect, late_message])
     } else {
@@ -77,27 +77,27 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
 pub(crate) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRole, Vec<String>) {
     let Caption { role, headline, details } = of(scene);
     let text = [headline, details.join(" ")].join(" ");
-    let fitting_sentences = sentences(text.trim_end(), |part| wrap(part, columns).len() <= rows);
-    let shown = if fitting_sentences.is_empty() { &text } else { fitting_sentences };
+    let fitting = fitting_sentences(text.trim_end(), |part| wrap(part, columns).len() <= rows);
+    let shown = if fitting.is_empty() { &text } else { fitting };
     (role, lines::wrap_to_rows(scene.appearance, shown, columns, rows))
 }
 
 /// The caption of a run that has ended.
 fn at_end(scene: &Scene<'_>) -> Caption {
-    let Scene { trace, world, .. } = scene;
-    let history = History { trace, world };
+    let Scene { trace, snapshot, .. } = scene;
+    let history = History { trace, snapshot };
     if trace.incomplete_outcome().is_none() {
         let Explanation { headline, detail, .. } = history.explain();
         let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
         // The reason for a duplicate is about keys, so a lesson omits the reason until it has introduced keys.
-        if world.is_duplicate() && !scene.mentions_keys {
+        if snapshot.is_duplicate() && !scene.mentions_keys {
             return Caption::from_texts(style.role, &[headline]);
         }
         return Caption::from_texts(style.role, &[headline, with_duplicating_request(scene, detail)]);
     }
 
     // The ledger or the client's report is unknown, so only a duplicate is certain to be bad.
-    if !world.is_duplicate() {
+    if !snapshot.is_duplicate() {
         return Caption::from_texts(StyleRole::Unknown, &[history.explain().headline, describe_moment(scene)]);
     }
     if let Some(agent) = mistaken_agent(scene) {
@@ -108,20 +108,20 @@ fn at_end(scene: &Scene<'_>) -> Caption {
 }
 
 fn about_mistaken_agent(scene: &Scene<'_>, agent: AgentId) -> Caption {
-    let Scene { trace, world, .. } = scene;
+    let Scene { trace, snapshot, .. } = scene;
     // A live clock moves on by itself, so the cause of a real client's duplicate has to stay in view.
-    let shows_cause = is_recorded(scene) && world.is_duplicate();
-    let cause = if shows_cause { History { trace, world }.explain().detail } else { String::new() };
+    let shows_cause = is_recorded(scene) && snapshot.is_duplicate();
+    let cause = if shows_cause { History { trace, snapshot }.explain().detail } else { String::new() };
     Caption::from_texts(StyleRole::Bad, &[describe_wrong_belief(scene, agent), cause, describe_moment(scene)])
 }
 
 /// Extends the `reason` for an outcome with the request that made the last duplicate, if there is a duplicate:
 /// `Without an idempotency key, request 2 made a second charge.` If request 1 arrives late, request 1 is named.
 fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
-    let Scene { trace, world, .. } = scene;
-    let Some(duplicate) = world.ledger.iter().rfind(|effect| effect.nth > 1) else { return reason };
+    let Scene { trace, snapshot, .. } = scene;
+    let Some(duplicate) = snapshot.ledger.iter().rfind(|effect| effect.nth > 1) else { return reason };
     let Some(request) = duplicate.request else { return reason };
-    let Some(original) = History { trace, world }.original_of(duplicate) else { return reason };
+    let Some(original) = History { trace, snapshot }.original_of(duplicate) else { return reason };
 
     let name = message_name(trace, trace.message(request));
     let noun = &trace.task_of(duplicate.agent).effect().noun;
@@ -141,8 +141,8 @@ fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
 /// A sentence for the moments that decide a run: the service recognises a key, the response to a charge is lost, or a
 /// retry starts. The last two apply only to a run with one simulated agent.
 fn describe_turning_point(scene: &Scene<'_>) -> Option<String> {
-    let Scene { trace, world, .. } = scene;
-    let events = trace.events_at(world.at);
+    let Scene { trace, snapshot, .. } = scene;
+    let events = trace.events_at(snapshot.at);
     let noun = &trace.scenario().task.effect().noun;
     let has_commit = events.iter().any(|event| matches!(event.what, EventKind::Committed { .. }));
 
@@ -164,7 +164,7 @@ fn describe_turning_point(scene: &Scene<'_>) -> Option<String> {
         EventKind::Sent(sent) => sent.delivery == Delivery::Lost && matches!(sent.payload, Payload::Response { .. }),
         _ => false,
     });
-    if has_commit && is_response_lost && world.charged() == 1 {
+    if has_commit && is_response_lost && snapshot.charged() == 1 {
         return Some(format!("The {noun} exists, but the agent does not know. The response is lost."));
     }
     describe_starting_retry(scene)
@@ -172,9 +172,9 @@ fn describe_turning_point(scene: &Scene<'_>) -> Option<String> {
 
 /// Describes a retry that starts at the clock's time: `The agent tries again, with the same key.`
 fn describe_starting_retry(scene: &Scene<'_>) -> Option<String> {
-    let Scene { trace, world, .. } = scene;
-    let mut attempts = world.attempts().rev();
-    let retry = attempts.next().filter(|attempt| attempt.started_at == world.at && attempt.ended.is_none())?;
+    let Scene { trace, snapshot, .. } = scene;
+    let mut attempts = snapshot.attempts().rev();
+    let retry = attempts.next().filter(|attempt| attempt.started_at == snapshot.at && attempt.ended.is_none())?;
     let previous = attempts.next()?;
     let with_key = match (previous.key, retry.key) {
         (_, None) => "",
@@ -182,7 +182,7 @@ fn describe_starting_retry(scene: &Scene<'_>) -> Option<String> {
         (_, Some(_)) => ", with a new key",
     };
 
-    let events = trace.events_at(world.at);
+    let events = trace.events_at(snapshot.at);
     let found_nothing = events.iter().any(|event| match event.what {
         EventKind::Arrived(id) => matches!(trace.message(id).payload, Payload::Finding { found: None, .. }),
         _ => false,
@@ -198,9 +198,10 @@ fn describe_starting_retry(scene: &Scene<'_>) -> Option<String> {
 
 /// What happens at the clock's time or, between events, what the agent is doing.
 fn describe_moment(scene: &Scene<'_>) -> String {
-    let Scene { trace, world, .. } = scene;
-    let person_decision =
-        trace.agents().find_map(|agent| steps::decision(trace, agent, world.at).filter(|step| step.at == world.at));
+    let Scene { trace, snapshot, .. } = scene;
+    let person_decision = trace
+        .agents()
+        .find_map(|agent| steps::decision(trace, agent, snapshot.at).filter(|step| step.at == snapshot.at));
     if let Some(clause) = person_decision.and_then(|step| step.clause(trace)) {
         return format!("{}.", capital(&clause));
     }
@@ -208,23 +209,23 @@ fn describe_moment(scene: &Scene<'_>) -> String {
         return words;
     }
 
-    let happening = trace.events_at(world.at);
+    let happening = trace.events_at(snapshot.at);
     if happening.is_empty() {
         return describe_activity(scene);
     }
 
     // The client's last action is more informative than the end of the recording.
     let is_only_the_end = happening.iter().all(|event| matches!(event.what, EventKind::Ended { .. }));
-    match trace.event_before(world.at) {
+    match trace.event_before(snapshot.at) {
         Some(last) if is_only_the_end => headline_in(trace, last, scene),
-        _ => headline_in(trace, world.at, scene),
+        _ => headline_in(trace, snapshot.at, scene),
     }
 }
 
 /// The caption names agents and keys as the stage does.
 impl Vocabulary for Scene<'_> {
     fn agent(&self, agent: AgentId) -> String {
-        operation_of(self.trace, agent).map_or_else(|| agent.to_string(), str::to_owned)
+        distinguishing_operation_id(self.trace, agent).map_or_else(|| agent.to_string(), str::to_owned)
     }
 
     fn key(&self, key: Key) -> Option<String> {
@@ -246,25 +247,25 @@ fn is_recorded(scene: &Scene<'_>) -> bool {
 /// In a simulation, a wrong belief is pointed out at the instant when it becomes wrong, and at the end. In a recorded
 /// run, it is pointed out for as long as it is wrong.
 fn mistaken_agent(scene: &Scene<'_>) -> Option<AgentId> {
-    let Scene { trace, world, .. } = scene;
-    let just_before = world.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(trace, Time::from_ms(ms)));
+    let Scene { trace, snapshot, .. } = scene;
+    let just_before = snapshot.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(trace, Time::from_ms(ms)));
     trace.agents().find(|&agent| {
-        let is_wrong = world.gap_of(agent) == Gap::Wrong;
+        let is_wrong = snapshot.gap_of(agent) == Gap::Wrong;
         let was_wrong = just_before.as_ref().is_some_and(|before| before.gap_of(agent) == Gap::Wrong);
-        is_wrong && (!was_wrong || world.ended || is_recorded(scene))
+        is_wrong && (!was_wrong || snapshot.ended || is_recorded(scene))
     })
 }
 
 /// `The agent believes there is one charge, but the ledger holds 2 charges.`
 fn describe_wrong_belief(scene: &Scene<'_>, agent: AgentId) -> String {
     let effect = scene.trace.task_of(agent).effect();
-    let truth = match scene.world.charged_for(agent) {
+    let truth = match scene.snapshot.charged_for(agent) {
         0 => "the ledger holds none".to_owned(),
         n if scene.trace.has_more_tasks() => format!("the ledger holds {} for one operation", effect.counted(n)),
         n => format!("the ledger holds {}", effect.counted(n)),
     };
     let name = capital(&agent_name(scene.trace, agent));
-    let believed = match scene.world.belief_of(agent) {
+    let believed = match scene.snapshot.belief_of(agent) {
         Belief::Done => "one",
         Belief::Several => "more than one",
         Belief::Waiting | Belief::Unknown | Belief::Refused => "no",
@@ -275,21 +276,21 @@ fn describe_wrong_belief(scene: &Scene<'_>, agent: AgentId) -> String {
 /// Between events, describes the first agent that is still active.
 fn describe_activity(scene: &Scene<'_>) -> String {
     let trace = scene.trace;
-    let world = &scene.world;
-    let is_idle = |agent: &AgentId| matches!(world.doing_of(*agent), Activity::Reported | Activity::Nothing);
+    let snapshot = &scene.snapshot;
+    let is_idle = |agent: &AgentId| matches!(snapshot.doing_of(*agent), Activity::Reported | Activity::Nothing);
     let agent = trace.agents().find(|agent| !is_idle(agent)).unwrap_or_default();
     let name = capital(&agent_name(trace, agent));
-    match world.doing_of(agent) {
+    match snapshot.doing_of(agent) {
         Activity::Attempting(number) => format!("{name} waits for a response to request {number}."),
         Activity::Pausing { until } => format!("{name} backs off until {until}."),
         Activity::LookingUp(_) => format!("{name} is waiting for the result of its lookup."),
-        Activity::Reported => match world.report_of(agent) {
+        Activity::Reported => match snapshot.report_of(agent) {
             Some((at, report)) => format!("{name} reported at {at}: {report}."),
             None => String::new(),
         },
         Activity::Down { until } => format!("{name} has crashed and restarts at {until}."),
         Activity::Nothing if is_recorded(scene) => {
-            trace.event_before(world.at).map_or_else(String::new, |last| headline_in(trace, last, scene))
+            trace.event_before(snapshot.at).map_or_else(String::new, |last| headline_in(trace, last, scene))
         }
         Activity::Nothing => String::new(),
     }
@@ -299,7 +300,7 @@ fn describe_activity(scene: &Scene<'_>) -> String {
 fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     let trace = scene.trace;
     let misses_effect =
-        |agent: &AgentId| scene.world.gap_of(*agent) == Gap::Unseen && scene.world.charged_for(*agent) == 1;
+        |agent: &AgentId| scene.snapshot.gap_of(*agent) == Gap::Unseen && scene.snapshot.charged_for(*agent) == 1;
     let agent = trace.agents().find(misses_effect)?;
     let task = trace.task_of(agent);
     let effect = task.effect();
@@ -311,18 +312,19 @@ fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
 /// Says that a request is still in flight although the run's only agent has reported. After the instant of the report,
 /// any other event takes precedence.
 fn describe_request_after_report(scene: &Scene<'_>) -> Option<Vec<String>> {
-    let Scene { trace, world, .. } = scene;
+    let Scene { trace, snapshot, .. } = scene;
     if trace.agents().len() != 1 {
         return None;
     }
 
-    let (reported_at, report) = world.report?;
-    let request = world.wire.iter().find(|in_flight| matches!(in_flight.message.payload, Payload::Request { .. }))?;
+    let (reported_at, report) = snapshot.report?;
+    let request =
+        snapshot.wire.iter().find(|in_flight| matches!(in_flight.message.payload, Payload::Request { .. }))?;
     let name = trace.message_label(request.message.id);
-    if world.at == reported_at {
+    if snapshot.at == reported_at {
         return Some(vec![format!("The agent reports \"{}\", but {name} is still in flight.", of_report(report))]);
     }
-    if !trace.events_at(world.at).is_empty() {
+    if !trace.events_at(snapshot.at).is_empty() {
         return None;
     }
     Some(vec![format!("{} is still in flight.", capital(&name)), describe_activity(scene)])
@@ -330,6 +332,6 @@ fn describe_request_after_report(scene: &Scene<'_>) -> Option<Vec<String>> {
 
 /// Describes a message that is in flight although the agent no longer waits for it.
 fn describe_late_message(scene: &Scene<'_>) -> Option<String> {
-    let in_flight = scene.world.wire.iter().find(|in_flight| !in_flight.awaited)?;
+    let in_flight = scene.snapshot.wire.iter().find(|in_flight| !in_flight.awaited)?;
     Some(format!("{} is still in flight.", capital(&scene.trace.message_label(in_flight.message.id))))
 }

@@ -44,7 +44,7 @@ pub(crate) fn clause(input: &ViewInput<'_>, columns: usize) -> Option<String> {
     // The oldest circumstances are omitted first, because the audience has just asked about the newest.
     let partial_lists =
         (1..full_clauses.len()).map(|omitted| format!("{}, and {omitted} more", brief_clauses[omitted..].join(", ")));
-    let complete_lists = [wording::listed(&full_clauses), wording::listed(&brief_clauses)];
+    let complete_lists = [wording::join_with_and(&full_clauses), wording::join_with_and(&brief_clauses)];
     let forms: Vec<String> = complete_lists.into_iter().chain(partial_lists).collect();
     Some(best_fit(input.appearance, &forms, columns))
 }
@@ -61,7 +61,7 @@ pub(crate) fn line(input: &ViewInput<'_>, start: &str, columns: usize) -> Option
 ///
 /// A strategy can have a `drift`: other arguments that it sends on a retry. Unlike the circumstance of a rewording,
 /// that applies to one run only, so the viewer has to be told.
-pub(crate) fn unshared_change(input: &ViewInput<'_>, columns: usize) -> Option<Line<'static>> {
+pub(crate) fn changed_arguments_line(input: &ViewInput<'_>, columns: usize) -> Option<Line<'static>> {
     let grid = input.grid;
     let changes_arguments = |index: &usize| {
         grid.strategies[*index].drift.is_some()
@@ -73,6 +73,7 @@ pub(crate) fn unshared_change(input: &ViewInput<'_>, columns: usize) -> Option<L
         return None;
     }
     let subject = if run_numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };
-    let sentence = capital(&format!("the arguments change only in {subject} {}.", wording::listed(&run_numbers)));
-    Some(LineBuilder::new(input.appearance).cut(StyleRole::Late, &format!(" {sentence}"), columns).line())
+    let sentence =
+        capital(&format!("the arguments change only in {subject} {}.", wording::join_with_and(&run_numbers)));
+    Some(LineBuilder::new(input.appearance).truncated_text(StyleRole::Late, &format!(" {sentence}"), columns).line())
 }

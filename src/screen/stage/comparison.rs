@@ -18,7 +18,7 @@ use crate::frame::input::ViewInput;
 use crate::runs::side_by_side::Runs;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::headline;
-use crate::widgets::lines::{best_fit, columns_in, paragraph, styled};
+use crate::widgets::lines::{best_fit, columns_in, styled, write_paragraph};
 use crate::widgets::text_block::{Priority, TextBlock};
 
 /// The rows that the text leaves for the diagrams and the progress bar. Any of the 16 standard runs fits in them.
@@ -28,7 +28,7 @@ const JUMP_HINT: &str = "] skips the wait.";
 /// The scene of one compared run. Events after the clock are shown only if a lesson page asks for them.
 pub(crate) fn scene<'a>(input: &'a ViewInput<'a>, trace: &'a Trace) -> Scene<'a> {
     let scene = Scene::of(input, trace);
-    Scene { future: scene.future && input.is_lesson_page(), until: trace.end(), ..scene }
+    Scene { shows_future: scene.shows_future && input.is_lesson_page(), until: trace.end(), ..scene }
 }
 
 /// Draws a headline, the first of the `wordings` that fits, and any remarks. Returns the area below them.
@@ -44,7 +44,7 @@ pub(crate) fn draw_text(
     let columns = columns_in(area);
 
     // During a long wait, the sentence names the key that skips it, because the key bar may have no room for that key.
-    let is_in_long_wait = input.clock.idle.is_some() && input.clock.at > Time::ZERO;
+    let is_in_long_wait = input.clock.long_wait.is_some() && input.clock.at > Time::ZERO;
     let wordings = if is_in_long_wait && !input.is_seat() {
         wordings.iter().map(|wording| format!("{wording} {JUMP_HINT}")).chain([JUMP_HINT.to_owned()]).collect()
     } else {
@@ -58,7 +58,7 @@ pub(crate) fn draw_text(
     text.add(Priority::Required, remarks);
     text.add(Priority::Low, [Line::default()]);
     text.fit(area.height.saturating_sub(PICTURE_ROWS));
-    paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
+    write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
 /// Two rows: a headline, and the first of the `wordings` that fits. A long headline takes both rows.
@@ -81,7 +81,7 @@ fn headline_and_sentence(
 
 /// When the runs diverge and what happens in the selected one, from the longest wording to the shortest.
 pub(crate) fn sentences(input: &ViewInput<'_>, runs: &Runs) -> Vec<String> {
-    let identical = identical(input, runs);
+    let identical = identical_until_sentence(input, runs);
     let selected = &runs.rows[runs.row];
     let Some(trace) = &selected.trace else { return vec![format!("{}: {TooManyEvents}.", capital(&selected.name))] };
     let event = caption::of(&scene(input, trace)).headline;
@@ -90,7 +90,7 @@ pub(crate) fn sentences(input: &ViewInput<'_>, runs: &Runs) -> Vec<String> {
 }
 
 /// The sentence that says how long the runs are identical. A divergence after the clock is not mentioned.
-pub(crate) fn identical(input: &ViewInput<'_>, runs: &Runs) -> String {
+pub(crate) fn identical_until_sentence(input: &ViewInput<'_>, runs: &Runs) -> String {
     let first_divergence = runs.parts.as_ref().map(|(_run, divergence)| divergence.at);
     let until = if let Some(diverged_at) = first_divergence
         && diverged_at <= input.clock.at

@@ -12,7 +12,7 @@ use retryscope_core::trace::world::Activity;
 use retryscope_core::trace::{Belief, EventKind, MessageId, Payload, Snapshot, Trace};
 
 use super::scene::Scene;
-use crate::runs::clock::events_until;
+use crate::runs::clock::event_count_until;
 
 /// How many of the latest events or steps are read, which keeps the cost of a frame independent of the run's length.
 const RECENT: usize = 48;
@@ -29,50 +29,51 @@ impl Pending {
     /// A lesson page can stop between two events that have the same time, which sets `event_limit`. The later event is
     /// then still to come, so the count is not final.
     pub(crate) fn in_scene(scene: &Scene<'_>) -> Option<Self> {
-        let pending = Self::in_run(scene.trace, &scene.world);
+        let pending = Self::in_run(scene.trace, &scene.snapshot);
         if pending.is_none() && scene.event_limit.is_some() { Some(Self::Operation) } else { pending }
     }
 
-    /// `None` if the count is final in `world`, the state of the run at the clock's time.
-    pub(crate) fn in_run(trace: &Trace, world: &Snapshot<'_>) -> Option<Self> {
-        if world.ended {
+    /// `None` if the count is final in `snapshot`, the state of the run at the clock's time.
+    pub(crate) fn in_run(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Self> {
+        if snapshot.ended {
             return None;
         }
-        if let Some(request) = requests_in_flight(world).next() {
+        if let Some(request) = requests_in_flight(snapshot).next() {
             return Some(Self::Request(request));
         }
-        let is_open = trace.agents().any(|agent| is_agent_working(trace, world, agent))
-            || is_service_processing(trace, world)
-            || awaits_person(trace, world);
+        let is_open = trace.agents().any(|agent| is_agent_working(trace, snapshot, agent))
+            || is_service_processing(trace, snapshot)
+            || awaits_person(trace, snapshot);
         is_open.then_some(Self::Operation)
     }
 }
 
 /// The requests that are on their way, without the lost ones.
-pub(crate) fn requests_in_flight(world: &Snapshot<'_>) -> impl Iterator<Item = MessageId> {
-    let messages = world.wire.iter().map(|in_flight| &in_flight.message);
+pub(crate) fn requests_in_flight(snapshot: &Snapshot<'_>) -> impl Iterator<Item = MessageId> {
+    let messages = snapshot.wire.iter().map(|in_flight| &in_flight.message);
     messages
         .filter(|message| matches!(message.payload, Payload::Request { .. }) && message.arrives_at().is_some())
         .map(|message| message.id)
 }
 
-fn is_agent_working(trace: &Trace, world: &Snapshot<'_>, agent: AgentId) -> bool {
-    match world.doing_of(agent) {
+fn is_agent_working(trace: &Trace, snapshot: &Snapshot<'_>, agent: AgentId) -> bool {
+    match snapshot.doing_of(agent) {
         Activity::Reported => false,
-        Activity::Nothing if world.report_of(agent).is_some() => false,
+        Activity::Nothing if snapshot.report_of(agent).is_some() => false,
         // A real client may never report, so an idle one counts as working only while it does not know the result.
-        Activity::Nothing if trace.observed().is_some() => world.belief_of(agent) == Belief::Unknown,
+        Activity::Nothing if trace.observed().is_some() => snapshot.belief_of(agent) == Belief::Unknown,
         _ => true,
     }
 }
 
-fn is_service_processing(trace: &Trace, world: &Snapshot<'_>) -> bool {
-    let mut recent = (0..events_until(trace, world.at)).rev().take(RECENT).filter_map(|index| trace.event(index));
-    recent.any(|event| matches!(event.what, EventKind::Began { until, .. } if until > world.at))
+fn is_service_processing(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
+    let mut recent =
+        (0..event_count_until(trace, snapshot.at)).rev().take(RECENT).filter_map(|index| trace.event(index));
+    recent.any(|event| matches!(event.what, EventKind::Began { until, .. } if until > snapshot.at))
 }
 
-fn awaits_person(trace: &Trace, world: &Snapshot<'_>) -> bool {
+fn awaits_person(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     let steps = steps::all(trace);
-    let mut recent = steps[..steps.partition_point(|step| step.at <= world.at)].iter().rev().take(RECENT);
-    recent.any(|step| matches!(step.what, StepKind::PersonWaits(until) if until > world.at))
+    let mut recent = steps[..steps.partition_point(|step| step.at <= snapshot.at)].iter().rev().take(RECENT);
+    recent.any(|step| matches!(step.what, StepKind::PersonWaits(until) if until > snapshot.at))
 }

@@ -10,7 +10,7 @@ use super::sequence::{Heights, Stage};
 use super::status;
 use crate::theme::Appearance;
 use crate::widgets::geometry;
-use crate::widgets::lines::{paragraph, skip_rows};
+use crate::widgets::lines::{skip_rows, write_paragraph};
 
 /// The height from which the status is shown below the stage.
 const STATUS_FROM_HEIGHT: u16 = 9;
@@ -21,40 +21,40 @@ pub(crate) const FINISHED_MIN: Size = Size::new(54, 7);
 const ROWS_MAX: u16 = 30;
 
 /// Draws a finished run, if the area has room for one.
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, trace: &Trace) {
+pub(crate) fn draw_finished(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, trace: &Trace) {
     if area.height >= FINISHED_MIN.height && area.width >= FINISHED_MIN.width {
-        draw_current(frame, area, &Scene::whole(appearance, trace));
+        draw_current(frame, area, &Scene::finished(appearance, trace));
     }
 }
 
 /// Draws text, and a finished run below it.
-pub(crate) fn below(
+pub(crate) fn draw_text_and_run(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
     text: &[Line<'_>],
     trace: Option<&Trace>,
 ) {
-    let below_text = paragraph(frame, area, text);
+    let below_text = write_paragraph(frame, area, text);
     if let Some(trace) = trace {
-        draw(frame, skip_rows(below_text, 1), appearance, trace);
+        draw_finished(frame, skip_rows(below_text, 1), appearance, trace);
     }
 }
 
 /// The rows that a finished run needs, with its status.
 pub(crate) fn heights(scene: &Scene<'_>) -> Heights {
-    let stage = Stage::heights(scene, ROWS_MAX).unwrap_or(Heights { point: ROWS_MAX, whole: ROWS_MAX });
+    let stage = Stage::heights(scene, ROWS_MAX).unwrap_or(Heights { up_to_outcome: ROWS_MAX, whole: ROWS_MAX });
     let with_status = |rows: u16| (rows + STATUS_ROWS).clamp(STATUS_FROM_HEIGHT, ROWS_MAX);
-    Heights { point: with_status(stage.point), whole: with_status(stage.whole) }
+    Heights { up_to_outcome: with_status(stage.up_to_outcome), whole: with_status(stage.whole) }
 }
 
 /// Draws a run at the current time.
 pub(crate) fn draw_current(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
-    let area = geometry::content(Rect { height: area.height.min(ROWS_MAX), ..area });
+    let area = geometry::content_area(Rect { height: area.height.min(ROWS_MAX), ..area });
     let stage_height = if area.height >= STATUS_FROM_HEIGHT { area.height - STATUS_ROWS } else { area.height };
     let stage = Stage::new(Rect { height: stage_height, ..area }, scene);
     let was_drawn = stage.draw(frame);
     if was_drawn {
-        status::draw(frame, skip_rows(area, stage_height.into()), stage.columns(), scene, status::Emphasis::Bar);
+        status::draw(frame, skip_rows(area, stage_height.into()), stage.columns(), scene, status::StatusSize::Bar);
     }
 }

@@ -17,7 +17,7 @@ use retryscope_core::trace::{EventKind, Trace};
 use super::scene::Scene;
 use crate::frame::input::{Click, ViewInput};
 use crate::frame::titles;
-use crate::runs::clock::{events_until, tick_at_or_before};
+use crate::runs::clock::{event_count_until, tick_at_or_before};
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, put};
@@ -68,10 +68,10 @@ impl Mark {
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, scene: &Scene<'_>, end: Time) {
     let Some(scale) = Scale::new(area, end) else { return };
     let hidden_panes = &scene.staging.hide;
-    let mut marks = scale.marks(scene.trace, scene.settled());
+    let mut marks = scale.marks(scene.trace, scene.settled_until());
     marks.retain(|(_, mark)| !hidden_panes.contains(&mark.pane()));
 
-    let playhead = if scene.is_finished() { None } else { Some(scene.motion) };
+    let playhead = if scene.is_finished() { None } else { Some(scene.animated_at) };
     let label = if input.is_lesson_page() { String::new() } else { titles::playback(input) };
     draw_bar(frame, &scale, input.appearance, &label, &marks, playhead);
     if area.height > 1 {
@@ -92,7 +92,7 @@ pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     marks.retain(|(_, mark)| *mark != Mark::Effect);
     marks.sort_unstable();
 
-    let hurry_sign = if input.clock.is_hurried { input.appearance.hurry() } else { "" };
+    let hurry_sign = if input.clock.is_hurried { input.appearance.fast_forward_mark() } else { "" };
     draw_bar(frame, &scale, input.appearance, &format!("{} {hurry_sign}", tick_at_or_before(now)), &marks, Some(now));
     input.add_targets(click_targets(&scale, None).map(|(cell, at)| (cell, Click::Seek(at))));
 }
@@ -120,7 +120,7 @@ fn draw_bar(
     let playhead_column = playhead.map(|at| scale.column(at));
     fill(frame, scale.area, appearance.glyph(Glyph::Horizontal), appearance.border());
     let played = Rect { width: playhead_column.unwrap_or(width), ..scale.area };
-    fill(frame, played, appearance.stroke_of(Stroke::Heavy, LEFT | RIGHT), past);
+    fill(frame, played, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), past);
 
     // The playhead would hide a mark in its own column, so that mark moves one column to the left. If another mark is
     // there, that one moves left too.
@@ -156,7 +156,13 @@ fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[
             continue;
         }
         let (_, role) = mark.symbol_and_role(scene.appearance);
-        put(frame, (scale.area.x + start, scale.area.y - 1), name, columns.into(), scene.appearance.quiet(role));
+        put(
+            frame,
+            (scale.area.x + start, scale.area.y - 1),
+            name,
+            columns.into(),
+            scene.appearance.without_emphasis(role),
+        );
         named.push(*mark);
         first_free = start + columns + 1;
     }
@@ -215,7 +221,7 @@ impl Scale {
         let mut index = 0;
         while let Some(first) = trace.event(index).filter(|event| event.at <= now.min(self.end)) {
             let column = self.column(first.at);
-            let next_column_start = events_until(trace, self.last_instant(column).clamp(first.at, now));
+            let next_column_start = event_count_until(trace, self.last_instant(column).clamp(first.at, now));
             let events =
                 (index..next_column_start).rev().take(EVENTS_PER_COLUMN).filter_map(|index| trace.event(index));
             if let Some(most_important) = events.filter_map(|event| Mark::of_event(trace, event.what)).max() {

@@ -10,7 +10,7 @@ use retryscope_core::model::Strategy;
 use retryscope_core::model::text::capital;
 use retryscope_core::trace::Trace;
 
-use crate::explain::wording::listed;
+use crate::explain::wording::join_with_and;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::best_fit;
 
@@ -115,7 +115,7 @@ fn differences(noun: &str, first: &Strategy, strategies: &[(usize, &Strategy)]) 
         return Vec::new();
     }
     let names: Vec<String> = settings.iter().map(|setting| setting.plural().to_owned()).collect();
-    let general = format!("{} differ.", capital(&listed(&names)));
+    let general = format!("{} differ.", capital(&join_with_and(&names)));
 
     // The values are given only if a single strategy differs.
     let mut exceptions = strategies.to_vec();
@@ -124,8 +124,8 @@ fn differences(noun: &str, first: &Strategy, strategies: &[(usize, &Strategy)]) 
 
     let contrasts: Vec<String> = settings.iter().map(|setting| setting.contrast(exception, first)).collect();
     vec![
-        format!("{noun} {number} has {}.", listed(&contrasts)),
-        format!("{noun} {number} differs in its {}.", listed(&names)),
+        format!("{noun} {number} has {}.", join_with_and(&contrasts)),
+        format!("{noun} {number} differs in its {}.", join_with_and(&names)),
         general,
     ]
 }

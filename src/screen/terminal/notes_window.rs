@@ -26,7 +26,7 @@ use crate::frame::window::replace_non_ascii;
 use crate::keys::{self, Action, Context, ControlFlow};
 use crate::lesson::notes::PresenterNotes;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{columns_in, paragraph, skip_rows, wrap, write};
+use crate::widgets::lines::{columns_in, skip_rows, wrap, write, write_paragraph};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -116,12 +116,12 @@ impl Program for NotesView {
             }
             None => ("retryscope notes".to_owned(), "waiting".to_owned()),
         };
-        chrome::bar(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &timer);
+        chrome::rule_with_titles(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &timer);
 
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
         let lines = self.schedule_lines(columns_in(area)).into_iter().chain(lines(notes, columns_in(area)));
         let lines: Vec<Line<'_>> = lines.map(|(role, text)| Line::styled(text, self.appearance.style(role))).collect();
-        paragraph(frame, skip_rows(body, 1), &lines);
+        write_paragraph(frame, skip_rows(body, 1), &lines);
 
         let footer = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
         write(frame, footer, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));

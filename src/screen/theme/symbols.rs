@@ -26,7 +26,7 @@ impl Appearance {
     }
 
     /// A straight line or a corner in the given stroke. A shape that is not listed here is drawn light.
-    pub(crate) const fn stroke_of(self, stroke: Stroke, sides: u8) -> &'static str {
+    pub(crate) const fn line_symbol(self, stroke: Stroke, sides: u8) -> &'static str {
         let (unicode, ascii) = match (stroke, sides) {
             (Stroke::Heavy, sides) if sides == LEFT | RIGHT => ("━", "="),
             (Stroke::Heavy, sides) if sides == UP | DOWN => ("┃", "H"),
@@ -61,7 +61,7 @@ impl Appearance {
     }
 
     /// The mark beside the clock while playback hurries through a wait.
-    pub(crate) const fn hurry(self) -> &'static str {
+    pub(crate) const fn fast_forward_mark(self) -> &'static str {
         if self.ascii { ">" } else { "»" }
     }
 
@@ -87,7 +87,7 @@ impl Appearance {
     }
 
     /// A game's tricks: one mark for each that is used, and another for each that is left.
-    pub(crate) fn tricks(self, used: usize, left: usize) -> String {
+    pub(crate) fn trick_marks(self, used: usize, left: usize) -> String {
         let (full, empty) = if self.ascii { ("#", "-") } else { ("●", "○") };
         full.repeat(used) + &empty.repeat(left)
     }

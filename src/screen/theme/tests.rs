@@ -81,8 +81,8 @@ fn styles(appearance: Appearance) -> Vec<(String, Style)> {
     let mut styles = vec![
         ("the selection".to_owned(), appearance.selection()),
         ("code".to_owned(), appearance.code()),
-        ("the first chip".to_owned(), appearance.chip(0)),
-        ("the second chip".to_owned(), appearance.chip(1)),
+        ("the first chip".to_owned(), appearance.key_chip(0)),
+        ("the second chip".to_owned(), appearance.key_chip(1)),
     ];
     for role in StyleRole::iter() {
         styles.push((format!("{role:?}"), appearance.style(role)));
@@ -155,7 +155,9 @@ fn a_duplicate_is_white_on_strong_red() {
 fn cascadia_mono_has_every_glyph() {
     let has = |symbol: char| matches!(symbol, ' '..='ÿ' | '─'..='◿') || "†‡•…←↑→↓↔↕↲≈≠≡≤≥✓".contains(symbol);
     let appearance = Appearance::default();
-    assert!([appearance.effect_bar(), appearance.hurry(), appearance.effect_mark()].concat().chars().all(has));
+    assert!(
+        [appearance.effect_bar(), appearance.fast_forward_mark(), appearance.effect_mark()].concat().chars().all(has)
+    );
     for glyph in Glyph::ALL {
         let (symbol, _) = glyph.unicode_and_ascii();
         assert!(symbol.chars().all(has), "{glyph:?}");

@@ -21,7 +21,7 @@ use retryscope_core::internal::lesson::fold_statement;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::width;
 
-use super::geometry::split;
+use super::geometry::split_at_column;
 use super::lines::{LineBuilder, capped_u16, skip_rows, write};
 use super::{list, pane};
 use crate::explain::code::{Change, CodeLine, CodeView};
@@ -61,20 +61,20 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, co
     let title_rows = usize::from(has_title_row);
     let rows = title_rows + shown.len();
     let top_margin = (usize::from(area.height) - rows) / 2;
-    let [rule, body] = split(Rect { height: capped_u16(rows), ..skip_rows(area, top_margin) }, 1);
+    let [rule, body] = split_at_column(Rect { height: capped_u16(rows), ..skip_rows(area, top_margin) }, 1);
 
     pane::fill(frame, rule, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
     let line_widths = draw_lines(frame, skip_rows(body, title_rows), appearance, code, &shown);
 
     let caption = Line::styled(caption(code, shown.len()), appearance.style(StyleRole::Dim));
     if has_title_row {
-        let [_margin, title_area] = split(body, 1);
+        let [_margin, title_area] = split_at_column(body, 1);
         write(frame, title_area, &caption);
     } else if shown.len() < code.lines.len() {
         // A caption such as "2 lines hidden" goes at the right end of the first row that has space for it.
         let caption_start = body.width.saturating_sub(capped_u16(caption.width() + 1));
         if let Some(row) = line_widths.iter().position(|width| width + CAPTION_GAP <= caption_start) {
-            let [_code, caption_area] = split(skip_rows(body, row), caption_start);
+            let [_code, caption_area] = split_at_column(skip_rows(body, row), caption_start);
             write(frame, caption_area, &caption);
         }
     }
@@ -99,7 +99,7 @@ fn draw_lines(
 ) -> Vec<u16> {
     let mut widths = Vec::new();
     for (line, row) in lines.iter().zip(area.rows()) {
-        let builder = with_text(line_start(appearance, code, line), line, area.width);
+        let builder = with_text(line_markers(appearance, code, line), line, area.width);
         widths.push(capped_u16(builder.width()));
         write(frame, row, &builder.line());
     }
@@ -107,7 +107,7 @@ fn draw_lines(
 }
 
 /// Starts a row with the markers: `▸` or a space, and then the sign of a diff.
-pub(crate) fn line_start(appearance: Appearance, code: &CodeView, line: &CodeLine) -> LineBuilder {
+pub(crate) fn line_markers(appearance: Appearance, code: &CodeView, line: &CodeLine) -> LineBuilder {
     let builder = LineBuilder::list_row(appearance, line.is_current || line.is_marked);
     with_diff_sign(builder, code, line).pad_to(2)
 }
@@ -124,7 +124,7 @@ pub(crate) fn with_text(builder: LineBuilder, line: &CodeLine, columns: u16) -> 
 
 /// Breaks a statement that is wider than `columns` into two lines, if it can. A line that is only a comment, and too
 /// wide, is left out.
-pub(crate) fn fold(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
+pub(crate) fn break_wide_line(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
     let statement = without_comment(line);
     if statement.is_empty() && width(&line.text) > columns {
         return Vec::new();
@@ -148,7 +148,7 @@ fn visible_lines(all: &[CodeLine], rows: u16) -> Vec<&CodeLine> {
         lines.remove(index);
     }
     let first_notable = lines.iter().position(|line| is_notable(line)).unwrap_or(0);
-    lines[list::window(first_notable, lines.len(), rows)].to_vec()
+    lines[list::visible_range(first_notable, lines.len(), rows)].to_vec()
 }
 
 /// The unchanged line of a diff that is farthest from any change, and not notable. At equal distances, an ordinary

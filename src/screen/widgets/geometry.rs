@@ -3,14 +3,14 @@
 use ratatui::layout::{Margin, Rect};
 
 /// Terminals narrower than this get shorter titles.
-pub(crate) const NARROW: u16 = 70;
+pub(crate) const SHORT_TITLES_BELOW: u16 = 70;
 /// A narrower screen is laid out for a phone that is upright.
 pub(crate) const PHONE_BELOW: u16 = 58;
 /// The widest content. On a wider stage, it is hard to follow a row from the Agent column to the Ledger column.
 const WIDTH_MAX: u16 = 160;
 
 /// The screen without the side margins of a very wide terminal.
-pub(crate) const fn content(screen: Rect) -> Rect {
+pub(crate) const fn content_area(screen: Rect) -> Rect {
     centered_columns(screen, WIDTH_MAX)
 }
 
@@ -20,7 +20,7 @@ pub(crate) const fn centered_columns(area: Rect, columns: u16) -> Rect {
 }
 
 /// Splits an area into its first `columns` and the rest.
-pub(crate) fn split(area: Rect, columns: u16) -> [Rect; 2] {
+pub(crate) fn split_at_column(area: Rect, columns: u16) -> [Rect; 2] {
     let width = columns.min(area.width);
     [Rect { width, ..area }, Rect { x: area.x + width, width: area.width - width, ..area }]
 }

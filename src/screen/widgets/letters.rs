@@ -5,13 +5,13 @@ use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::{Modifier, Style};
 
-use super::lines::{capped_u16, replacing};
+use super::lines::{capped_u16, replacing_modifiers};
 use crate::theme::Appearance;
 
 /// The size of a letter with one pixel per cell.
-pub(crate) const FULL: Size = Size::new(8, 8);
+pub(crate) const FULL_FONT: Size = Size::new(8, 8);
 /// The size of a letter with four pixels per cell.
-pub(crate) const QUARTER: Size = Size::new(4, 4);
+pub(crate) const QUARTER_FONT: Size = Size::new(4, 4);
 
 /// A letter's pixels. Each byte is a row, with its leftmost pixel in the lowest bit.
 type Bitmap = [u8; 8];
@@ -19,7 +19,7 @@ type Bitmap = [u8; 8];
 /// The font lacks this sign.
 const EURO: Bitmap = [0x3c, 0x66, 0x1f, 0x06, 0x1f, 0x66, 0x3c, 0x00];
 
-/// Draws one line of block letters, clipped to the area. `size` is [`FULL`] or [`QUARTER`].
+/// Draws one line of block letters, clipped to the area. `size` is [`FULL_FONT`] or [`QUARTER_FONT`].
 pub(crate) fn draw_centered(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -28,7 +28,7 @@ pub(crate) fn draw_centered(
     text: &str,
     style: Style,
 ) {
-    let pixels_per_cell = Size::new(FULL.width / size.width, FULL.height / size.height);
+    let pixels_per_cell = Size::new(FULL_FONT.width / size.width, FULL_FONT.height / size.height);
     let start = area.x + area.width.saturating_sub(capped_u16(text.chars().count()) * size.width) / 2;
     // An underline would run through every row of a letter.
     let style = style.remove_modifier(Modifier::UNDERLINED);
@@ -36,7 +36,7 @@ pub(crate) fn draw_centered(
     let buffer = frame.buffer_mut();
     for (character, left) in text.chars().zip((start..area.right()).step_by(size.width.into())) {
         let letter = Rect { x: left, width: size.width, height: size.height, ..area }.intersection(area);
-        buffer.set_style(letter, replacing(style));
+        buffer.set_style(letter, replacing_modifiers(style));
         let Some(bitmap) = bitmap(character) else { continue };
         for cell in letter.positions() {
             let quadrants = cell_quadrants(bitmap, cell.x - letter.x, cell.y - letter.y, pixels_per_cell);

@@ -6,7 +6,7 @@ mod builder;
 
 use std::borrow::Borrow;
 
-pub(crate) use buffer::{cells, diff_option, put, replacing, write};
+pub(crate) use buffer::{diff_option, put, replacing_modifiers, row_cells, write};
 pub(crate) use builder::LineBuilder;
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -28,11 +28,11 @@ pub(crate) fn first_fitting<T: AsRef<str>>(texts: impl IntoIterator<Item = T>, c
 /// The first of `texts` that fits in `columns`, or else the last one, truncated.
 pub(crate) fn best_fit(appearance: Appearance, texts: &[impl AsRef<str>], columns: usize) -> String {
     let best = first_fitting(texts, columns).or(texts.last());
-    best.map_or_else(String::new, |text| cut(appearance, text.as_ref(), columns))
+    best.map_or_else(String::new, |text| truncate(appearance, text.as_ref(), columns))
 }
 
 /// Truncates text with an ellipsis, at a word boundary if that keeps most of it.
-pub(crate) fn cut(appearance: Appearance, text: &str, columns: usize) -> String {
+pub(crate) fn truncate(appearance: Appearance, text: &str, columns: usize) -> String {
     let ellipsis = appearance.glyph(Glyph::Ellipsis);
     let truncated = fit(text, columns, ellipsis);
     let Some(kept) = truncated.strip_suffix(ellipsis) else { return truncated };
@@ -49,13 +49,13 @@ pub(crate) fn cut(appearance: Appearance, text: &str, columns: usize) -> String 
 }
 
 /// The longest prefix of whole sentences that fits. May be empty.
-pub(crate) fn sentences(text: &str, fits: impl Fn(&str) -> bool) -> &str {
+pub(crate) fn fitting_sentences(text: &str, fits: impl Fn(&str) -> bool) -> &str {
     let ends = text.match_indices(". ").map(|(at, _)| at + 1).chain([text.len()]);
     ends.map(|end| &text[..end]).take_while(|part| fits(part)).last().unwrap_or("")
 }
 
 /// The last `chars` characters of a text.
-pub(crate) fn tail(text: &str, chars: usize) -> &str {
+pub(crate) fn last_chars(text: &str, chars: usize) -> &str {
     let start = text.char_indices().rev().take(chars).last();
     start.map_or("", |(at, _)| &text[at..])
 }
@@ -105,7 +105,7 @@ pub(crate) fn wrap_to_rows(appearance: Appearance, text: &str, columns: usize, r
         let mut wrapped = wrap(&input_line.replace('\n', " "), columns);
         if wrapped.len() > free_rows {
             let last_row = wrapped.split_off(free_rows - 1).join(" ");
-            wrapped.push(cut(appearance, &last_row, columns));
+            wrapped.push(truncate(appearance, &last_row, columns));
         }
         lines.append(&mut wrapped);
     }
@@ -113,7 +113,7 @@ pub(crate) fn wrap_to_rows(appearance: Appearance, text: &str, columns: usize, r
 }
 
 /// Wraps text to the right of a heading. Every line of the text starts at the column `indent`.
-pub(crate) fn beside(
+pub(crate) fn wrap_beside_heading(
     head: LineBuilder,
     indent: usize,
     role: StyleRole,
@@ -173,13 +173,13 @@ pub(crate) fn write_all<'a>(frame: &mut Frame<'_>, area: Rect, lines: impl IntoI
 }
 
 /// Writes lines with a left margin and returns the area below them.
-pub(crate) fn paragraph(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -> Rect {
+pub(crate) fn write_paragraph(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -> Rect {
     write_all(frame, indented(area), lines);
     skip_rows(area, lines.len())
 }
 
 /// Writes text in the middle of the first row of an area.
-pub(crate) fn centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Style) {
+pub(crate) fn write_centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Style) {
     let margin = area.width.saturating_sub(capped_u16(width(text))) / 2;
     write(frame, Rect { x: area.x + margin, width: area.width - margin, ..area }, &Line::styled(text, style));
 }
@@ -209,7 +209,7 @@ pub(crate) fn capped_u16(cells: usize) -> u16 {
 // Formatting values.
 
 /// Formats a countdown, which must change every second even if it is long: `90 s`, `59 min 58 s`, `1 h 5 s`.
-pub(crate) fn time_left(span: SimDuration) -> String {
+pub(crate) fn precise_duration(span: SimDuration) -> String {
     let seconds = span.as_ms() / 1_000;
     if seconds < 120 {
         let unit_ms = if seconds == 0 { 1 } else { 100 };
@@ -221,7 +221,7 @@ pub(crate) fn time_left(span: SimDuration) -> String {
 }
 
 /// A duration in a few columns: `51 s`, `1.5 s`, `3 min`, or rounded, as in `~25 h`.
-pub(crate) fn approximately(duration: SimDuration) -> String {
+pub(crate) fn short_duration(duration: SimDuration) -> String {
     const SECOND: u64 = 1_000;
     const MINUTE: u64 = 60 * SECOND;
     const HOUR: u64 = 60 * MINUTE;
@@ -280,7 +280,7 @@ mod tests {
 
     #[test]
     fn a_text_is_cut_between_words_where_most_of_it_is_left() {
-        let cut = |text, columns| cut(Appearance::default(), text, columns);
+        let cut = |text, columns| truncate(Appearance::default(), text, columns);
         assert_eq!(cut("the finding is lost", 17), "the finding is…");
         assert_eq!(cut("the finding is lost", 15), "the finding is…");
         assert_eq!(cut("the finding is lost", 19), "the finding is lost");

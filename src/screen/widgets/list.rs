@@ -52,7 +52,7 @@ pub(crate) fn draw_with_headings(
 ) -> Rows {
     let overflows = len > usize::from(area.height);
     let list_rows = if overflows { area.height.saturating_sub(1) } else { area.height };
-    let shown = window(selected.unwrap_or(0), len, list_rows);
+    let shown = visible_range(selected.unwrap_or(0), len, list_rows);
 
     // The selection marker and the right margin take one column each.
     let columns = usize::from(area.width).saturating_sub(2);
@@ -67,7 +67,7 @@ pub(crate) fn draw_with_headings(
 
     if overflows && area.height > 1 {
         let count_items = |rows: Range<usize>| rows.filter(|index| !is_heading(*index)).count();
-        let text = format!("  {}", beyond(count_items(0..shown.start), count_items(shown.end..len)));
+        let text = format!("  {}", hidden_items_label(count_items(0..shown.start), count_items(shown.end..len)));
         let last = Rect { y: area.bottom() - 1, height: 1, ..area };
         write(frame, last, &Line::styled(text, appearance.style(StyleRole::Dim)));
     }
@@ -75,14 +75,19 @@ pub(crate) fn draw_with_headings(
 }
 
 /// Splits an area into a list, a separator and a description. The list keeps at least `min_list_rows` rows.
-pub(crate) fn above(area: Rect, len: usize, description_rows: usize, min_list_rows: usize) -> [Rect; 3] {
+pub(crate) fn split_list_and_description(
+    area: Rect,
+    len: usize,
+    description_rows: usize,
+    min_list_rows: usize,
+) -> [Rect; 3] {
     let free_rows = usize::from(area.height).saturating_sub(1 + description_rows).max(min_list_rows);
     let list_rows = capped_u16(len.min(free_rows));
     Layout::vertical([Constraint::Length(list_rows), Constraint::Length(1), Constraint::Fill(1)]).areas(area)
 }
 
 /// Says how many items are hidden above and below the visible ones.
-pub(crate) fn beyond(above: usize, below: usize) -> String {
+pub(crate) fn hidden_items_label(above: usize, below: usize) -> String {
     match (above, below) {
         (0, 0) => String::new(),
         (0, below) => format!("{below} more below"),
@@ -92,7 +97,7 @@ pub(crate) fn beyond(above: usize, below: usize) -> String {
 }
 
 /// The visible range of a list, centred on the selection if possible. It has at least one item.
-pub(crate) fn window(selected: usize, len: usize, free_rows: u16) -> Range<usize> {
+pub(crate) fn visible_range(selected: usize, len: usize, free_rows: u16) -> Range<usize> {
     let shown = usize::from(free_rows.max(1)).min(len);
     let rows_above_selection = shown.saturating_sub(1) / 2;
     let first = selected.saturating_sub(rows_above_selection).min(len - shown);
@@ -107,7 +112,7 @@ mod tests {
     fn the_selection_is_always_visible() {
         for (len, free_rows) in (1..20).flat_map(|len| (0..25).map(move |free_rows| (len, free_rows))) {
             for selected in 0..len {
-                let window = window(selected, len, free_rows);
+                let window = visible_range(selected, len, free_rows);
                 assert!(
                     window.contains(&selected) && window.end <= len,
                     "{selected} of {len} in {free_rows}: {window:?}"

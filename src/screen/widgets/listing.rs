@@ -18,7 +18,7 @@ use ratatui::text::Line;
 use retryscope_core::internal::lesson::Step;
 
 use super::code;
-use super::geometry::split;
+use super::geometry::split_at_column;
 use super::lines::{LineBuilder, capped_u16, indented, skip_rows, write_all};
 use super::pane::Border;
 use super::text_block::prose;
@@ -104,7 +104,7 @@ impl<'a> Listing<'a> {
         // The numbers line up with those in the code, if that leaves room for the text.
         let widest = self.explanations.iter().flatten().map(Line::width).max().unwrap_or(0);
         let indent = area.width.saturating_sub(capped_u16(widest)).min(if has_box { CODE_INDENT } else { MARGIN });
-        let [_, mut steps_area] = split(skip_rows(area, (code_rows + spacing.above_steps).into()), indent);
+        let [_, mut steps_area] = split_at_column(skip_rows(area, (code_rows + spacing.above_steps).into()), indent);
         for lines in &self.explanations {
             write_all(frame, steps_area, lines);
             steps_area = skip_rows(steps_area, lines.len() + usize::from(spacing.between_steps));
@@ -157,7 +157,7 @@ impl<'a> Listing<'a> {
     fn code_lines(&self, columns: u16) -> Vec<Line<'static>> {
         let lines = self.code.lines.iter().zip(1..).map(|(line, line_number)| {
             let start = if self.steps.is_empty() {
-                code::line_start(self.appearance, self.code, line)
+                code::line_markers(self.appearance, self.code, line)
             } else {
                 let index = self.steps.iter().position(|step| step.line == line_number);
                 code::with_diff_sign(step_number(self.appearance, index), self.code, line)

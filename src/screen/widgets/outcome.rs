@@ -39,7 +39,7 @@ pub(crate) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
 
 /// The outcome whose style is used if the agent's report is also on screen. A loud and a quiet duplicate differ only in
 /// that report, so they then share a glyph.
-pub(crate) const fn beside_report(kind: OutcomeKind) -> OutcomeKind {
+pub(crate) const fn merge_duplicate_kinds(kind: OutcomeKind) -> OutcomeKind {
     if matches!(kind, OutcomeKind::LoudDuplicate) { OutcomeKind::QuietDuplicate } else { kind }
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn is_wrong(kind: OutcomeKind) -> bool {
 }
 
 /// The style of a result on a solid bar. Without colours all bars would look alike, so only a wrong result gets one.
-pub(crate) fn bar(appearance: Appearance, role: StyleRole, is_wrong: bool) -> Style {
+pub(crate) fn result_bar_style(appearance: Appearance, role: StyleRole, is_wrong: bool) -> Style {
     if appearance.theme == Theme::Mono && !is_wrong {
         appearance.style(StyleRole::Title)
     } else {
@@ -73,14 +73,14 @@ pub(crate) fn label_with_caveat(
 }
 
 /// The final number of effects, such as `2 charges`, or `1 / 0 charges` for two operations.
-pub(crate) fn charged(trace: &Trace) -> String {
+pub(crate) fn effect_count_text(trace: &Trace) -> String {
     let scenario = trace.scenario();
     scenario.task.effect().counted_each(&trace.tally().charged_each(scenario))
 }
 
 /// The style of a cell in a map of outcomes. Correct outcomes get no solid background, so that they differ from wrong
 /// ones by more than red and green.
-pub(crate) fn filled(appearance: Appearance, role: StyleRole) -> Style {
+pub(crate) fn map_cell_style(appearance: Appearance, role: StyleRole) -> Style {
     let style = appearance.style(role);
     match role {
         StyleRole::Dim => style,
@@ -94,10 +94,11 @@ pub(crate) fn filled(appearance: Appearance, role: StyleRole) -> Style {
 }
 
 /// The style of a report, regardless of whether it is true.
-pub(crate) const fn reported(report: Report) -> (StyleRole, Glyph) {
-    match report {
+pub(crate) const fn report_style(report: Report) -> OutcomeStyle {
+    let (role, glyph) = match report {
         Report::Completed => (StyleRole::Good, Glyph::Done),
         Report::Failed | Report::FailedBecause(_) => (StyleRole::Unknown, Glyph::Failed),
         Report::UnknownEscalate => (StyleRole::Honest, Glyph::Honest),
-    }
+    };
+    OutcomeStyle { role, glyph }
 }

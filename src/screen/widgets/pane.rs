@@ -9,7 +9,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::lines::{cells, cut, diff_option, put, replacing};
+use super::lines::{diff_option, put, replacing_modifiers, row_cells, truncate};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::theme::{Appearance, Glyph, StyleRole};
 
@@ -59,10 +59,10 @@ impl<'a> Border<'a> {
     fn draw_title(self, frame: &mut Frame<'_>, top_edge: Rect) {
         let appearance = self.appearance;
         let (title, style) = if self.is_highlighted {
-            let title = cut(appearance, self.title, (top_edge.width - TITLE_PADDING - MARKER_COLUMNS).into());
+            let title = truncate(appearance, self.title, (top_edge.width - TITLE_PADDING - MARKER_COLUMNS).into());
             (format!(" {} {title} ", appearance.glyph(Glyph::Chosen)), appearance.filled(StyleRole::Key))
         } else {
-            let title = cut(appearance, self.title, (top_edge.width - TITLE_PADDING).into());
+            let title = truncate(appearance, self.title, (top_edge.width - TITLE_PADDING).into());
             (format!(" {title} "), appearance.style(StyleRole::Title))
         };
         put(frame, (top_edge.x, top_edge.y), &title, top_edge.width.into(), style);
@@ -79,10 +79,10 @@ fn draw_edge(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, turn: u8
 
 /// Fills an area with a one-column symbol.
 pub(crate) fn fill(frame: &mut Frame<'_>, area: Rect, symbol: &str, style: Style) {
-    let style = replacing(style);
+    let style = replacing_modifiers(style);
     let diff_option = diff_option(symbol.is_ascii());
     for row in area.intersection(frame.area()).rows() {
-        for cell in cells(frame.buffer_mut(), row) {
+        for cell in row_cells(frame.buffer_mut(), row) {
             cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option);
         }
     }

@@ -18,7 +18,7 @@ const UPPER_HALF: u8 = 0b0011;
 const LOWER_HALF: u8 = 0b1100;
 
 /// The code for an address in each possible size, best first. There is none if the address is too long.
-pub(crate) fn sizes(appearance: Appearance, address: &str) -> Vec<Vec<Line<'static>>> {
+pub(crate) fn renderings(appearance: Appearance, address: &str) -> Vec<Vec<Line<'static>>> {
     let Ok(code) = QrCode::with_error_correction_level(address, EcLevel::L) else { return Vec::new() };
     let grids = QUIET_ZONES.map(|quiet_zone| Grid { code: &code, quiet_zone });
     let mut sizes: Vec<_> = grids.iter().map(Grid::in_whole_cells).collect();
@@ -130,7 +130,7 @@ mod tests {
 
     #[test]
     fn half_cells_show_the_same_modules_as_whole_cells() {
-        let sizes = sizes(Appearance::default(), ADDRESS);
+        let sizes = renderings(Appearance::default(), ADDRESS);
         for (whole, halves) in [(&sizes[0], &sizes[2]), (&sizes[1], &sizes[3])] {
             for (y, row) in whole.iter().enumerate() {
                 for (x, module) in row.iter().enumerate() {
@@ -143,7 +143,7 @@ mod tests {
     /// A scanner finds a code by the sequence dark, light, dark, light, dark through three of its corners.
     #[test]
     fn gaps_between_lines_add_no_stripe_to_a_finder_pattern() {
-        let code = sizes(Appearance::default(), ADDRESS).pop().unwrap();
+        let code = renderings(Appearance::default(), ADDRESS).pop().unwrap();
         let last = code[0].width() - 1;
         let top = &code[1..5];
         let bottom = &code[code.len() - 5..code.len() - 1];

@@ -73,7 +73,7 @@ impl App {
         self.modal = None;
         self.unwind_to(self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer()));
         if self.lesson_or_quiz.advanced_chapters().contains(&chapter) {
-            self.push_page(Origin::PreparedAnswer { return_page: self.lesson_or_quiz.index() });
+            self.push_page(Origin::PreparedAnswer { return_page: self.lesson_or_quiz.page_index() });
         } else {
             self.return_to_lesson();
         }
@@ -86,7 +86,7 @@ impl App {
         if self.lesson_or_quiz.is_advanced() || !self.place.origin.is_prepared_answer() {
             return;
         }
-        let page = self.lesson_or_quiz.index();
+        let page = self.lesson_or_quiz.page_index();
         // Paging out of an answer puts the lesson on its summary page. That only means "done", so the speaker returns
         // to the screen from which they opened the answer. Any other page is the target of a jump, as by Home.
         let has_jumped = !self.lesson_or_quiz.is_on_summary_page();

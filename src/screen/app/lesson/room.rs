@@ -5,7 +5,7 @@
 use crate::app::{App, Overlay};
 use crate::lesson::state::PageKind;
 use crate::lesson::voting::Phones;
-use crate::lesson::workshop::rounds_of;
+use crate::lesson::workshop::round_numbers_of;
 
 impl App {
     /// Whether a room is open, in which the audience votes by phone.
@@ -72,14 +72,14 @@ impl App {
 
         // The join screen hides the question, so it delays a new vote, but does not close an open one. A vote that a
         // restart of the program has interrupted also goes on, because phones are still sending their answers.
-        let is_vote_open = self.analysis.phones.as_ref().is_some_and(|phones| phones.asked.is_some());
+        let is_vote_open = self.analysis.phones.as_ref().is_some_and(|phones| phones.open_question.is_some());
         is_vote_open || self.has_workshop_just_resumed()
     }
 
     /// Clears the votes on the open lesson or quiz. The other parts of a workshop keep theirs.
     pub(super) fn forget_votes(&mut self) {
         if let Some(workshop) = &mut self.workshop {
-            workshop.server.forget_rounds(rounds_of(self.lesson_or_quiz.workshop_quiz));
+            workshop.server.forget_rounds(round_numbers_of(self.lesson_or_quiz.workshop_quiz));
         } else if let Some(phones) = &mut self.analysis.phones {
             phones.ballot.forget();
         }

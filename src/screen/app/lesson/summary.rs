@@ -22,7 +22,7 @@ use crate::screens::summary;
 impl App {
     /// Whether the lesson is on its last summary, in which a run can be selected.
     pub(crate) fn is_on_selectable_summary(&self) -> bool {
-        self.lesson_if_on_page().is_some_and(LessonState::offers_next_steps)
+        self.lesson_if_on_page().is_some_and(LessonState::is_on_selectable_summary)
     }
 
     /// Whether `←` leaves the summary instead of moving the cursor. The rule in the table also applies to the summary

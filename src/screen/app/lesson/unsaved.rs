@@ -26,7 +26,7 @@ impl App {
             self.sync_workshop();
         }
 
-        let page_shows_outcome = !self.is_covered()
+        let page_shows_outcome = !self.has_overlay_or_modal()
             && self.lesson_if_on_page().is_some_and(|lesson| lesson.page().kind == PageKind::Results);
         if self.is_asking_to_quit() {
             match &outcome {
@@ -107,6 +107,6 @@ impl App {
 
     fn has_anyone_joined(&self) -> bool {
         let has_voters = self.analysis.phones.as_ref().is_some_and(|phones| phones.ballot.joined() > 0);
-        has_voters || self.seated_audience().is_some_and(|audience| audience.seats() > 0)
+        has_voters || self.seated_audience().is_some_and(|audience| audience.seat_count() > 0)
     }
 }

@@ -51,18 +51,20 @@ pub(super) fn for_screen(app: &App) -> Vec<SeatButton> {
     let groups = match context {
         Context::Advice if app.shows_advice_result() => ADVICE_PAGES,
         Context::Run if app.is_watching_replay() => REPLAY,
-        _ => keys::buttons::of(context),
+        _ => keys::buttons::for_context(context),
     };
 
     let mut buttons = match context {
         Context::FixIt => setting_buttons(app),
         // The order is reversed so that "next" comes last, as after a game.
         Context::FixSolved => game::buttons::after_fix().iter().rev().map(SeatButton::from_game_button).collect(),
-        _ => app.game().map(|state| game_buttons(state, groups.other)).unwrap_or_default(),
+        _ => app.visible_game_state().map(|state| game_buttons(state, groups.bottom_row)).unwrap_or_default(),
     };
     let main_keys = groups.main.iter().map(|button| key_button(app, context, button));
     buttons.extend(main_keys.filter(|button| button.is_enabled));
-    buttons.extend(groups.other.iter().map(|button| SeatButton { is_main: false, ..key_button(app, context, button) }));
+    buttons.extend(
+        groups.bottom_row.iter().map(|button| SeatButton { is_main: false, ..key_button(app, context, button) }),
+    );
 
     if app.overlay.is_none() && app.next_escape() == Some(Escape::Back(View::Levels)) {
         // The button for Esc already says "levels", so drop the other one that does.
@@ -73,7 +75,7 @@ pub(super) fn for_screen(app: &App) -> Vec<SeatButton> {
 
 /// A key's button. Its label says what the key will do now.
 fn key_button(app: &App, context: Context, (key, usual_label): &KeyButton) -> SeatButton {
-    let action = keys::named(context, key).map(|binding| binding.action);
+    let action = keys::binding_of_key(context, key).map(|binding| binding.action);
     let is_enabled = action.is_some_and(|action| is_available(app, action));
     let label = match action {
         Some(Action::Close) => escape_label(app).unwrap_or(usual_label),
@@ -105,12 +107,12 @@ fn escape_label(app: &App) -> Option<&'static str> {
 /// A double tap on the move that ends the game must not hit "next", which would skip the result. So that move keeps its
 /// place, disabled, and "next" (`PageForward`) comes last.
 fn game_buttons(state: &GameState, last_row: &[KeyButton]) -> Vec<SeatButton> {
-    let mut moves = game::buttons::of(state);
+    let mut moves = game::buttons::available(state);
     moves.retain(|button| last_row.iter().all(|(key, _)| *key != button.key));
     moves.sort_by_key(|button| button.action == Action::PageForward);
 
     let mut buttons: Vec<SeatButton> = moves.iter().map(SeatButton::from_game_button).collect();
-    if let Some((index, final_move)) = game::buttons::of_final_move(state)
+    if let Some((index, final_move)) = game::buttons::final_move_button(state)
         && index < buttons.len()
     {
         buttons.insert(index, SeatButton { is_enabled: false, ..SeatButton::from_game_button(&final_move) });

@@ -37,11 +37,11 @@ impl App {
     /// Moves a workshop that has just been opened to a checkpoint, behind the join screen. Returns `None`, and changes
     /// nothing, if the checkpoint does not fit the lesson or the quizzes.
     pub(crate) fn resume_workshop(&mut self, checkpoint: &Checkpoint) -> Option<()> {
-        let lesson = self.lesson_or_quiz.clone().at_checkpoint(&checkpoint.lesson)?;
+        let lesson = self.lesson_or_quiz.clone().restored_from(&checkpoint.lesson)?;
         let mut quizzes = Vec::new();
         for (which, stored) in WorkshopQuiz::BOTH.into_iter().zip(&checkpoint.quizzes) {
             if let Some(stored) = stored {
-                quizzes.push(new_quiz(which).at_checkpoint(stored)?);
+                quizzes.push(new_quiz(which).restored_from(stored)?);
             }
         }
 

@@ -8,11 +8,11 @@ use retryscope_core::internal::{steps, why_not_deduplicated};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{EventKind, Key};
 
-use super::{Cause, History, Place};
+use super::{Cause, History, StageAnchor};
 
 impl History<'_> {
     pub(super) fn why_unrecognised(self, original: &Charge, duplicate: &Charge) -> Cause {
-        Cause::new(duplicate.at, Place::Duplicate(duplicate.id), &self.clause_about_keys(original, duplicate))
+        Cause::new(duplicate.at, StageAnchor::Duplicate(duplicate.id), &self.clause_about_keys(original, duplicate))
     }
 
     fn clause_about_keys(self, original: &Charge, duplicate: &Charge) -> String {

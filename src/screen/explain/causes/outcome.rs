@@ -10,7 +10,7 @@ use retryscope_core::model::text::{capital, shown};
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::{Event, EventKind, Message, OutcomeKind, Payload, Report};
 
-use super::{CAUSES_MAX, Cause, Explanation, History, Place};
+use super::{CAUSES_MAX, Cause, Explanation, History, StageAnchor};
 use crate::explain::wording::agent_name;
 
 const NOTHING_WRONG: &str = "Nothing is wrong with the ledger so far.";
@@ -19,19 +19,19 @@ impl<'a> History<'a> {
     pub(super) fn explain_outcome(self) -> Explanation {
         let trace = self.trace;
         if let Some(reason) = trace.unknown_verdict_reason() {
-            return Explanation::of(format!("The outcome is unknown, because {reason}."));
+            return Explanation::without_causes(format!("The outcome is unknown, because {reason}."));
         }
-        if !self.world.ended {
-            return Explanation::of(NOTHING_WRONG.to_owned());
+        if !self.snapshot.ended {
+            return Explanation::without_causes(NOTHING_WRONG.to_owned());
         }
         if trace.misses_report() {
-            let count = trace.scenario().task.effect().counted(self.world.charged());
-            return Explanation::of(format!("The ledger holds {count}, and no report was observed."));
+            let count = trace.scenario().task.effect().counted(self.snapshot.charged());
+            return Explanation::without_causes(format!("The ledger holds {count}, and no report was observed."));
         }
 
         // Kinds of outcome are ordered from the best to the worst.
         let worst = trace.agents().zip(trace.kinds()).max_by_key(|(_, kind)| *kind);
-        let Some((worst_agent, kind)) = worst else { return Explanation::of(NOTHING_WRONG.to_owned()) };
+        let Some((worst_agent, kind)) = worst else { return Explanation::without_causes(NOTHING_WRONG.to_owned()) };
         // A caveat is a reason to doubt an outcome that looks right, such as a request that is still in flight.
         if let Some(caveat) = caveat::of_run(trace) {
             let [headline, detail] = caveat.sentences(trace);
@@ -109,18 +109,18 @@ impl<'a> History<'a> {
     /// The agent's first request or, if it wrongly reports a failure, the one that took effect.
     fn first_request(self, agent: AgentId, kind: OutcomeKind) -> Option<&'a Message> {
         if kind == OutcomeKind::FalseFailure {
-            let mut own_effects = self.world.ledger.iter().filter(|charge| charge.agent == agent);
+            let mut own_effects = self.snapshot.ledger.iter().filter(|charge| charge.agent == agent);
             if let Some(request) = own_effects.find_map(|charge| charge.request) {
                 return Some(self.original_request(request));
             }
         }
 
-        let first_attempt = self.world.attempts().find(|attempt| attempt.agent == agent)?;
+        let first_attempt = self.snapshot.attempts().find(|attempt| attempt.agent == agent)?;
         self.requests_since(agent, first_attempt.started_at).next()
     }
 
     fn last_request(self, agent: AgentId) -> Option<&'a Message> {
-        self.requests_since(agent, self.world.last_attempt_of(agent)?.started_at).next()
+        self.requests_since(agent, self.snapshot.last_attempt_of(agent)?.started_at).next()
     }
 
     fn requests_since(self, agent: AgentId, at: Time) -> impl Iterator<Item = &'a Message> {
@@ -132,7 +132,7 @@ impl<'a> History<'a> {
 
     /// The agent's events at the instant of its report.
     pub(super) fn events_at_report(self, agent: AgentId) -> impl Iterator<Item = &'a Event> {
-        let reported_at = self.world.report_of(agent).map(|(at, _)| at);
+        let reported_at = self.snapshot.report_of(agent).map(|(at, _)| at);
         reported_at.into_iter().flat_map(|at| self.trace.events_at(at)).filter(move |event| event.agent == agent)
     }
 
@@ -170,7 +170,7 @@ impl<'a> History<'a> {
         let noun = &effect.noun;
         // A recording of a real client can have charges for more operations than its scenario lists.
         let has_unlisted_tasks = self.trace.has_more_tasks();
-        let has_several_tasks = self.world.charged_each().len() > 1 || has_unlisted_tasks;
+        let has_several_tasks = self.snapshot.charged_each().len() > 1 || has_unlisted_tasks;
         let of_task = if has_unlisted_tasks {
             " for one operation"
         } else if has_several_tasks {
@@ -196,14 +196,14 @@ impl<'a> History<'a> {
     /// How the agent came to its report, for any outcome but `Right`.
     fn reason_for_report(self, agent: AgentId, kind: OutcomeKind) -> Option<Cause> {
         let name = agent_name(self.trace, agent);
-        let (at, report) = self.world.report_of(agent)?;
+        let (at, report) = self.snapshot.report_of(agent)?;
         let clause = match (kind, report) {
             (_, Report::UnknownEscalate) => format!("no response settled the outcome, so {name} asked a person"),
             (_, Report::Completed) => format!("{name} reported \"completed\" without a successful response"),
             (OutcomeKind::FalseFailure, _) => format!("{name} reported \"failed\", which it could not know"),
             _ => format!("{name} gave up and reported \"failed\""),
         };
-        Some(Cause::new(at, Place::Agent(Event { at, agent, what: EventKind::Reported(report) }), &clause))
+        Some(Cause::new(at, StageAnchor::Agent(Event { at, agent, what: EventKind::Reported(report) }), &clause))
     }
 }
 

@@ -7,7 +7,7 @@ use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
 use retryscope_core::model::AgentId;
 use retryscope_core::trace::{EventKind, Message};
 
-use super::{Cause, History, Place};
+use super::{Cause, History, StageAnchor};
 
 impl<'a> History<'a> {
     /// The decision of "failed" that made an agent send `next`, if one came after `previous`.
@@ -34,7 +34,7 @@ impl<'a> History<'a> {
 
     /// The person's decision about an agent's operation, if they have made one.
     pub(super) fn decision_of_person(self, agent: AgentId) -> Option<Cause> {
-        let decision = steps::decision(self.trace, agent, self.world.at)?;
+        let decision = steps::decision(self.trace, agent, self.snapshot.at)?;
         let clause = match (decision.what, self.trace.spec().person_waits()) {
             (StepKind::PersonDecides { found: Some(effect), is_accepted: true }, Some(wait)) => {
                 let effect = self.trace.effect_id(effect);
@@ -42,6 +42,6 @@ impl<'a> History<'a> {
             }
             _ => decision.past_clause(self.trace)?,
         };
-        Some(Cause::new(decision.at, Place::Step(*decision), &clause))
+        Some(Cause::new(decision.at, StageAnchor::Step(*decision), &clause))
     }
 }

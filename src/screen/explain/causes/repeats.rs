@@ -15,9 +15,10 @@ impl History<'_> {
     /// latest duplicate's own headline is then enough.
     pub(super) fn headline_of_repeats(self, latest_duplicate: &Charge) -> Option<String> {
         // An effect with `nth == 0` was in the ledger before the run started.
-        let effects_of_run = self.world.ledger.iter().filter(|charge| charge.nth > 0);
+        let effects_of_run = self.snapshot.ledger.iter().filter(|charge| charge.nth > 0);
         let effects: Vec<&Charge> = effects_of_run.take(EFFECTS_COMPARED).collect();
-        let is_truncated = effects.last().map(|charge| charge.id) != self.world.ledger.last().map(|charge| charge.id);
+        let is_truncated =
+            effects.last().map(|charge| charge.id) != self.snapshot.ledger.last().map(|charge| charge.id);
 
         let mut reasons = self.reasons_for_duplicates(effects);
         if reasons.len() < 2 {

@@ -20,7 +20,7 @@ use retryscope_core::trace::{Event, EventKind, Message, MessageId};
 use super::initiator::{Initiator, Interval};
 use super::lookup::LookupMiss;
 use super::wait::{Obstacle, Problem};
-use super::{Cause, History, Place};
+use super::{Cause, History, StageAnchor};
 use crate::explain::wording::{agent_name, message_name};
 
 /// Why a task reached the service once more.
@@ -100,7 +100,7 @@ impl<'a> History<'a> {
         // Only a request that goes through a queue has a lease: the time after which the queue delivers it again.
         let lease = self.trace.lease_of(request);
         // The network makes all its copies at once. A queue can make another at any later time.
-        let copied_until = if lease.is_some() { self.world.at } else { self.trace.message(copy).sent_at };
+        let copied_until = if lease.is_some() { self.snapshot.at } else { self.trace.message(copy).sent_at };
         let messages = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= copied_until);
         let deliveries = messages
             .filter(|message| self.original_request(message.id).id == request.id && self.has_arrived(message))
@@ -112,7 +112,7 @@ impl<'a> History<'a> {
             Some(lease) => format!("no response came within {}, so the queue delivered {name} {times}", lease.human()),
             None => format!("the network delivered {name} {times}"),
         };
-        let causes = vec![Cause::new(self.trace.message(copy).sent_at, Place::Arrow(copy), &clause)];
+        let causes = vec![Cause::new(self.trace.message(copy).sent_at, StageAnchor::Arrow(copy), &clause)];
         Repeat::new(request.agent, Trigger::Redelivery { deliveries }, clause, causes)
     }
 
@@ -146,7 +146,7 @@ impl<'a> History<'a> {
 
         if let Some(decision) = self.decision_between(previous, retry) {
             let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
-            causes.push(Cause::new(decision.at, Place::Step(*decision), &clause));
+            causes.push(Cause::new(decision.at, StageAnchor::Step(*decision), &clause));
             return Repeat::new(agent_id, Trigger::Person, clause, causes);
         }
 

@@ -9,7 +9,7 @@ use retryscope_core::internal::steps;
 use retryscope_core::model::AgentId;
 use retryscope_core::trace::{ChargeId, Event, EventKind, MessageId, OutcomeKind};
 
-use super::{Cause, History, Place};
+use super::{Cause, History, StageAnchor};
 use crate::explain::wording::agent_name;
 
 /// How many of the service's latest actions are searched, which keeps the cost independent of the run's length.
@@ -21,11 +21,11 @@ impl History<'_> {
         let trace = self.trace;
 
         // The record ended the call, so the harness sent nothing.
-        if let Some((reported_at, _)) = self.world.report_of(agent)
+        if let Some((reported_at, _)) = self.snapshot.report_of(agent)
             && let Some(step) = steps::unsent_call(trace, agent, reported_at)
             && let Some(clause) = step.past_clause(trace)
         {
-            return Some(Cause::new(step.at, Place::Step(*step), &clause));
+            return Some(Cause::new(step.at, StageAnchor::Step(*step), &clause));
         }
 
         // The agent found a success in its cache.
@@ -35,7 +35,7 @@ impl History<'_> {
             return Some(Cause::of_agent(event, &clause));
         }
 
-        for action in trace.service_actions(self.world.at).iter().rev().take(ACTIONS_SEARCHED) {
+        for action in trace.service_actions(self.snapshot.at).iter().rev().take(ACTIONS_SEARCHED) {
             if let Some(event) = action.event(trace)
                 && event.agent == agent
                 && let Some(cause) = self.shortcut_at_service(event, kind)
@@ -81,7 +81,7 @@ impl History<'_> {
             }
             _ => return None,
         };
-        Some(Cause::new(event.at, Place::Service(event.what.message()?), &clause))
+        Some(Cause::new(event.at, StageAnchor::Service(event.what.message()?), &clause))
     }
 
     /// Whether the agent reported a success at the instant at which the response to a request or lookup reached it.

@@ -7,13 +7,13 @@ use retryscope_core::internal::names::{NO_CONNECTION, RESET, UNAVAILABLE, refusa
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{Event, EventKind, Message, Payload, Refusal, Response};
 
-use super::{Cause, History, Place};
+use super::{Cause, History, StageAnchor};
 use crate::explain::wording::{agent_name, message_name};
 
 /// What stood between a request and a successful response.
 pub(super) struct Obstacle {
     at: Time,
-    place: Place,
+    place: StageAnchor,
     pub(super) problem: Problem,
     /// Such as `response 1 was lost`.
     pub(super) clause: String,
@@ -53,7 +53,7 @@ pub(super) enum Leg {
 }
 
 impl Obstacle {
-    const fn new(at: Time, place: Place, problem: Problem, clause: String) -> Self {
+    const fn new(at: Time, place: StageAnchor, problem: Problem, clause: String) -> Self {
         Self { at, place, problem, clause, who_timed_out: None }
     }
 
@@ -88,7 +88,7 @@ impl<'a> History<'a> {
             EventKind::Arrived(id) => self.obstacle_in_response(self.trace.message(id), end.at),
             EventKind::HarnessCrashed { .. } => {
                 let clause = format!("{agent} crashed while it waited for a response");
-                Some(Obstacle::new(end.at, Place::Agent(*end), Problem::AgentCrashed, clause))
+                Some(Obstacle::new(end.at, StageAnchor::Agent(*end), Problem::AgentCrashed, clause))
             }
             EventKind::Resending { .. } => Some(self.obstacle_at_timeout(request, end, "the SDK".to_owned())),
             _ => Some(self.obstacle_at_timeout(request, end, agent)),
@@ -129,9 +129,9 @@ impl<'a> History<'a> {
         let has_service_event =
             events_about_request.any(|what| matches!(what, EventKind::Failed { .. } | EventKind::Refused { .. }));
         let (at, place) = if has_service_event {
-            (response.sent_at, Place::Service(request_id))
+            (response.sent_at, StageAnchor::Service(request_id))
         } else {
-            (arrived_at, Place::Arrow(response.id))
+            (arrived_at, StageAnchor::Arrow(response.id))
         };
         Some(Obstacle::new(at, place, problem, clause))
     }
@@ -153,11 +153,11 @@ impl<'a> History<'a> {
                 }
                 EventKind::ServiceCrashed { .. } if is_about_request => {
                     let clause = "the service crashed before it responded".to_owned();
-                    Some(Obstacle::new(event.at, Place::Service(request.id), Problem::ServiceCrashed, clause))
+                    Some(Obstacle::new(event.at, StageAnchor::Service(request.id), Problem::ServiceCrashed, clause))
                 }
                 EventKind::Unheard { .. } if is_about_request => {
                     let clause = format!("the service was down when {name} arrived");
-                    Some(Obstacle::new(event.at, Place::Service(request.id), Problem::DroppedInOutage, clause))
+                    Some(Obstacle::new(event.at, StageAnchor::Service(request.id), Problem::DroppedInOutage, clause))
                 }
                 EventKind::Began { .. } | EventKind::Held { .. } if is_about_request => {
                     Some(self.still_working(request, timeout, &name, &waited))
@@ -167,7 +167,12 @@ impl<'a> History<'a> {
         }
 
         let obstacle = obstacle.unwrap_or_else(|| {
-            Obstacle::new(deadline, Place::Agent(*timeout), Problem::Unexplained, format!("{name} got no response"))
+            Obstacle::new(
+                deadline,
+                StageAnchor::Agent(*timeout),
+                Problem::Unexplained,
+                format!("{name} got no response"),
+            )
         });
         Obstacle { who_timed_out: Some(who), ..obstacle }
     }
@@ -182,7 +187,7 @@ impl<'a> History<'a> {
             Some(delay) => format!("{name} took {} to arrive, and the service was still working on it", delay.human()),
             None => format!("the service was still working on {name} after {waited}"),
         };
-        Obstacle::new(timeout.at, Place::Agent(*timeout), Problem::StillWorking { request_delay: delay }, clause)
+        Obstacle::new(timeout.at, StageAnchor::Agent(*timeout), Problem::StillWorking { request_delay: delay }, clause)
     }
 
     /// What kept a message from arriving in time. `None` if a log does not show that.
@@ -204,6 +209,6 @@ impl<'a> History<'a> {
             }
             Some(_) => (Problem::Delayed(leg, None), format!("{name} was delayed")),
         };
-        Some(Obstacle::new(message.sent_at, Place::Arrow(message.id), problem, clause))
+        Some(Obstacle::new(message.sent_at, StageAnchor::Arrow(message.id), problem, clause))
     }
 }

@@ -26,23 +26,23 @@ struct Repeat<'a> {
 }
 
 impl<'a> Repeat<'a> {
-    fn first_in(world: &'a Snapshot<'_>) -> Option<Self> {
-        if !world.is_duplicate() {
+    fn first_in(snapshot: &'a Snapshot<'_>) -> Option<Self> {
+        if !snapshot.is_duplicate() {
             return None;
         }
-        let duplicate = world.ledger.iter().find(|charge| charge.nth > 1)?;
-        let original = world.ledger.iter().find(|charge| charge.task == duplicate.task)?;
+        let duplicate = snapshot.ledger.iter().find(|charge| charge.nth > 1)?;
+        let original = snapshot.ledger.iter().find(|charge| charge.task == duplicate.task)?;
         Some(Self { original, duplicate })
     }
 }
 
 /// The line of the harness that sent a repeat without the first request's key, or that wrongly skipped an operation.
-pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<harness::Step>> {
-    if !world.is_duplicate() && harness::has_skipped_an_operation(trace, world) {
+pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<harness::Step>> {
+    if !snapshot.is_duplicate() && harness::has_skipped_an_operation(trace, snapshot) {
         return Some(Flaw { step: harness::Step::Cache, note: "wrong" });
     }
 
-    let Repeat { original, duplicate } = Repeat::first_in(world)?;
+    let Repeat { original, duplicate } = Repeat::first_in(snapshot)?;
     // The code on screen is that of the first agent, so it cannot be blamed for an agent with another strategy.
     let strategy = trace.strategy_of(AgentId::default());
     if trace.strategy_of(original.agent) != strategy || trace.strategy_of(duplicate.agent) != strategy {
@@ -65,7 +65,7 @@ pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<har
     }
 
     // The two effects have different keys.
-    let history = History { trace, world };
+    let history = History { trace, snapshot };
     let note = match strategy.key {
         KeyPolicy::PerAttempt => "new every time",
         KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => "lost in a crash",
@@ -77,12 +77,12 @@ pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<har
 }
 
 /// The line of the service that repeated an effect under one key, or saved a key without its effect.
-pub(super) fn of_service(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<service::Step>> {
+pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<service::Step>> {
     use service::Step::{Effect, FindKey, Save, SaveFirst};
     let contract = &trace.scenario().contract;
 
-    let Some(Repeat { original, duplicate }) = Repeat::first_in(world) else {
-        return has_lost_effect_in_crash(trace, world).then_some(Flaw { step: SaveFirst, note: "its own commit" });
+    let Some(Repeat { original, duplicate }) = Repeat::first_in(snapshot) else {
+        return has_lost_effect_in_crash(trace, snapshot).then_some(Flaw { step: SaveFirst, note: "its own commit" });
     };
     if !have_same_key(original, duplicate) {
         return None;
@@ -104,12 +104,12 @@ pub(super) fn of_service(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<ser
 }
 
 /// Whether a service that saves the key before the effect has crashed, and the agent has finished without an effect.
-fn has_lost_effect_in_crash(trace: &Trace, world: &Snapshot<'_>) -> bool {
+fn has_lost_effect_in_crash(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     let saves_key_first = trace.scenario().contract.recorded == KeyRecording::Before;
-    let has_finished_without_effect = world.report.is_some() && world.charged() == 0;
+    let has_finished_without_effect = snapshot.report.is_some() && snapshot.charged() == 0;
     saves_key_first
         && has_finished_without_effect
-        && trace.service_actions(world.at).iter().any(|action| service_crashed_at(trace, action.at))
+        && trace.service_actions(snapshot.at).iter().any(|action| service_crashed_at(trace, action.at))
 }
 
 fn service_crashed_at(trace: &Trace, at: Time) -> bool {

@@ -200,8 +200,8 @@ impl<'a> Facts<'a> {
     }
 
     pub(super) fn initiator_of_second_request(self) -> Option<Initiator> {
-        let world = Snapshot::at(self.trace, self.trace.end());
-        let history = History { trace: self.trace, world: &world };
+        let snapshot = Snapshot::at(self.trace, self.trace.end());
+        let history = History { trace: self.trace, snapshot: &snapshot };
         let first_request = self.requests().next()?;
         history.intervals_after(first_request).next().map(|interval| interval.initiator)
     }
@@ -209,8 +209,8 @@ impl<'a> Facts<'a> {
     /// Whether this initiator caused any of the agent's requests after its first.
     pub(super) fn has_request_by(self, initiator: Initiator) -> bool {
         let Some(first) = self.requests().next() else { return false };
-        let world = Snapshot::at(self.trace, self.trace.end());
-        let history = History { trace: self.trace, world: &world };
+        let snapshot = Snapshot::at(self.trace, self.trace.end());
+        let history = History { trace: self.trace, snapshot: &snapshot };
         history.intervals_after(first).any(|interval| interval.initiator == initiator)
     }
 
@@ -258,8 +258,8 @@ impl<'a> Facts<'a> {
 
     /// The general explanation of the run, for when no sentence about the question fits.
     pub(super) fn general_explanation(self) -> String {
-        let world = Snapshot::at(self.trace, self.trace.end());
-        let explanation = History { trace: self.trace, world: &world }.explain();
+        let snapshot = Snapshot::at(self.trace, self.trace.end());
+        let explanation = History { trace: self.trace, snapshot: &snapshot }.explain();
         format!("{} {}", explanation.headline, explanation.detail).trim_end().to_owned()
     }
 }

@@ -85,7 +85,9 @@ impl<'a> Comparison<'a> {
 
         let mut rows = Vec::new();
         for (topic, scores) in self.topics.iter().zip(&self.scores) {
-            let mut row = LineBuilder::new(appearance).cut(StyleRole::Text, topic, topic_columns).pad_to(topic_columns);
+            let mut row = LineBuilder::new(appearance)
+                .truncated_text(StyleRole::Text, topic, topic_columns)
+                .pad_to(topic_columns);
             for (score, role) in scores.iter().zip([StyleRole::Dim, StyleRole::Good]) {
                 let permille = u64::from(score.right) * 1_000 / u64::from(score.of.max(1));
                 row = row.text(StyleRole::Text, format!("{:>7} ", percent(score.share())));

@@ -21,7 +21,7 @@ use ratatui::text::Line;
 use retryscope_core::lesson::{Choice, ResolvedQuestion};
 use retryscope_core::model::text::width;
 
-use super::{add_sentences, narration};
+use super::{add_narration, add_sentences};
 use crate::keys::Action;
 use crate::lesson::input::PageInput;
 use crate::lesson::state::{LessonState, PageKind, SECOND_ROUND};
@@ -94,7 +94,7 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
     let lesson = input.lesson;
     let has_headline = lesson.staging().headline.is_some();
     if has_headline {
-        narration(text, input, columns);
+        add_narration(text, input, columns);
     } else {
         text.add(Priority::High, prose(appearance, StyleRole::Text, &question.ask, columns));
     }
@@ -122,7 +122,7 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
 
     if !has_headline {
         text.add_space();
-        narration(text, input, columns);
+        add_narration(text, input, columns);
     }
 }
 
@@ -167,9 +167,9 @@ fn answer_label(input: &PageInput<'_>, index: usize, option: &Choice, columns: u
 /// How to answer, in as many whole sentences as fit on a line. If not even the first fits, it is truncated.
 pub(super) fn instructions_line(input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) -> Line<'static> {
     let full_text = instructions(input, question.options.len());
-    let whole_sentences = lines::sentences(&full_text, |part| width(part) <= columns);
+    let whole_sentences = lines::fitting_sentences(&full_text, |part| width(part) <= columns);
     let text = if whole_sentences.is_empty() { &full_text } else { whole_sentences };
-    LineBuilder::new(input.view.appearance).cut(StyleRole::Request, text, columns).line()
+    LineBuilder::new(input.view.appearance).truncated_text(StyleRole::Request, text, columns).line()
 }
 
 fn instructions(input: &PageInput<'_>, options: usize) -> String {
@@ -184,7 +184,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
     if lesson.phones {
         let toggle = if poll.is_shown { "v hides them" } else { "v shows them" };
         // Only the speaker can tell a room behind one router from one person voting repeatedly.
-        let most = input.most_of_one_address;
+        let most = input.most_votes_from_one_address;
         let warning = if most >= SAME_ADDRESS_WARNING { format!(", {most} from one address") } else { String::new() };
         let count = format!("{} voted{warning}; {toggle}", poll.voted());
         // A narrow screen drops the last sentences. "Second vote" comes first, in case Tab was pressed by mistake.

@@ -18,7 +18,7 @@ use crate::lesson::state::{LessonState, Score};
 use crate::lesson::workshop::WorkshopQuiz;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
-use crate::widgets::lines::{LineBuilder, cut, styled, wrapped};
+use crate::widgets::lines::{LineBuilder, styled, truncate, wrapped};
 use crate::widgets::text_block::{Priority, TextBlock};
 
 const BAR_COLUMNS_MAX: usize = 30;
@@ -28,7 +28,8 @@ pub(crate) fn lines(appearance: Appearance, lesson: &LessonState, columns: usize
     if !lesson.is_mostly_answered() {
         return Vec::new();
     }
-    let lines = score_sentences(&lesson.score()).iter().map(|sentence| cut(appearance, sentence, columns)).collect();
+    let lines =
+        score_sentences(&lesson.score()).iter().map(|sentence| truncate(appearance, sentence, columns)).collect();
     styled(appearance, StyleRole::Text, lines).collect()
 }
 
@@ -75,7 +76,7 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
     let votes_max = lesson.participants();
     let mut rows = Vec::new();
     for ((beat, question, poll), score) in lesson.items().zip(scores) {
-        let topic = LineBuilder::new(appearance).cut(StyleRole::Text, &beat.title, topic_columns);
+        let topic = LineBuilder::new(appearance).truncated_text(StyleRole::Text, &beat.title, topic_columns);
         let topic = topic.pad_to(topic_columns + 2);
         let row = if lesson.room {
             with_right_votes(topic, score, votes_max, columns)

@@ -10,7 +10,7 @@
 //! ```
 //!
 //! The values are in large type if there is space, and each bar is as thick as that type. A *font* is the size of one
-//! letter in cells: [`FULL`] is 8×8, [`QUARTER`] 4×4 and [`NORMAL`] 1×1.
+//! letter in cells: [`FULL_FONT`] is 8×8, [`QUARTER_FONT`] 4×4 and [`NORMAL`] 1×1.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
@@ -20,8 +20,8 @@ use retryscope_core::model::text::width;
 use super::link_lines;
 use crate::lesson::input::PageInput;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::letters::{self, FULL, QUARTER};
-use crate::widgets::lines::{capped_u16, cut, put, skip_rows, write_all};
+use crate::widgets::letters::{self, FULL_FONT, QUARTER_FONT};
+use crate::widgets::lines::{capped_u16, put, skip_rows, truncate, write_all};
 use crate::widgets::pane::fill;
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 
@@ -72,7 +72,7 @@ pub(super) fn draw(
     let full_columns = area.width.saturating_sub(value_columns(bars, font) + VALUE_GAP_MAX);
     let mut remaining = skip_rows(area, title_text.rows().into());
     for bar in bars {
-        let label = cut(appearance, &bar.label, columns);
+        let label = truncate(appearance, &bar.label, columns);
         let label_area = Rect { height: remaining.height.min(LABEL_ROWS), ..remaining };
         write_all(frame, label_area, prose(appearance, StyleRole::Title, &label, columns));
         remaining = skip_rows(remaining, usize::from(LABEL_ROWS + blank_rows.below_label));
@@ -113,8 +113,8 @@ impl BlankRows {
 /// The largest font in which a bar fits in `space` with its label and a blank row. The value may take a third of the
 /// width.
 fn largest_font(appearance: Appearance, bars: &[Bar], space: Size) -> Size {
-    // `QUARTER` is drawn with quadrant characters, which ASCII lacks.
-    let large_fonts: &[Size] = if appearance.ascii { &[FULL] } else { &[FULL, QUARTER] };
+    // `QUARTER_FONT` is drawn with quadrant characters, which ASCII lacks.
+    let large_fonts: &[Size] = if appearance.ascii { &[FULL_FONT] } else { &[FULL_FONT, QUARTER_FONT] };
     for &font in large_fonts {
         let rows = LABEL_ROWS + font.height + 1;
         if rows <= space.height && 3 * value_columns(bars, font) <= space.width {

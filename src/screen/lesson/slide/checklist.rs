@@ -10,7 +10,7 @@ use ratatui::layout::Rect;
 use retryscope_core::lesson::Roles;
 
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::geometry::split;
+use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{LineBuilder, skip_rows, write, write_all};
 use crate::widgets::text_block::prose;
 
@@ -28,7 +28,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ro
     let mut rest = skip_rows(area, gap.min(1));
 
     for (name, lines) in entries {
-        let [name_area, text_area] = split(rest, NAME_COLUMNS);
+        let [name_area, text_area] = split_at_column(rest, NAME_COLUMNS);
         let checkbox = LineBuilder::new(appearance).text(StyleRole::Title, format!(" {} ", appearance.checkbox()));
         let label = checkbox.styled_text(format!(" {name:<7} "), appearance.filled(StyleRole::Key));
         write(frame, name_area, &label.line());

@@ -22,7 +22,9 @@ use crate::lesson::input::PageInput;
 use crate::lesson::page;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry;
-use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, paragraph, skip_rows, write, write_all};
+use crate::widgets::lines::{
+    LineBuilder, capped_u16, columns_in, indented, skip_rows, write, write_all, write_paragraph,
+};
 use crate::widgets::outcome::outcome_style;
 use crate::widgets::pane::Border;
 use crate::widgets::text_block::{TextBlock, prose};
@@ -76,9 +78,9 @@ pub(super) fn draw(
         }
         upper_lines.extend(lines);
     }
-    let rest = paragraph(frame, skip_rows(area, spacing.above_all), &upper_lines);
+    let rest = write_paragraph(frame, skip_rows(area, spacing.above_all), &upper_lines);
     let rest = draw_decisions(frame, skip_rows(rest, spacing.above_decisions), appearance, decisions, spacing);
-    paragraph(frame, rest, &sentences.lines().cloned().collect::<Vec<_>>());
+    write_paragraph(frame, rest, &sentences.lines().cloned().collect::<Vec<_>>());
 }
 
 /// The rows of each step: a coloured label with its number and its verb, and the rest of its sentence beside that.
@@ -155,7 +157,7 @@ fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns:
         let label = if has_long_results { long_label } else { short_label };
         let (role, glyph) = result_style(decision.then);
         let line = LineBuilder::new(appearance)
-            .cut(StyleRole::Title, &decision.after, response_columns)
+            .truncated_text(StyleRole::Title, &decision.after, response_columns)
             .text(StyleRole::Text, if has_details { decision.detail.to_string() } else { String::new() })
             .text(StyleRole::Text, " ");
         // The dots lead the eye across a wide row.

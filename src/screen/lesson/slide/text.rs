@@ -16,7 +16,7 @@ use retryscope_core::model::text::{fit, width};
 
 use crate::lesson::input::PageInput;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::letters::{self, FULL, QUARTER};
+use crate::widgets::letters::{self, FULL_FONT, QUARTER_FONT};
 use crate::widgets::lines::{capped_u16, skip_rows, wrap, write, write_all};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 use crate::widgets::{geometry, headline, qr_code};
@@ -42,8 +42,8 @@ impl Banner {
             return None;
         }
 
-        // The smaller font, `QUARTER`, is drawn with quadrant characters, which ASCII lacks.
-        let fonts: &[Size] = if appearance.ascii { &[FULL] } else { &[FULL, QUARTER] };
+        // The smaller font, `QUARTER_FONT`, is drawn with quadrant characters, which ASCII lacks.
+        let fonts: &[Size] = if appearance.ascii { &[FULL_FONT] } else { &[FULL_FONT, QUARTER_FONT] };
         let mut banners =
             fonts.iter().map(|&font| Self { font, lines: wrap(title, usize::from(space.width / font.width).max(1)) });
         let banner = banners.find(|banner| banner.fits(space))?;
@@ -128,7 +128,7 @@ fn largest_qr_code(area: Rect, input: &PageInput<'_>, title: Option<&str>, link:
     if !is_web_address(link) {
         return None;
     }
-    qr_code::sizes(input.view.appearance, link).into_iter().find(|qr_code| {
+    qr_code::renderings(input.view.appearance, link).into_iter().find(|qr_code| {
         let [text_area, _] = split_for_qr_code(area, qr_code);
         let is_too_tall = capped_u16(qr_code.len()) > area.height;
         let is_too_wide = text_area.width < COLUMNS_MIN.max(area.width / 2);
@@ -150,7 +150,7 @@ fn is_web_address(link: &str) -> bool {
 /// The text's area on the left, and the QR code's on the right, with a margin of one column.
 fn split_for_qr_code(area: Rect, qr_code: &[Line<'_>]) -> [Rect; 2] {
     let qr_columns = capped_u16(qr_code[0].width());
-    geometry::split(area, area.width.saturating_sub(qr_columns + 1))
+    geometry::split_at_column(area, area.width.saturating_sub(qr_columns + 1))
 }
 
 /// People copy a link, so a long one continues on the next line instead of being cut.

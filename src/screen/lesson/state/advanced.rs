@@ -38,7 +38,7 @@ impl LessonState {
     /// Turns back a page. From the start of a chapter that was picked from a list, it returns to the summary.
     pub(crate) fn turn_back(&mut self) {
         if self.is_on_detour() && self.page_index == self.pages_of_current_chapter().start {
-            self.summary_page();
+            self.go_to_summary_page();
         } else {
             self.back();
         }

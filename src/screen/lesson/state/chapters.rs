@@ -75,7 +75,7 @@ impl LessonState {
     }
 
     /// The first words of a chapter: its question, its headline or its first sentence.
-    pub(crate) fn chapter_summary(&self, chapter: usize) -> String {
+    pub(crate) fn first_words_of_chapter(&self, chapter: usize) -> String {
         let Some(page) = self.first_page_of(chapter).map(|first| self.pages[first]) else { return String::new() };
         let first_words = match &self.lesson.beats[page.beat].question {
             Some(question) => Some(question.ask.clone()),

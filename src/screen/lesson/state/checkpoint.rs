@@ -65,7 +65,7 @@ impl LessonState {
     }
 
     /// Restores a checkpoint into a newly opened lesson. `None` if its page or its polls are invalid for this lesson.
-    pub(crate) fn at_checkpoint(mut self, checkpoint: &LessonCheckpoint) -> Option<Self> {
+    pub(crate) fn restored_from(mut self, checkpoint: &LessonCheckpoint) -> Option<Self> {
         if checkpoint.shows_answers && self.is_quiz() {
             self.start_quiz_review();
         }

@@ -17,15 +17,15 @@ use crate::explain::code::CodeView;
 
 impl LessonState {
     /// The page's code. A question only shows code that it asks for, because any other could give the answer away.
-    pub(crate) fn code(&self, trace: &Trace, world: &Snapshot<'_>) -> Option<CodeView> {
+    pub(crate) fn code(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Option<CodeView> {
         let scenario = trace.scenario();
         let policy = trace.spec().policy();
         let staging = self.staging();
         let code = match &staging.code {
-            Some(Code::Own(listing)) => CodeView::own(listing),
-            Some(Code::Service) => CodeView::service(trace, world, self.previous_contract(&scenario.contract)),
+            Some(Code::Own(listing)) => CodeView::from_lesson_listing(listing),
+            Some(Code::Service) => CodeView::service(trace, snapshot, self.previous_contract(&scenario.contract)),
             // `Code::Harness`. The enum is non-exhaustive.
-            Some(_) => CodeView::harness(trace, world, self.latest_run_with_other_policy(&policy).as_ref()),
+            Some(_) => CodeView::harness(trace, snapshot, self.latest_run_with_other_policy(&policy).as_ref()),
             None => {
                 let hides_answers = matches!(self.page().kind, PageKind::Question | PageKind::Results);
                 if hides_answers || staging.slide.is_some() {
@@ -33,7 +33,7 @@ impl LessonState {
                 }
                 let diff_base =
                     if self.shows_diff_by_default(&policy) { self.latest_run_with_other_policy(&policy) } else { None };
-                CodeView::harness(trace, world, diff_base.as_ref())
+                CodeView::harness(trace, snapshot, diff_base.as_ref())
             }
         };
 
@@ -45,7 +45,7 @@ impl LessonState {
     /// run. A quiz never waits.
     pub(crate) fn has_introduced_keys(&self) -> bool {
         let first_with_key = self.lesson.beats.iter().position(|beat| beat.scenario.strategy.key != KeyPolicy::None);
-        self.has_results_page() || first_with_key.is_none_or(|beat| beat <= self.page().beat)
+        self.is_quiz_or_review() || first_with_key.is_none_or(|beat| beat <= self.page().beat)
     }
 
     /// Whether a page that does not ask for code shows the harness as a diff from the previous policy.

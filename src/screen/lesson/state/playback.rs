@@ -21,7 +21,7 @@ const SETUP_TIME_MIN: Duration = Duration::from_secs(3);
 
 impl LessonState {
     /// The sentence that takes the headline's place while the page plays.
-    pub(crate) fn setup(&self) -> Option<&Text> {
+    pub(crate) fn setup_sentence(&self) -> Option<&Text> {
         lesson::setup(self.staging())
     }
 
@@ -43,7 +43,7 @@ impl LessonState {
     }
 
     /// Whether the page asks for the progress bar, which a lesson file calls `lanes`.
-    pub(crate) fn has_lanes(&self) -> bool {
+    pub(crate) fn has_progress_bar(&self) -> bool {
         lesson::has_lanes(self.staging())
     }
 
@@ -56,9 +56,9 @@ impl LessonState {
         } else if self.is_first_page() {
             return Time::ZERO;
         } else {
-            self.run_of(self.pages[self.page_index - 1])
+            self.run_and_moment_of(self.pages[self.page_index - 1])
         };
-        let (run, end) = self.run_of(self.page());
+        let (run, end) = self.run_and_moment_of(self.page());
 
         // A page that compares runs, or that shows a run as a chat, always plays from the start.
         let staging = self.staging();
@@ -69,14 +69,14 @@ impl LessonState {
     }
 
     /// The playback of the page from `start`, given all runs that it shows. It takes no time if the page is a still.
-    pub(crate) fn schedule(&self, runs: &[&Trace], start: Time) -> Schedule {
+    pub(crate) fn playback_schedule(&self, runs: &[&Trace], start: Time) -> Schedule {
         let staging = self.staging();
         let screen = self.beat().screen;
-        let (_, page_time) = self.run_of(self.page());
+        let (_, page_end_time) = self.run_and_moment_of(self.page());
         let (pace, end) = match screen {
             View::Summary => (Pace::SUMMARY, clock::end(runs)),
-            View::Run if staging.chat.is_some() => (Pace::OPENING, page_time),
-            View::Run | View::CompareStrategies | View::CompareFaults => (Pace::PAGE, page_time),
+            View::Run if staging.chat.is_some() => (Pace::OPENING, page_end_time),
+            View::Run | View::CompareStrategies | View::CompareFaults => (Pace::PAGE, page_end_time),
         };
         let end = end.min(clock::end(runs));
 
@@ -93,7 +93,7 @@ impl LessonState {
 
         // The setup sentence stays until the stop, or else until the end. Delay the run if that is too short.
         let setup_time = schedule.stop_time().unwrap_or(schedule.duration());
-        let needs_reading_time = self.setup().is_some() && pace == Pace::PAGE;
+        let needs_reading_time = self.setup_sentence().is_some() && pace == Pace::PAGE;
         if needs_reading_time && let Some(delay) = SETUP_TIME_MIN.checked_sub(setup_time) {
             return Schedule::new(runs, pace.delayed_by(delay), span);
         }

@@ -83,7 +83,7 @@ impl LessonState {
     }
 
     /// The answers to each question that a quiz counts. In a room, those are the votes of the first round.
-    pub(crate) fn results(&self) -> Vec<QuestionScore> {
+    pub(crate) fn answer_counts(&self) -> Vec<QuestionScore> {
         let scores = self.items().map(|(_, question, poll)| {
             if self.room {
                 let first_round: Vec<u32> = poll.counted().map(|votes| votes[FIRST_ROUND].into()).collect();

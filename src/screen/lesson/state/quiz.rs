@@ -71,7 +71,7 @@ impl LessonState {
     }
 
     /// Whether this is a quiz, in either phase.
-    pub(crate) fn has_results_page(&self) -> bool {
+    pub(crate) fn is_quiz_or_review(&self) -> bool {
         self.is_quiz() || self.is_reviewing_quiz()
     }
 
@@ -82,6 +82,6 @@ impl LessonState {
 
     /// The score of each question of a quiz.
     pub(crate) fn quiz_scores(&self) -> Vec<QuestionScore> {
-        question_scores(self.results(), self.is_quiz_finished())
+        question_scores(self.answer_counts(), self.is_quiz_finished())
     }
 }

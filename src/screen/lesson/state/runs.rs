@@ -15,7 +15,7 @@ use super::{LessonState, Page, PageKind};
 
 impl LessonState {
     /// A page's run and its moment.
-    pub(crate) fn run_of(&self, page: Page) -> (RunSpec, Time) {
+    pub(crate) fn run_and_moment_of(&self, page: Page) -> (RunSpec, Time) {
         let beat = &self.lesson.beats[page.beat];
         let (PageKind::Answer, Some(question)) = (page.kind, &beat.question) else {
             return (self.run_of_beat(page.beat), beat.at);
@@ -31,8 +31,8 @@ impl LessonState {
     }
 
     /// The current page's moment, limited to the end of its run's `trace`.
-    pub(crate) fn page_time(&self, trace: &Trace) -> Time {
-        let (_, time) = self.run_of(self.page());
+    pub(crate) fn page_end_time(&self, trace: &Trace) -> Time {
+        let (_, time) = self.run_and_moment_of(self.page());
         time.min(trace.end())
     }
 
@@ -56,7 +56,7 @@ impl LessonState {
             if staging.hide.contains(&Pane::Ledger) {
                 return None;
             }
-            let (run, at) = self.run_of(*page);
+            let (run, at) = self.run_and_moment_of(*page);
             Some((name, run, at))
         })
     }

@@ -15,12 +15,12 @@ pub(super) struct SavedResults {
 
 impl LessonState {
     fn results_to_save(&self) -> SavedResults {
-        SavedResults { scores: self.results(), is_partial: !self.is_quiz_finished() }
+        SavedResults { scores: self.answer_counts(), is_partial: !self.is_quiz_finished() }
     }
 
     /// Notes that a file now holds the results. It does nothing unless this is a quiz with answers.
     pub(crate) fn mark_saved(&mut self) {
-        if self.has_results_page() && self.has_answers() {
+        if self.is_quiz_or_review() && self.has_answers() {
             self.saved_results = Some(self.results_to_save());
         }
     }

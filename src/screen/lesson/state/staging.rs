@@ -40,7 +40,7 @@ impl LessonState {
     }
 
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
-    pub(crate) fn is_on_plain_page(&self, medium: Medium) -> bool {
+    pub(crate) fn is_on_text_only_page(&self, medium: Medium) -> bool {
         match self.page().kind {
             PageKind::Question => medium == Medium::Terminal && self.asks_without_picture(),
             PageKind::Results => true,

@@ -12,11 +12,11 @@ use super::{LessonState, PageKind};
 
 impl LessonState {
     /// Goes to the last summary of the main lesson, or else to its last page.
-    pub(crate) fn summary_page(&mut self) {
+    pub(crate) fn go_to_summary_page(&mut self) {
         self.page_index = self.summary_index();
     }
 
-    /// Whether this is the page that [`Self::summary_page`] goes to.
+    /// Whether this is the page that [`Self::go_to_summary_page`] goes to.
     pub(crate) fn is_on_summary_page(&self) -> bool {
         self.page_index == self.summary_index()
     }
@@ -34,7 +34,7 @@ impl LessonState {
     }
 
     /// Whether this is the last summary of the current part, which points the audience to the recipe and the tools.
-    pub(crate) fn offers_next_steps(&self) -> bool {
+    pub(crate) fn is_on_selectable_summary(&self) -> bool {
         self.page().kind != PageKind::Question
             && self.last_summary_in(self.pages_of_current_part()) == Some(self.page_index)
     }
@@ -42,7 +42,7 @@ impl LessonState {
     /// Whether this is the last summary of the main lesson. Unlike [`Self::is_on_summary_page`], it is never true in a
     /// lesson without a summary.
     pub(crate) fn is_on_final_summary(&self) -> bool {
-        self.offers_next_steps() && !self.is_advanced()
+        self.is_on_selectable_summary() && !self.is_advanced()
     }
 
     fn last_summary_in(&self, mut pages: Range<usize>) -> Option<usize> {

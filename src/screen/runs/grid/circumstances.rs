@@ -38,7 +38,7 @@ impl Circumstances {
     }
 
     /// Like [`Self::with_timeout_of`], with the stated circumstances too.
-    pub(super) fn sharing(spec: &RunSpec) -> Self {
+    pub(super) fn shared_from(spec: &RunSpec) -> Self {
         Self { stated: found_in(spec.plain()), ..Self::with_timeout_of(spec) }
     }
 
@@ -103,8 +103,8 @@ fn is_same_event(own: &Circumstance, shared: &Circumstance) -> bool {
 
 impl Grid {
     /// The standard grid around `own`. A restart or a rewording in its strategy happens to the other strategies too.
-    pub(crate) fn sharing(own: &RunSpec) -> Self {
-        Self::build(own, Sets::default(), [own.clone(), own.clone()], Circumstances::sharing(own))
+    pub(crate) fn with_shared_circumstances(own: &RunSpec) -> Self {
+        Self::build(own, Sets::default(), [own.clone(), own.clone()], Circumstances::shared_from(own))
     }
 
     /// This grid with the current strategy's stated circumstances applied to all strategies. `None` if there is nothing
@@ -174,7 +174,7 @@ impl Grid {
     }
 
     /// The spec of the current run.
-    pub(crate) fn open_spec(&self) -> &RunSpec {
+    pub(crate) fn current_spec(&self) -> &RunSpec {
         self.open().spec()
     }
 }

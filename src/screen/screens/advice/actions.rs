@@ -11,12 +11,12 @@ use crate::keys::{Action, Context, Direction};
 use crate::screens::reply::{Reply, SaveRequest};
 
 pub(crate) fn context(advising: &AdviceState) -> Context {
-    if advising.typed().is_some() { Context::Typing } else { Context::Advice }
+    if advising.typed_retention().is_some() { Context::Typing } else { Context::Advice }
 }
 
 /// Edits the retention that is being typed. Returns `false` for a key that has its usual action, such as Enter.
 pub(crate) fn type_key(advising: &mut AdviceState, key: &KeyEvent) -> bool {
-    if advising.typed().is_none() || key.modifiers.contains(KeyModifiers::CONTROL) {
+    if advising.typed_retention().is_none() || key.modifiers.contains(KeyModifiers::CONTROL) {
         return false;
     }
     match key.code {
@@ -33,7 +33,7 @@ pub(crate) fn type_key(advising: &mut AdviceState, key: &KeyEvent) -> bool {
 pub(crate) fn act(advising: &mut AdviceState, action: Action, screen: Option<Size>) -> Reply {
     let shows_questions = advising.page() == Page::Questions;
     match action {
-        Action::Open if advising.typed().is_some() => advising.apply_typed(),
+        Action::Open if advising.typed_retention().is_some() => advising.apply_typed(),
         Action::Open => advance(advising, screen),
         Action::Tab(_) => advising.start_typing(),
         Action::Move(Direction::Left | Direction::Up) if !shows_questions => advising.go_back(),
@@ -44,14 +44,14 @@ pub(crate) fn act(advising: &mut AdviceState, action: Action, screen: Option<Siz
         // The first press of `=` shows the advice, and the second applies its fix to the answers.
         Action::Check if shows_questions => advising.show_advice(),
         Action::Check => advising.apply_fix(),
-        Action::Export => {
+        Action::Save => {
             // If the search is still running, the request stays pending, and the app saves once the advice is ready.
             advising.save();
             if advising.take_save() {
                 return Reply::Save(SaveRequest::Advice);
             }
         }
-        Action::Play => return Reply::Play(advising.open_run()),
+        Action::Play => return Reply::PlayRun(advising.open_run()),
         _ => {
             if !action.move_selection(&mut advising.cursor, advising.questions.len()) {
                 return Reply::Ignored;

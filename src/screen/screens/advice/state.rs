@@ -65,7 +65,7 @@ pub struct AdviceState {
     /// `answered` without its fault, as the type that the public [`Self::scenario`] returns.
     scenario: Scenario,
     /// The retention that the user is typing.
-    typed: Option<String>,
+    typed_retention: Option<String>,
     /// The background search. It looks for a fix only on request, because that is slower.
     pub told: Task<Assessment>,
     /// The number of runs that the background search has simulated.
@@ -118,7 +118,7 @@ impl AdviceState {
             // A file's `expect` states how the original run ends, which an answer may change.
             answered: run.with(|parts| parts.plain.expect = None),
             scenario: advise::without_fault(&run.to_scenario()),
-            typed: None,
+            typed_retention: None,
             told: Task::default(),
             simulated_runs: Arc::default(),
             mended: false,
@@ -143,7 +143,7 @@ impl AdviceState {
 
         // Changing an answer discards the result. So an earlier result is about these same answers, and can be reused.
         let earlier = self.told.latest.take();
-        let earlier_verdict = earlier.as_ref().map(|assessment| self.about_answers(&assessment.advice));
+        let earlier_verdict = earlier.as_ref().map(|assessment| self.spec_advice_from(&assessment.advice));
 
         self.told.start_with(spawner, earlier, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
@@ -171,6 +171,10 @@ impl AdviceState {
         &self.told
     }
 
+    pub(crate) const fn search_mut(&mut self) -> &mut Task<Assessment> {
+        &mut self.told
+    }
+
     /// Whether the user asked for a fix. The field is public, so it keeps its older name.
     pub(crate) const fn is_fix_requested(&self) -> bool {
         self.mended
@@ -186,7 +190,7 @@ impl AdviceState {
     }
 
     /// Joins results of the background search to the answers that they are about.
-    pub(crate) fn about_answers(&self, results: &Advice) -> SpecAdvice {
+    pub(crate) fn spec_advice_from(&self, results: &Advice) -> SpecAdvice {
         SpecAdvice::new(self.answered.clone(), results.clone())
     }
 
@@ -204,8 +208,8 @@ impl AdviceState {
     }
 
     /// [`Self::advice_to_save`], with the pinned key and the circumstances that an `Advice` cannot hold.
-    pub(crate) fn whole_advice_to_save(&self) -> Option<SpecAdvice> {
-        self.previewed_advice.clone().or_else(|| self.completed_advice().map(|results| self.about_answers(results)))
+    pub(crate) fn spec_advice_to_save(&self) -> Option<SpecAdvice> {
+        self.previewed_advice.clone().or_else(|| self.completed_advice().map(|results| self.spec_advice_from(results)))
     }
 
     pub(crate) const fn knows_client(&self) -> bool {
@@ -240,7 +244,7 @@ impl AdviceState {
     /// user comes back from watching it.
     pub(crate) fn open_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
-            Some(assessment) => self.about_answers(&assessment.advice).proof(),
+            Some(assessment) => self.spec_advice_from(&assessment.advice).proof(),
             None => faultless(&self.answered),
         };
         self.source_run = faultless(&run);
@@ -386,8 +390,8 @@ impl AdviceState {
     }
 
     /// The retention that the user is typing.
-    pub(crate) fn typed(&self) -> Option<&str> {
-        self.typed.as_deref()
+    pub(crate) fn typed_retention(&self) -> Option<&str> {
+        self.typed_retention.as_deref()
     }
 
     /// Opens the question on key retention, to type any time as its answer.
@@ -396,14 +400,14 @@ impl AdviceState {
         match self.retention_question_index() {
             Some(index) => {
                 self.cursor = index;
-                self.typed = Some(String::new());
+                self.typed_retention = Some(String::new());
             }
             None => self.refused = Some("This service takes no keys, so it has no retention to enter.".to_owned()),
         }
     }
 
     pub(crate) fn type_character(&mut self, character: char) {
-        if let Some(typed) = &mut self.typed
+        if let Some(typed) = &mut self.typed_retention
             && typed.len() < TYPED_MAX
         {
             typed.push(character);
@@ -412,20 +416,20 @@ impl AdviceState {
     }
 
     pub(crate) fn delete_character(&mut self) {
-        if let Some(typed) = &mut self.typed {
+        if let Some(typed) = &mut self.typed_retention {
             typed.pop();
         }
         self.refused = None;
     }
 
     pub(crate) fn cancel_typing(&mut self) {
-        self.typed = None;
+        self.typed_retention = None;
         self.refused = None;
     }
 
     /// Takes the typed time as the answer. Invalid text stays for correction.
     pub(crate) fn apply_typed(&mut self) {
-        let answer = self.typed().and_then(|typed| retention_answer(typed).ok());
+        let answer = self.typed_retention().and_then(|typed| retention_answer(typed).ok());
         match answer.and_then(|answer| answered_spec(&self.answered, &[&answer]).ok()) {
             Some(changed) => self.set_answers(&changed),
             None => {
@@ -456,7 +460,7 @@ impl AdviceState {
 
     /// Applies the recommended policy to the answers.
     pub fn apply_fix(&mut self) {
-        let Some(advice) = self.whole_advice_to_save().filter(|advice| !advice.results().is_safe()) else { return };
+        let Some(advice) = self.spec_advice_to_save().filter(|advice| !advice.results().is_safe()) else { return };
         let answers_have_rewording = self.answered.rewording().is_some();
         // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
         // in the contract. They are not the user's answers, so take them out again.

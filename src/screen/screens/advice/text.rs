@@ -7,8 +7,8 @@ use super::state::AdviceState;
 
 /// The verdict, the changes, the checklist and the answers, in the words of the `advise` command. `None` until the
 /// search has ended.
-pub(crate) fn of(advising: &AdviceState) -> Option<String> {
-    let advice = advising.about_answers(advising.completed_advice()?);
+pub(crate) fn clipboard_text(advising: &AdviceState) -> Option<String> {
+    let advice = advising.spec_advice_from(advising.completed_advice()?);
     let spec = advising.spec();
 
     let mut verdict = advice.verdict_lines();

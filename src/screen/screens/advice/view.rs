@@ -21,7 +21,7 @@ use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::runs::task::AnyTask as _;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{self, LineBuilder, columns_in, paragraph, skip_rows};
+use crate::widgets::lines::{self, LineBuilder, columns_in, skip_rows, write_paragraph};
 
 /// Sentences that are longer than this are hard to read, however wide the terminal is.
 const COLUMNS_MAX: u16 = 120;
@@ -35,7 +35,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, advising: &AdviceState, in
         Page::Recipe => "Advice  the recipe".to_owned(),
     };
     let service = format!("service: {}", wording::service(&advising.scenario().contract));
-    let body = chrome::page(frame, area, input, &title, &service);
+    let body = chrome::draw_title_and_footer(frame, area, input, &title, &service);
 
     let width = body.width.min(COLUMNS_MAX);
     let body = Rect { x: body.x + (body.width - width) / 2, width, ..body };
@@ -56,20 +56,24 @@ fn draw_when_ready(
     draw_page: fn(&mut Frame<'_>, Rect, &ViewInput<'_>, &AdviceState, &SpecAdvice),
 ) {
     if let Some(results) = advising.completed_advice() {
-        return draw_page(frame, area, input, advising, &advising.about_answers(results));
+        return draw_page(frame, area, input, advising, &advising.spec_advice_from(results));
     }
     let status = search_status(input.appearance, advising, columns_in(area));
     input.announce_lines(Topic::Prompt, &status);
-    paragraph(frame, skip_rows(area, 1), &status);
+    write_paragraph(frame, skip_rows(area, 1), &status);
 }
 
 /// Wraps and styles one sentence of a fix. Only a step has a bullet, so "2 changes" is followed by two bullets.
 fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Line<'static>> {
     match sentence {
         FixLine::Heading(heading) => lines::wrapped(appearance, StyleRole::Text, &format!("{heading}:"), columns),
-        FixLine::Step(step) => {
-            lines::beside(LineBuilder::new(appearance).text(StyleRole::Key, "- "), 2, StyleRole::Title, step, columns)
-        }
+        FixLine::Step(step) => lines::wrap_beside_heading(
+            LineBuilder::new(appearance).text(StyleRole::Key, "- "),
+            2,
+            StyleRole::Title,
+            step,
+            columns,
+        ),
         FixLine::Remark(remark) => lines::wrapped(appearance, StyleRole::Text, remark, columns),
     }
 }
@@ -78,7 +82,7 @@ fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> 
 fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
     let height = area.height.saturating_sub(1);
     let last_row = skip_rows(area, height.into());
-    paragraph(frame, last_row, &lines::wrapped(appearance, StyleRole::Key, text, columns_in(area)));
+    write_paragraph(frame, last_row, &lines::wrapped(appearance, StyleRole::Key, text, columns_in(area)));
     Rect { height, ..area }
 }
 

@@ -11,17 +11,19 @@ use crate::screens::reply::{Reply, Target};
 pub(crate) fn act(selected: &mut usize, action: Action, lesson: &LessonState) -> Reply {
     let chapters = lesson.advanced_chapters();
     match action {
-        Action::Nth(index) if index >= chapters.len() => Reply::Message(StatusMessage::unlisted(index, chapters.len())),
-        Action::Nth(index) => Reply::Go(Target::Answer(chapters.start + index)),
-        Action::Open | Action::PageForward => Reply::Go(Target::Answer(chapters.start + *selected)),
+        Action::Nth(index) if index >= chapters.len() => {
+            Reply::Message(StatusMessage::no_such_entry(index, chapters.len()))
+        }
+        Action::Nth(index) => Reply::Go(Target::PreparedAnswer(chapters.start + index)),
+        Action::Open | Action::PageForward => Reply::Go(Target::PreparedAnswer(chapters.start + *selected)),
         Action::Move(direction) => {
             *selected = wrapping_step(*selected, chapters.len(), direction.way());
             Reply::Handled
         }
-        Action::Chapter(_) => Reply::Go(Target::AllAnswers),
+        Action::Chapter(_) => Reply::Go(Target::AllPreparedAnswers),
         Action::Close | Action::PageBack | Action::Summary | Action::Lesson => Reply::Close,
         // The app handles these while the list stays open. Any other action that the list cannot use closes it first.
-        Action::Help | Action::Theme | Action::Blank | Action::Notes | Action::Big => Reply::Ignored,
+        Action::Help | Action::Theme | Action::Blank | Action::Notes | Action::LargeType => Reply::Ignored,
         _ => {
             if action.move_selection(selected, chapters.len()) {
                 Reply::Handled

@@ -16,7 +16,7 @@ use crate::frame::input::ViewInput;
 use crate::keys;
 use crate::lesson::state::LessonState;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, paragraph};
+use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, write_paragraph};
 use crate::widgets::text_block::TextBlock;
 use crate::widgets::{geometry, headline, list};
 
@@ -28,7 +28,7 @@ const ROWS_PER_TITLE_MAX: u16 = 3;
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, selected: usize, input: &ViewInput<'_>) {
     let appearance = input.appearance;
     let chapters = &lesson.lesson.chapters[lesson.advanced_chapters()];
-    let body = chrome::page(frame, area, input, lesson.advanced_label(), "");
+    let body = chrome::draw_title_and_footer(frame, area, input, lesson.advanced_label(), "");
     let body = geometry::centered_columns(body, COLUMNS);
 
     let mut heading = TextBlock::for_screen(area.height);
@@ -36,11 +36,15 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     headline::add(&mut heading, appearance, lesson.advanced_heading(), columns_in(body));
     heading.add_space();
     heading.fit(body.height.saturating_sub(capped_u16(chapters.len())));
-    let body = paragraph(frame, body, &heading.lines().cloned().collect::<Vec<_>>());
+    let body = write_paragraph(frame, body, &heading.lines().cloned().collect::<Vec<_>>());
 
     let row = |index: usize, columns: usize| {
-        let key = format!(" {}  ", keys::of_question(index));
-        LineBuilder::new(appearance).text(StyleRole::Key, key).cut(StyleRole::Title, &chapters[index].title, columns)
+        let key = format!(" {}  ", keys::digit_for_index(index));
+        LineBuilder::new(appearance).text(StyleRole::Key, key).truncated_text(
+            StyleRole::Title,
+            &chapters[index].title,
+            columns,
+        )
     };
     let rows_per_title = (body.height / capped_u16(chapters.len())).min(ROWS_PER_TITLE_MAX);
     if rows_per_title < 2 {

@@ -173,7 +173,7 @@ fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner) -> Reply 
 pub(crate) struct Graded {
     pub(crate) grade: Grade,
     /// Whether the editor now holds the run that breaks the submitted fix.
-    pub(crate) is_edited: bool,
+    pub(crate) editor_has_counterexample: bool,
     /// A run in which the fix fails for a reason other than the challenge's moves, such as a crash. The app shows this
     /// run without copying it to the editor.
     pub(crate) failure: Option<Failure>,
@@ -181,12 +181,16 @@ pub(crate) struct Graded {
 
 /// Applies the result of a background search, for the par or for the grade of a submission. `None` if the search was
 /// for the par, and there is no won game to grade against it.
-pub(crate) fn collect(challenges: &mut Challenges, edit: &mut Edit, finished: Finished) -> Option<Graded> {
+pub(crate) fn apply_finished_search(
+    challenges: &mut Challenges,
+    edit: &mut Edit,
+    finished: Finished,
+) -> Option<Graded> {
     match finished {
         // The player may have won before the par was known, so grade that game again.
         Finished::Par => {
             let grade = challenges.grade_of_game().filter(|grade| grade.score.is_some())?;
-            Some(Graded { grade, is_edited: false, failure: None })
+            Some(Graded { grade, editor_has_counterexample: false, failure: None })
         }
         Finished::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),
     }
@@ -197,7 +201,7 @@ fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Su
     let is_solved = grade.score.is_some();
     if let Some(moves) = &counterexample {
         let failing_run = challenges.chosen_spec().under(edit.spec(), moves);
-        edit.show_as(failing_run);
+        edit.replace_without_undo(failing_run);
     }
 
     if is_solved && let Some(state) = challenges.game_mut() {
@@ -208,5 +212,5 @@ fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Su
         edit.typed = None;
         challenges.toggle_field_editor();
     }
-    Graded { grade, is_edited: counterexample.is_some(), failure }
+    Graded { grade, editor_has_counterexample: counterexample.is_some(), failure }
 }

@@ -23,7 +23,7 @@ pub struct Audience {
     /// The URL at which players join.
     pub(crate) address: String,
     /// Who can join, in a sentence.
-    pub(crate) reach: &'static str,
+    pub(crate) who_can_join: &'static str,
     fetch_standings: Box<dyn Fn() -> Vec<Standing>>,
     take_error: Box<dyn Fn() -> Option<String>>,
     /// The seats at the latest [`Self::refresh`].
@@ -31,8 +31,14 @@ pub struct Audience {
 }
 
 impl Audience {
-    pub fn new(address: String, reach: &'static str, source: impl Fn() -> Vec<Standing> + 'static) -> Self {
-        Self { address, reach, standings: source(), fetch_standings: Box::new(source), take_error: Box::new(|| None) }
+    pub fn new(address: String, who_can_join: &'static str, source: impl Fn() -> Vec<Standing> + 'static) -> Self {
+        Self {
+            address,
+            who_can_join,
+            standings: source(),
+            fetch_standings: Box::new(source),
+            take_error: Box::new(|| None),
+        }
     }
 
     /// `errors` returns the message of the latest panic that has ended a seat, once.
@@ -49,7 +55,7 @@ impl Audience {
         self.standings = (self.fetch_standings)();
     }
 
-    pub(crate) const fn seats(&self) -> usize {
+    pub(crate) const fn seat_count(&self) -> usize {
         self.standings.len()
     }
 

@@ -137,7 +137,7 @@ impl Challenges {
     }
 
     /// Restores a seat's progress, and selects the challenge that it had open or, if that is solved, the next one.
-    pub(crate) fn adopt_standing(&mut self, standing: &Standing) {
+    pub(crate) fn restore_standing(&mut self, standing: &Standing) {
         let marks = self.progress_keys.iter().zip(&standing.marks);
         self.progress = marks.filter_map(|(key, mark)| mark.map(|at_par| (key.clone(), at_par))).collect();
         let open = standing.open.filter(|open| *open < self.all.len()).unwrap_or(0);
@@ -220,7 +220,7 @@ impl Challenges {
     }
 
     /// Opens the selected challenge, with any unfinished game.
-    pub(crate) fn start(&mut self, spawner: &Spawner) {
+    pub(crate) fn open_selected(&mut self, spawner: &Spawner) {
         self.open = Some(OpenChallenge::default());
         self.fix_it_row = 0;
         self.failure = None;

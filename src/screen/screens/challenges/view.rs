@@ -42,8 +42,6 @@ use crate::widgets::list;
 const ROWS_MIN: usize = 14;
 /// The width of the longest name of a kind of challenge.
 const KIND_COLUMNS: usize = 8;
-/// A headline has a space at each end.
-const HEADLINE_PADDING: usize = 2;
 
 /// The player's best result in a challenge.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -68,7 +66,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
     let solved = marks(challenges).filter(|mark| *mark != Mark::Unsolved).count();
     let optimal = marks(challenges).filter(|mark| *mark == Mark::Optimal).count();
     let optimal_note = if optimal < solved { format!(", {optimal} optimally") } else { String::new() };
-    let body = chrome::page(frame, area, input, "Challenges", &format!("{solved} of {total} solved{optimal_note}"));
+    let body = chrome::draw_title_and_footer(
+        frame,
+        area,
+        input,
+        "Challenges",
+        &format!("{solved} of {total} solved{optimal_note}"),
+    );
 
     // Only the built-in challenges end with the recipe. *Own* ones come from the user's files.
     let has_reached_ending = challenges.is_all_solved() && !challenges.is_own();
@@ -77,7 +81,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
     } else {
         ["Break a strategy, fix one, or work out what went wrong.", "Break a strategy, or fix one."]
     };
-    let headline = lines::best_fit(appearance, &headlines, columns_in(body) - HEADLINE_PADDING);
+    let headline = lines::best_fit(appearance, &headlines, chrome::headline_columns(body));
     let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
 
     let [left, right] = chrome::list_and_description(frame, body, appearance);
@@ -88,7 +92,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
     // The ending replaces the description, unless the player can still improve on the selected challenge.
     let selected_mark = marks(challenges).nth(challenges.choice);
     if has_reached_ending && selected_mark == Some(Mark::Optimal) {
-        lines::paragraph(frame, right, &ending(appearance, columns_in(right)));
+        lines::write_paragraph(frame, right, &ending(appearance, columns_in(right)));
         return;
     }
 
@@ -98,14 +102,14 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
         lines.extend(lines::wrapped(appearance, StyleRole::Good, &legend, columns_in(right)));
     }
     let starting_run = challenges.chosen_spec().start().simulate().ok();
-    preview::below(frame, right, appearance, &lines, starting_run.as_ref());
+    preview::draw_text_and_run(frame, right, appearance, &lines, starting_run.as_ref());
 }
 
 /// The recipe and the next step, for a player who has solved everything.
 fn ending(appearance: Appearance, columns: usize) -> Vec<Line<'static>> {
     let steps = recipe::STEPS.iter().zip(1..).flat_map(|(step, number)| {
         let number = LineBuilder::new(appearance).text(StyleRole::Key, number.to_string());
-        lines::beside(number, 2, StyleRole::Text, step, columns)
+        lines::wrap_beside_heading(number, 2, StyleRole::Text, step, columns)
     });
     let next = format!("Run {} for tested code.", recipe::COMMAND);
     lines::wrapped(appearance, StyleRole::Good, &next, columns).into_iter().chain(steps).collect()
@@ -161,7 +165,7 @@ fn list_row(appearance: Appearance, row: &Row<'_>, name_columns: usize, columns:
     };
     let line = line.text(StyleRole::Key, format!("{:>3} ", index + 1));
     let kind_fits = line.width() + name_columns + 1 + KIND_COLUMNS <= columns;
-    let line = line.cut(StyleRole::Text, &challenge.name, columns);
+    let line = line.truncated_text(StyleRole::Text, &challenge.name, columns);
     let kind = challenge.kind.word();
     if kind_fits { line.pad_to(columns - kind.len()).text(StyleRole::Dim, kind) } else { line }
 }

@@ -11,7 +11,7 @@ use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
 use crate::stage::preview;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{LineBuilder, beside, columns_in};
+use crate::widgets::lines::{LineBuilder, columns_in, wrap_beside_heading};
 
 const HEADING_COLUMNS: usize = 10;
 /// Wider paragraphs are hard to read.
@@ -32,7 +32,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
     let trace = content.run;
     let service = trace.knows_contract().then(|| format!("service: {}", wording::service(&trace.scenario().contract)));
     let title = format!("Details  {}  {}", titles::run_name(appearance, trace), service.unwrap_or_default());
-    let body = chrome::page(frame, area, input, title.trim_end(), "");
+    let body = chrome::draw_title_and_footer(frame, area, input, title.trim_end(), "");
 
     let columns = columns_in(body).min(COLUMNS_MAX);
     let all = &content.paragraphs;
@@ -42,7 +42,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
     for (topic, text) in visible {
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, topic.heading());
         let role = if *topic == Topic::Warning { StyleRole::Late } else { StyleRole::Text };
-        paragraphs.push(beside(heading, HEADING_COLUMNS, role, text, columns));
+        paragraphs.push(wrap_beside_heading(heading, HEADING_COLUMNS, role, text, columns));
     }
     let text_rows: usize = paragraphs.iter().map(Vec::len).sum();
     let body = chrome::headline(frame, body, appearance, &details::headline(trace), text_rows);
@@ -65,5 +65,5 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
         lines.push(Line::styled(format!("{} more lines", excess_lines + 1), appearance.style(StyleRole::Key)));
     }
     let shows_stage = excess_lines == 0 && content.shows_outcome;
-    preview::below(frame, body, appearance, &lines, shows_stage.then_some(trace));
+    preview::draw_text_and_run(frame, body, appearance, &lines, shows_stage.then_some(trace));
 }

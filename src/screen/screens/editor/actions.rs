@@ -25,7 +25,7 @@ pub(crate) fn act(edit: &mut Edit, action: Action) -> Reply {
         Action::Undo => _ = edit.undo(),
         Action::Redo => _ = edit.redo(),
         Action::Tab(way) => edit.move_to_part(way),
-        Action::Export => return Reply::Save(SaveRequest::Scenario),
+        Action::Save => return Reply::Save(SaveRequest::Scenario),
         _ => return Reply::handled_if(action.move_selection(&mut edit.cursor, row_count)),
     }
     if *edit.spec() == before { Reply::Handled } else { Reply::Edited }

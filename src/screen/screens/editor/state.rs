@@ -50,15 +50,15 @@ pub struct Edit {
 
 impl Edit {
     pub fn new(scenario: &Scenario) -> Self {
-        Self::of(&RunSpec::of(scenario.clone()), "")
+        Self::from_spec(&RunSpec::of(scenario.clone()), "")
     }
 
     /// Edits only the fields below the JSON pointer `part`, excluding its name.
     pub fn within(scenario: &Scenario, part: &'static str) -> Self {
-        Self::of(&RunSpec::of(scenario.clone()), part)
+        Self::from_spec(&RunSpec::of(scenario.clone()), part)
     }
 
-    pub(crate) fn of(spec: &RunSpec, part: &'static str) -> Self {
+    pub(crate) fn from_spec(spec: &RunSpec, part: &'static str) -> Self {
         let original_document = spec.to_expanded_json();
         let rows = editable_rows(&original_document, part);
         let history = vec![spec.clone()];
@@ -268,11 +268,11 @@ impl Edit {
 
     /// Replaces the fault plan without adding an undo step.
     pub fn show_under(&mut self, plan: FaultPlan) {
-        self.show_as(self.spec().with(|parts| parts.plain.fault.plan = plan));
+        self.replace_without_undo(self.spec().with(|parts| parts.plain.fault.plan = plan));
     }
 
     /// Replaces the run without adding an undo step.
-    pub(crate) fn show_as(&mut self, spec: RunSpec) {
+    pub(crate) fn replace_without_undo(&mut self, spec: RunSpec) {
         self.history[self.current] = spec;
         self.refresh_rows();
     }

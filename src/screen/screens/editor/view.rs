@@ -24,10 +24,10 @@ use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{
-    LineBuilder, best_fit, capped_u16, columns_in, paragraph, skip_rows, styled, tail, wrap_to_rows,
+    LineBuilder, best_fit, capped_u16, columns_in, last_chars, skip_rows, styled, wrap_to_rows, write_paragraph,
 };
 use crate::widgets::list;
-use crate::widgets::outcome::charged;
+use crate::widgets::outcome::effect_count_text;
 
 /// The width from which the fields and the stage are side by side.
 const SIDE_BY_SIDE_COLUMNS: u16 = 118;
@@ -41,34 +41,38 @@ pub(crate) const ROWS_MIN: usize = 20;
 const PANEL_ROWS: u16 = 3;
 /// The stage's share of the height if it is below the fields.
 const STAGE_PERCENT: u16 = 50;
-/// A headline has a space on each side.
-const HEADLINE_PADDING: usize = 2;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewInput<'_>) {
     let appearance = input.appearance;
     let title = format!("Editor  {}", titles::run_name(appearance, input.trace()));
-    let body = chrome::page(frame, area, input, &title, &format!("{}{}", edit_count(edit), titles::playback(input)));
-    let headline = outcome(input, columns_in(body) - HEADLINE_PADDING);
+    let body = chrome::draw_title_and_footer(
+        frame,
+        area,
+        input,
+        &title,
+        &format!("{}{}", edit_count(edit), titles::playback(input)),
+    );
+    let headline = outcome(input, chrome::headline_columns(body));
     let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
 
-    let [list, stage] = list_and_stage(body, STAGE_PERCENT);
+    let [list, stage] = list_and_stage(body);
     let list_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(list_rows), Constraint::Fill(1)]).areas(list);
     draw_fields(frame, fields, appearance, edit, |value, _| value);
     let (role, text) = match &edit.refused {
-        Some(refused) => (StyleRole::Bad, labels::in_text(refused)),
+        Some(refused) => (StyleRole::Bad, labels::replace_field_names(refused)),
         None => (StyleRole::Text, labels::help(edit.row())),
     };
-    draw_panel(frame, panel, appearance, Vec::new(), (role, &text));
+    draw_panel(frame, panel, appearance, Vec::new(), role, &text);
     preview::draw_current(frame, stage, &Scene::of(input, input.trace()));
 }
 
-/// The list and the stage are side by side if the area is wide. Otherwise the stage gets `stage_percent` of the rows.
-pub(crate) fn list_and_stage(area: Rect, stage_percent: u16) -> [Rect; 2] {
+/// The list and the stage are side by side if the area is wide. Otherwise the stage is below the list.
+pub(crate) fn list_and_stage(area: Rect) -> [Rect; 2] {
     if area.width >= SIDE_BY_SIDE_COLUMNS {
         Layout::horizontal([Constraint::Length(FIELDS_COLUMNS), Constraint::Fill(1)]).spacing(1).areas(area)
     } else {
-        Layout::vertical([Constraint::Fill(1), Constraint::Percentage(stage_percent)]).areas(area)
+        Layout::vertical([Constraint::Fill(1), Constraint::Percentage(STAGE_PERCENT)]).areas(area)
     }
 }
 
@@ -99,13 +103,14 @@ pub(crate) fn draw_panel(
     area: Rect,
     appearance: Appearance,
     mut lines: Vec<Line<'static>>,
-    (role, text): (StyleRole, &str),
+    role: StyleRole,
+    text: &str,
 ) {
     let rows = usize::from(area.height).saturating_sub(lines.len());
     lines.extend(styled(appearance, role, wrap_to_rows(appearance, text, columns_in(area), rows)));
     // A blank row sets the text off from the list, if one is left.
     let has_spare_row = lines.len() < usize::from(area.height);
-    paragraph(frame, if has_spare_row { skip_rows(area, 1) } else { area }, &lines);
+    write_paragraph(frame, if has_spare_row { skip_rows(area, 1) } else { area }, &lines);
 }
 
 /// A field's label and value, followed by its original value if it has changed.
@@ -122,7 +127,7 @@ fn field_line(
         && let Some(typed) = &edit.typed
     {
         let cursor = "_";
-        let visible = tail(typed, columns.saturating_sub(line.width() + cursor.len()));
+        let visible = last_chars(typed, columns.saturating_sub(line.width() + cursor.len()));
         let style = if edit.is_text_selected {
             appearance.filled(StyleRole::Title)
         } else {
@@ -133,13 +138,13 @@ fn field_line(
 
     let (role, value) = value_text(row);
     // Values from a file may contain control characters, and `Text` makes them safe to print.
-    let value = Text::new(&labels::in_text(&reword(value, edit)));
-    let line = line.cut(role, &value, columns.saturating_sub(1));
+    let value = Text::new(&labels::replace_field_names(&reword(value, edit)));
+    let line = line.truncated_text(role, &value, columns.saturating_sub(1));
 
     let Some(original) = edit.original_value(row) else { return line };
     let original = if original.is_null() { "none".to_owned() } else { shown(&original) };
-    let remark = format!("  was {}", Text::new(&labels::in_text(&original)));
-    line.cut(StyleRole::Late, &remark, columns.saturating_sub(2))
+    let remark = format!("  was {}", Text::new(&labels::replace_field_names(&original)));
+    line.truncated_text(StyleRole::Late, &remark, columns.saturating_sub(2))
 }
 
 /// The indented label, padded to the column of the values. It takes at most three fifths of `columns`.
@@ -152,7 +157,7 @@ fn padded_label(appearance: Appearance, row: &Row, columns: usize) -> LineBuilde
         (_, RowKind::Addition) => StyleRole::Dim,
         _ => StyleRole::Text,
     };
-    LineBuilder::new(appearance).cut(role, &label, label_columns).pad_to(label_columns + 1)
+    LineBuilder::new(appearance).truncated_text(role, &label, label_columns).pad_to(label_columns + 1)
 }
 
 /// The row's value or, if the field is absent, its default in a dim style.
@@ -179,7 +184,7 @@ fn value_text(row: &Row) -> (StyleRole, String) {
 /// The outcome of the edited run, in one row.
 fn outcome(input: &ViewInput<'_>, columns: usize) -> String {
     let trace = input.trace();
-    let effect_count = charged(trace);
+    let effect_count = effect_count_text(trace);
     let outcome = wording::outcome_of(trace);
     let texts = [format!("These settings end in {effect_count}: {outcome}."), format!("{effect_count}: {outcome}.")];
     best_fit(input.appearance, &texts, columns)

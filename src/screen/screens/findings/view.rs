@@ -18,9 +18,11 @@ use retryscope_core::model::text::{fit, width};
 
 use super::state::{FindingEntry, ListState, Severity};
 use crate::frame::chrome;
-use crate::frame::window::{SIZE_MIN, replace_non_ascii, too_small};
+use crate::frame::window::{SIZE_MIN, draw_too_small_notice, replace_non_ascii};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, beside, columns_in, first_fitting, paragraph, tail, write};
+use crate::widgets::lines::{
+    LineBuilder, columns_in, first_fitting, last_chars, wrap_beside_heading, write, write_paragraph,
+};
 use crate::widgets::list;
 
 const LABEL_COLUMNS: usize = 10;
@@ -45,7 +47,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &ListState) {
     frame.buffer_mut().set_style(area, appearance.background());
     let (width_min, height_min) = SIZE_MIN;
     if area.width < width_min || area.height < height_min {
-        return too_small(frame, area, appearance);
+        return draw_too_small_notice(frame, area, appearance);
     }
 
     let rows = [Constraint::Length(1), Constraint::Fill(1), Constraint::Length(1)];
@@ -53,19 +55,19 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &ListState) {
     let count = state.entries.len();
     let rows_needed = count.min(LIST_ROWS_MIN) + DIVIDER_ROWS + DETAIL_ROWS;
     let body = chrome::headline(frame, body, appearance, &state.title, rows_needed);
-    let [list_area, divider, details_area] = list::above(body, count, DETAIL_ROWS, LIST_ROWS_MIN);
+    let [list_area, divider, details_area] = list::split_list_and_description(body, count, DETAIL_ROWS, LIST_ROWS_MIN);
     let details = state.entries.get(state.selected).map(|entry| details(state, entry, columns_in(details_area)));
     let details = details.unwrap_or_default();
 
-    chrome::bar(frame, title, appearance, "Findings", "");
+    chrome::rule_with_titles(frame, title, appearance, "Findings", "");
     let columns = Columns::new(&state.entries, list_area);
     list::draw(frame, list_area, appearance, (state.selected, count), |index, row_width| {
         row(appearance, &state.entries[index], columns, row_width)
     });
 
     let position = format!("Finding {} of {count}", (state.selected + 1).min(count));
-    chrome::rule(frame, divider, appearance, &[(0, &position)], Glyph::Horizontal);
-    paragraph(frame, details_area, &details);
+    chrome::rule(frame, divider, appearance, &position);
+    write_paragraph(frame, details_area, &details);
 
     let can_scroll = state.first_detail > 0 || details.len() > usize::from(details_area.height);
     write(frame, footer, &key_bar(appearance, can_scroll));
@@ -111,13 +113,14 @@ fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, row_width
         .text(role, format!(" {}", kind(entry, columns.is_narrow)))
         .pad_to(columns.headline_start);
     let Some(location_start) = columns.location_start else {
-        return line.cut(StyleRole::Text, &entry.headline, row_width);
+        return line.truncated_text(StyleRole::Text, &entry.headline, row_width);
     };
 
-    let line = line.cut(StyleRole::Text, &entry.headline, location_start - COLUMN_GAP).pad_to(location_start);
+    let line =
+        line.truncated_text(StyleRole::Text, &entry.headline, location_start - COLUMN_GAP).pad_to(location_start);
     // One column is kept for an ellipsis.
     let location = fitting_location(appearance, entry, row_width.saturating_sub(location_start + 1));
-    line.cut(StyleRole::Dim, &location, row_width)
+    line.truncated_text(StyleRole::Dim, &location, row_width)
 }
 
 fn fitting_location(appearance: Appearance, entry: &FindingEntry, columns: usize) -> String {
@@ -125,7 +128,7 @@ fn fitting_location(appearance: Appearance, entry: &FindingEntry, columns: usize
     match first_fitting([entry.location.as_str(), short], columns) {
         Some(location) => location.to_owned(),
         // Keep the end, because the file's name says more than its directory.
-        None => format!("{}{}", appearance.glyph(Glyph::Ellipsis), tail(short, columns)),
+        None => format!("{}{}", appearance.glyph(Glyph::Ellipsis), last_chars(short, columns)),
     }
 }
 
@@ -135,7 +138,7 @@ fn details(state: &ListState, entry: &FindingEntry, columns: usize) -> Vec<Line<
         let label = LineBuilder::new(state.appearance).text(StyleRole::Title, detail.label.clone());
         let columns = columns.min(DETAIL_COLUMNS_MAX);
         let text = break_long_words(&detail.text, columns.saturating_sub(LABEL_COLUMNS));
-        beside(label, LABEL_COLUMNS, StyleRole::Text, &text, columns)
+        wrap_beside_heading(label, LABEL_COLUMNS, StyleRole::Text, &text, columns)
     });
     paragraphs.collect()
 }

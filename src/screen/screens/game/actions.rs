@@ -1,7 +1,7 @@
 //! Actions in a game.
 //!
-//! Enter (`Open`) and the digits (`Nth`) make moves. `Event(Forward)` skips ahead to the next timer or report, `Play`
-//! shows the fix after a win, and `Check` claims that no moves can win.
+//! Enter (`Open`) and the digits (`Nth`) make moves. `JumpToEvent(Forward)` skips ahead to the next timer or report,
+//! `Play` shows the fix after a win, and `Check` claims that no moves can win.
 
 use retryscope_core::internal::challenge::{Game, Move, Stop};
 use retryscope_core::sim::TooManyEvents;
@@ -23,16 +23,16 @@ pub(crate) fn context(state: &GameState) -> Context {
 pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
     match action {
         Action::Open | Action::Nth(_) => return make_move(state, action),
-        Action::Event(Forward) => return advance(state, state.game().after_running_on(), None),
+        Action::JumpToEvent(Forward) => return advance(state, state.game().after_running_on(), None),
         Action::Undo | Action::Remove => state.undo(),
         Action::Redo => state.redo(),
         Action::Start => state.restart(),
         Action::Play => {
             let Some(fix) = state.fix() else { return Reply::Handled };
-            return Reply::Play(fix.spec.clone());
+            return Reply::PlayRun(fix.spec.clone());
         }
         Action::PageForward => return Reply::Go(Target::NextChallenge),
-        Action::Export => return Reply::Save(SaveRequest::Scenario),
+        Action::Save => return Reply::Save(SaveRequest::Scenario),
         _ => return Reply::Ignored,
     }
     Reply::Edited
@@ -43,7 +43,7 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
     let is_idle = state.game().stop() == Stop::Idle;
     Some(match action {
         Action::Open if state.phase() != Phase::Playing => "This game is over. Choose one of the buttons.",
-        Action::Open | Action::Event(_) if is_idle => "Nothing else happens until you release a message.",
+        Action::Open | Action::JumpToEvent(_) if is_idle => "Nothing else happens until you release a message.",
         Action::Undo | Action::Remove | Action::Start if !state.can_undo() => "You have not made a move yet.",
         Action::Redo if !state.can_redo() => "There is no move to redo.",
         Action::Play if state.fix().is_none() => "There is no fix to watch.",

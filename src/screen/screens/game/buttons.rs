@@ -21,7 +21,7 @@ pub struct Button {
 }
 
 /// The buttons of the current position: the moves, and then controls such as undo.
-pub(crate) fn of(state: &GameState) -> Vec<Button> {
+pub(crate) fn available(state: &GameState) -> Vec<Button> {
     let game = state.game();
     let has_moved = state.can_undo();
 
@@ -30,7 +30,7 @@ pub(crate) fn of(state: &GameState) -> Vec<Button> {
         Phase::Playing => {
             buttons.extend(game.moves().into_iter().map(|game_move| move_button(game, game_move)));
             if has_moved && matches!(game.stop(), Stop::Message(_)) {
-                buttons.push(control("]", "skip ahead", Action::Event(Forward)));
+                buttons.push(control("]", "skip ahead", Action::JumpToEvent(Forward)));
             }
         }
         Phase::Lost => {
@@ -60,7 +60,7 @@ pub(crate) fn after_fix() -> Vec<Button> {
 }
 
 /// The button that has ended the game, with its index among the buttons of its stop.
-pub(crate) fn of_final_move(state: &GameState) -> Option<(usize, Button)> {
+pub(crate) fn final_move_button(state: &GameState) -> Option<(usize, Button)> {
     if !matches!(state.phase(), Phase::Won | Phase::Lost) {
         return None;
     }

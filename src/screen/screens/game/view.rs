@@ -36,12 +36,12 @@ use crate::frame::input::ViewInput;
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
-use crate::widgets::geometry::{self, NARROW};
-use crate::widgets::lines::{capped_u16, columns_in, paragraph, skip_rows, styled, wrap_to_rows};
-use crate::widgets::outcome::charged;
+use crate::widgets::geometry::{self, SHORT_TITLES_BELOW};
+use crate::widgets::lines::{capped_u16, columns_in, skip_rows, styled, wrap_to_rows, write_paragraph};
+use crate::widgets::outcome::effect_count_text;
 
 /// The height of the body from which blank rows separate its parts.
-pub(crate) const ROOMY_FROM: u16 = 30;
+pub(crate) const HEIGHT_FOR_BLANK_ROWS: u16 = 30;
 /// A taller body would leave the buttons far from the stage.
 const ROWS_MAX: u16 = 48;
 /// The prompt keeps this height even if it is shorter, so that the stage stays in place.
@@ -56,7 +56,7 @@ pub(crate) struct GameInput<'a> {
     pub(crate) par: Option<usize>,
     pub(crate) grade: Option<&'a Grade>,
     /// The ledger and reports that the player has to reproduce, in a level that asks for that.
-    pub(crate) target: Option<String>,
+    pub(crate) result_to_reproduce: Option<String>,
     /// A hint, or the progress of a search. It replaces the question.
     pub(crate) notice: Option<(StyleRole, String)>,
 }
@@ -71,7 +71,7 @@ impl GameInput<'_> {
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let GameInput { view, state, .. } = *input;
     let game = state.game();
-    let body = content(chrome::page(frame, area, view, &input.title, &score(input, area)));
+    let body = content_area(chrome::draw_title_and_footer(frame, area, view, &input.title, &score(input, area)));
     view.announce(Topic::Goal, &format!("{}. Goal: {}", input.title, game.challenge().challenge().ask));
 
     let held: Vec<MessageId> = game.held().map(|message| message.id).collect();
@@ -82,8 +82,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
         return debrief::win_screen(input).draw(frame, body, view, &scene);
     }
 
-    let gap = u16::from(body.height >= ROOMY_FROM);
-    let buttons = ButtonRows::new(buttons::of(state), view, body.width);
+    let gap = u16::from(body.height >= HEIGHT_FOR_BLANK_ROWS);
+    let buttons = ButtonRows::new(buttons::available(state), view, body.width);
     let rows = [Constraint::Fill(1), Constraint::Length(buttons.height())];
     let [above_buttons, button_area] = Layout::vertical(rows).spacing(gap).areas(skip_rows(body, gap.into()));
     let below_briefing = briefing::draw(frame, above_buttons, input, gap);
@@ -105,12 +105,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == Phase::Lost);
     view.announce_lines(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
     let blank_rows = PROMPT_ROWS.saturating_sub(prompt.len());
-    paragraph(frame, skip_rows(prompt_area, blank_rows), &prompt);
+    write_paragraph(frame, skip_rows(prompt_area, blank_rows), &prompt);
 }
 
 /// The part of a large screen that a challenge uses.
-pub(crate) fn content(body: Rect) -> Rect {
-    geometry::content(Rect { height: body.height.min(ROWS_MAX), ..body })
+pub(crate) fn content_area(body: Rect) -> Rect {
+    geometry::content_area(Rect { height: body.height.min(ROWS_MAX), ..body })
 }
 
 /// The right side of the title bar: `tricks ●○  par 1  00:34`.
@@ -118,9 +118,9 @@ fn score(input: &GameInput<'_>, area: Rect) -> String {
     let game = input.state.game();
     let tricks_allowed = game.challenge().rules().moves as usize;
     let tricks_left = tricks_allowed.saturating_sub(game.tricks());
-    let tricks = input.view.appearance.tricks(game.tricks(), tricks_left);
+    let tricks = input.view.appearance.trick_marks(game.tricks(), tricks_left);
     let par = input.par.map_or_else(|| "?".to_owned(), |par| par.to_string());
-    let gap = if area.width < NARROW { " " } else { "  " };
+    let gap = if area.width < SHORT_TITLES_BELOW { " " } else { "  " };
     format!("tricks {tricks}{gap}par {par}{gap}{}", input.now())
 }
 
@@ -129,12 +129,12 @@ fn scene<'a>(input: &GameInput<'a>, held: &'a [MessageId]) -> Scene<'a> {
     let game = input.state.game();
     if let Some(position) = input.view.clock.position {
         let so_far = Scene::of_game(appearance, game.trace(), position.at);
-        Scene { motion: position.motion, until: game.now(), held, ..so_far }
+        Scene { animated_at: position.motion, until: game.now(), held, ..so_far }
     } else if game.is_over() {
         Scene::of_result(appearance, game.trace())
     } else {
-        let marked = if let Stop::Message(id) = game.stop() { Some(id) } else { None };
-        Scene { marked, held, ..Scene::of_game(appearance, game.trace(), game.now()) }
+        let selected_message = if let Stop::Message(id) = game.stop() { Some(id) } else { None };
+        Scene { selected_message, held, ..Scene::of_game(appearance, game.trace(), game.now()) }
     }
 }
 
@@ -171,7 +171,7 @@ fn defeat_message(game: &Game) -> String {
     let result = if must_reproduce_result {
         facts(trace).iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     } else {
-        charged(trace)
+        effect_count_text(trace)
     };
     let reason = match words::result::near_miss(trace) {
         Some(near_miss) => near_miss,

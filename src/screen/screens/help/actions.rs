@@ -7,7 +7,7 @@ use crate::screens::reply::Reply;
 /// Any forward or backward key turns the page.
 pub(crate) fn act(page: &mut usize, action: Action) -> Reply {
     let way = match action {
-        Action::Tick(way) | Action::Event(way) | Action::Tab(way) => way,
+        Action::StepClock(way) | Action::JumpToEvent(way) | Action::Tab(way) => way,
         Action::Move(direction) => direction.way(),
         Action::PageForward => StepDirection::Forward,
         Action::PageBack => StepDirection::Back,

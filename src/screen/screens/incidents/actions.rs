@@ -13,7 +13,7 @@ pub(crate) fn act(cases: &mut Cases, action: Action) -> Reply {
             cases.turn_kind(way);
             Reply::Handled
         }
-        Action::Open => cases.chosen().map_or(Reply::Handled, |case| Reply::Open(case.spec().clone())),
+        Action::Open => cases.chosen().map_or(Reply::Handled, |case| Reply::OpenRun(case.spec().clone())),
         _ => Reply::handled_if(action.move_selection(&mut cases.choice, count)),
     }
 }

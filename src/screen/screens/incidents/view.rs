@@ -23,11 +23,11 @@ use crate::frame::input::ViewInput;
 use crate::stage::preview;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{
-    LineBuilder, best_fit, capped_u16, columns_in, flow, indented, paragraph, replacing, skip_rows, wrapped, write,
-    write_all,
+    LineBuilder, best_fit, capped_u16, columns_in, flow, indented, replacing_modifiers, skip_rows, wrapped, write,
+    write_all, write_paragraph,
 };
 use crate::widgets::list;
-use crate::widgets::outcome::{OutcomeStyle, charged, is_wrong, outcome_label, outcome_style};
+use crate::widgets::outcome::{OutcomeStyle, effect_count_text, is_wrong, outcome_label, outcome_style};
 
 /// The headline gets blank rows around it only if this many rows remain for the list and the description.
 const ROWS_MIN: usize = 18;
@@ -35,8 +35,6 @@ const ROWS_MIN: usize = 18;
 const FULL_LEGEND_FROM: u16 = 24;
 /// With fewer rows, the description makes room for its sources: it omits the name, which the list shows.
 const FULL_DESCRIPTION_ROWS: usize = 14;
-/// A headline has a space on each side.
-const HEADLINE_PADDING: usize = 2;
 /// The space before a project.
 const GAP: &str = "  ";
 
@@ -47,10 +45,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
         None => String::new(),
         Some(kind) => format!("{} of {}, filter: {kind}", listed.len(), cases.all.len()),
     };
-    let body = chrome::page(frame, area, input, "Incidents", &filter);
+    let body = chrome::draw_title_and_footer(frame, area, input, "Incidents", &filter);
     let short = format!("It happens: {} public reports.", cases.all.len());
     let long = format!("It happens: {} public reports, each simulated as a run.", cases.all.len());
-    let headline = best_fit(appearance, &[long, short], columns_in(body) - HEADLINE_PADDING);
+    let headline = best_fit(appearance, &[long, short], chrome::headline_columns(body));
     let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
 
     let legend = bottom_legend(appearance, &cases.all, body);
@@ -75,12 +73,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
 
     if let Some(case) = cases.chosen() {
         let lines = description(appearance, case, columns_in(description_area), usize::from(description_area.height));
-        preview::below(frame, description_area, appearance, &lines, Some(case));
+        preview::draw_text_and_run(frame, description_area, appearance, &lines, Some(case));
     }
 }
 
 fn symbol_and_name(appearance: Appearance, case: &Trace, columns: usize) -> LineBuilder {
-    outcome_label(appearance, case.worst(), "").cut(StyleRole::Text, &case.scenario().name, columns)
+    outcome_label(appearance, case.worst(), "").truncated_text(StyleRole::Text, &case.scenario().name, columns)
 }
 
 /// The repository of a case's first source, such as `stripe/ai`, or only its owner if that does not fit.
@@ -99,7 +97,7 @@ fn draw_tall_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, lis
     // If the list scrolls, its last row counts the hidden cases.
     let scrolls = usize::from(ROWS_PER_CASE) * listed.len() > area.height.into();
     let list_rows = if scrolls { area.height.saturating_sub(1) } else { area.height };
-    let shown = list::window(selected, listed.len(), list_rows / ROWS_PER_CASE);
+    let shown = list::visible_range(selected, listed.len(), list_rows / ROWS_PER_CASE);
 
     let columns = columns_in(area);
     let mut free_area = area;
@@ -112,13 +110,13 @@ fn draw_tall_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, lis
         let case_area = Rect { height: free_area.height.min(ROWS_PER_CASE), ..free_area };
         write_all(frame, case_area, [name_line, project_line]);
         if index == selected {
-            frame.buffer_mut().set_style(indented(case_area), replacing(appearance.filled(StyleRole::Key)));
+            frame.buffer_mut().set_style(indented(case_area), replacing_modifiers(appearance.filled(StyleRole::Key)));
         }
         free_area = skip_rows(free_area, ROWS_PER_CASE.into());
     }
     if scrolls {
-        let hidden = format!(" {}", list::beyond(shown.start, listed.len() - shown.end));
-        paragraph(frame, free_area, &[Line::styled(hidden, appearance.style(StyleRole::Dim))]);
+        let hidden = format!(" {}", list::hidden_items_label(shown.start, listed.len() - shown.end));
+        write_paragraph(frame, free_area, &[Line::styled(hidden, appearance.style(StyleRole::Dim))]);
     }
 }
 
@@ -185,7 +183,7 @@ fn description(appearance: Appearance, case: &Trace, columns: usize, rows: usize
     let scenario = case.scenario();
     let kind = case.worst();
     let style = outcome_style(kind);
-    let outcome = format!("{} {}: {}", appearance.glyph(style.glyph), charged(case), wording::outcome(kind));
+    let outcome = format!("{} {}: {}", appearance.glyph(style.glyph), effect_count_text(case), wording::outcome(kind));
     let name = if rows < FULL_DESCRIPTION_ROWS { Vec::new() } else { wrap(StyleRole::Title, &scenario.name) };
     let mut paragraphs = vec![[name, wrap(style.role, &outcome)].concat()];
     if let Some(about) = &scenario.about {

@@ -27,11 +27,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
     let joined = format!("{} joined", phones.ballot.joined());
     let [top, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     let title = if input.workshop.is_some() { "Join with your phone" } else { "Vote with your phone" };
-    chrome::bar(frame, top, appearance, title, &joined);
+    chrome::rule_with_titles(frame, top, appearance, title, &joined);
 
     // Use the largest code that fits, with the text below it or, on a short screen, beside it.
     let text_below = instructions(appearance, input, body.width);
-    for code in qr_code::sizes(appearance, &phones.address) {
+    for code in qr_code::renderings(appearance, &phones.address) {
         let code_width = capped_u16(code[0].width());
         if code_width > body.width || capped_u16(code.len()) > body.height {
             continue;

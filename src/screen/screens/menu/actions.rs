@@ -5,7 +5,7 @@ use crate::keys::{Action, Direction};
 use crate::screens::reply::{Reply, Target};
 
 pub(crate) fn act(selected: &mut usize, action: Action, contents: &Contents<'_>) -> Reply {
-    let screen_count = contents.screens();
+    let screen_count = contents.screen_count();
     match action {
         // The screens are listed on the left, and the chapters on the right.
         Action::Move(Direction::Left) => *selected = 0,

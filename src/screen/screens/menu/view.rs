@@ -20,8 +20,10 @@ use crate::keys::menu::Entry;
 use crate::keys::{self, Action, Tab};
 use crate::lesson::state::LessonState;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::geometry::split;
-use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, paragraph, skip_rows, wrapped, write};
+use crate::widgets::geometry::split_at_column;
+use crate::widgets::lines::{
+    LineBuilder, capped_u16, columns_in, indented, skip_rows, wrapped, write, write_paragraph,
+};
 use crate::widgets::list;
 
 /// The width of the groups' names, with the margin.
@@ -52,9 +54,9 @@ enum Row {
 
 /// `selected` counts the screens first, and then the chapters.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &MenuInput<'_>) {
-    let body = chrome::page(frame, area, input.view, "Menu", "");
+    let body = chrome::draw_title_and_footer(frame, area, input.view, "Menu", "");
     let appearance = input.view.appearance;
-    let screen_count = input.contents.screens();
+    let screen_count = input.contents.screen_count();
     let Some(lesson) = input.contents.lesson else {
         let body = chrome::headline(frame, body, appearance, input.contents.headline, screen_count);
         return draw_screens(frame, body, input, selected, &[]);
@@ -68,7 +70,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &M
 
     let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
     if both_lists_fit {
-        let [screens_area, right] = split(body, SCREEN_LIST_COLUMNS);
+        let [screens_area, right] = split_at_column(body, SCREEN_LIST_COLUMNS);
         let chapters_area = Rect { width: right.width.min(SCREEN_LIST_COLUMNS), ..right };
         draw_screens(frame, screens_area, input, selected, &[]);
         draw_chapters(frame, chapters_area, appearance, lesson, selected_chapter);
@@ -98,9 +100,9 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
 
     let selected_row = rows.iter().position(|row| *row == Row::Entry(selected)).unwrap_or(0);
     let area = Rect { width: area.width.min(SCREEN_LIST_COLUMNS), ..area };
-    let visible_rows = &rows[list::window(selected_row, rows.len(), area.height)];
+    let visible_rows = &rows[list::visible_range(selected_row, rows.len(), area.height)];
     for (row, row_area) in visible_rows.iter().zip(area.rows()) {
-        let [group_area, row_area] = split(row_area, GROUP_COLUMNS);
+        let [group_area, row_area] = split_at_column(row_area, GROUP_COLUMNS);
         let columns = usize::from(row_area.width);
         let (group, line) = match *row {
             Row::Blank => continue,
@@ -125,8 +127,8 @@ fn entry_row(input: &MenuInput<'_>, entry: &Entry, is_selected: bool, columns: u
     let is_available = (input.is_available)(entry.action);
     let dim_if_unavailable = |role| if is_available { role } else { StyleRole::Dim };
     let description = if is_available { entry.description } else { "not available for this run" };
-    // Search and Map are two tabs with one key, bound to `Action::Explore`. Show it beside Search, the first tab.
-    let action = if entry.action == Action::ExploreTab(Tab::Search) { Action::Explore } else { entry.action };
+    // Search and Map are two tabs with one key, bound to `Action::SearchAndMap`. Show it beside Search, the first tab.
+    let action = if entry.action == Action::SearchAndMapTab(Tab::Search) { Action::SearchAndMap } else { entry.action };
     let key = if input.view.is_seat() { None } else { keys::key_of(action) };
     LineBuilder::list_row(input.view.appearance, is_selected)
         .text(dim_if_unavailable(StyleRole::Key), format!(" {}", key.unwrap_or_default()))
@@ -155,10 +157,10 @@ fn draw_chapters(
     list::draw_optional(frame, list_area, appearance, (selected, chapters.len()), |index, columns| {
         let position = format!("{:>9}  ", lesson.chapter_position(index));
         let line = LineBuilder::new(appearance).text(StyleRole::Dim, position);
-        line.cut(StyleRole::Text, &chapters[index].title, columns)
+        line.truncated_text(StyleRole::Text, &chapters[index].title, columns)
     });
     if let Some(chapter) = selected {
-        let summary = wrapped(appearance, StyleRole::Title, &lesson.chapter_summary(chapter), columns_in(area));
-        paragraph(frame, skip_rows(area, usize::from(height) + 1), &summary);
+        let summary = wrapped(appearance, StyleRole::Title, &lesson.first_words_of_chapter(chapter), columns_in(area));
+        write_paragraph(frame, skip_rows(area, usize::from(height) + 1), &summary);
     }
 }

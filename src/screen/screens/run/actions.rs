@@ -9,15 +9,15 @@ use crate::screens::reply::{Reply, Target};
 pub(crate) fn act(action: Action, grid: &Grid, is_at_end: bool) -> Reply {
     let Cell { strategy, fault } = grid.chosen;
     match action {
-        Action::Nth(strategy) => Reply::Choose(Cell { strategy, fault }),
+        Action::Nth(strategy) => Reply::SelectCell(Cell { strategy, fault }),
         Action::Tab(way) => {
-            Reply::Choose(Cell { strategy: wrapping_step(strategy, grid.strategies.len(), way), fault })
+            Reply::SelectCell(Cell { strategy: wrapping_step(strategy, grid.strategies.len(), way), fault })
         }
         Action::Move(direction @ (Direction::Up | Direction::Down)) => {
             act(Action::Fault(direction.way()), grid, is_at_end)
         }
-        Action::Fault(way) => Reply::Choose(Cell { strategy, fault: wrapping_step(fault, grid.faults.len(), way) }),
-        Action::Tick(StepDirection::Forward) | Action::Event(StepDirection::Forward) if is_at_end => {
+        Action::Fault(way) => Reply::SelectCell(Cell { strategy, fault: wrapping_step(fault, grid.faults.len(), way) }),
+        Action::StepClock(StepDirection::Forward) | Action::JumpToEvent(StepDirection::Forward) if is_at_end => {
             Reply::Go(Target::Summary)
         }
         _ => Reply::Ignored,

@@ -24,10 +24,10 @@ impl Agreement {
             return Self::Undecided;
         }
 
-        let world = Snapshot::at(trace, at);
+        let snapshot = Snapshot::at(trace, at);
         let by_agent = trace.agents().map(|agent| {
-            let report = world.report_of(agent).map(|(_, report)| report);
-            Self::between(report, world.charged_for(agent))
+            let report = snapshot.report_of(agent).map(|(_, report)| report);
+            Self::between(report, snapshot.charged_for(agent))
         });
         by_agent.max().unwrap_or(Self::Agree)
     }

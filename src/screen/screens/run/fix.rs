@@ -16,7 +16,7 @@ pub(crate) fn is_needed(run: &Trace) -> bool {
 
 /// The index of a strategy that pins its key, and gets the chosen fault right under the same circumstances. Its run
 /// must have no *caveat*, such as a request that is still in flight and could charge again.
-pub(crate) fn strategy(grid: &Grid) -> Option<usize> {
+pub(crate) fn recommended_strategy(grid: &Grid) -> Option<usize> {
     (0..grid.strategies.len().min(NUMBERED_STRATEGIES)).find(|strategy| {
         grid.run(Cell { strategy: *strategy, ..grid.chosen }).is_some_and(|run| {
             let is_right = judgement::of_run(run) == Some(OutcomeKind::Right) && caveat::of_run(run).is_none();

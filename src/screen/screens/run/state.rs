@@ -11,7 +11,7 @@ use crate::runs::grid::Grid;
 pub(crate) struct RunState {
     /// Whether the user or the lesson's page has asked for a listing of the code that the run simulates.
     pub(crate) shows_code: bool,
-    pub(crate) code: CodeSubject,
+    pub(crate) code_subject: CodeSubject,
     /// The run that a lesson page shows below its own, for comparison.
     pub(crate) versus: Option<Trace>,
     /// The fixes of the lesson's earlier pages.
@@ -29,13 +29,13 @@ pub(crate) enum CodeSubject {
 impl RunState {
     /// The code for the lesson's page, if one is open, or else for the current run. A run that was recorded from a real
     /// client (`shows_seen`) has none.
-    pub(crate) fn code(&self, lesson: Option<&LessonState>, grid: &Grid, world: &Snapshot<'_>) -> Option<CodeView> {
+    pub(crate) fn code(&self, lesson: Option<&LessonState>, grid: &Grid, snapshot: &Snapshot<'_>) -> Option<CodeView> {
         let trace = grid.open();
-        match (lesson, &self.code) {
-            (Some(lesson), _) => lesson.code(trace, world),
+        match (lesson, &self.code_subject) {
+            (Some(lesson), _) => lesson.code(trace, snapshot),
             (None, _) if grid.shows_seen => None,
-            (None, CodeSubject::Harness) => Some(CodeView::harness(trace, world, None)),
-            (None, CodeSubject::Service) => Some(CodeView::service(trace, world, None)),
+            (None, CodeSubject::Harness) => Some(CodeView::harness(trace, snapshot, None)),
+            (None, CodeSubject::Service) => Some(CodeView::service(trace, snapshot, None)),
         }
     }
 }

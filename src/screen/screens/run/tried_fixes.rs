@@ -67,7 +67,7 @@ fn revealed_agreement(page: &PageInput<'_>) -> Agreement {
     }
 
     let is_question = page.lesson.page().kind == PageKind::Question;
-    let is_still_playing = page.view.clock.at < page.page_time();
+    let is_still_playing = page.view.clock.at < page.page_end_time();
     match Agreement::at(page.view.trace(), page.view.clock.at) {
         // A tick waits until the question is answered and the page has played to its end.
         Agreement::Agree if is_question || is_still_playing => Agreement::Undecided,

@@ -18,7 +18,7 @@ pub(crate) fn act(tabs: &mut Evidence, action: Action, current: &RunSpec) -> Rep
         (Action::Finer(way), _) => tabs.heat.fine = way == StepDirection::Forward,
         (Action::Start, Tab::Map) => tabs.heat.home(),
         (Action::Move(direction), Tab::Map) => tabs.heat.step(direction),
-        (Action::Open, _) => return tabs.selected_run(current).map_or(Reply::Handled, Reply::Open),
+        (Action::Open, _) => return tabs.selected_run(current).map_or(Reply::Handled, Reply::OpenRun),
         (Action::Play, Tab::Search) => tabs.search.restart_or_stop(),
         (Action::Move(direction), Tab::Search) => tabs.search.step(direction),
         _ => return Reply::Ignored,

@@ -22,7 +22,7 @@ use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::keys::Tab;
 use crate::stage::{circumstances, preview};
-use crate::theme::{Glyph, StyleRole};
+use crate::theme::StyleRole;
 use crate::widgets::lines::{LineBuilder, skip_rows, write};
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) {
@@ -34,7 +34,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
         wording::service(&scenario.contract)
     );
     let progress = state.task().says();
-    let body = chrome::page(frame, area, input, &title, &progress);
+    let body = chrome::draw_title_and_footer(frame, area, input, &title, &progress);
 
     let [tab_bar, tab] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(body);
     draw_tabs(frame, tab_bar, input, state.tab);
@@ -49,8 +49,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
         && unused.width >= preview::FINISHED_MIN.width
         && let Some(run) = state.selected_trace(input.spec())
     {
-        chrome::rule(frame, Rect { height: 1, ..unused }, appearance, &[(0, "Enter opens this run")], Glyph::TeeDown);
-        preview::draw(frame, skip_rows(unused, 1), appearance, &run);
+        chrome::rule(frame, Rect { height: 1, ..unused }, appearance, "Enter opens this run");
+        preview::draw_finished(frame, skip_rows(unused, 1), appearance, &run);
     }
 }
 

@@ -18,8 +18,8 @@ pub(crate) fn act(grid: &mut Grid, action: Action) -> Reply {
             grid.choice = Cell { strategy, fault };
             Reply::Handled
         }
-        Action::EveryStrategy => Reply::Show(Sets { every_strategy: !sets.every_strategy, ..sets }),
-        Action::EveryFault => Reply::Show(Sets { every_fault: !sets.every_fault, ..sets }),
+        Action::EveryStrategy => Reply::ShowSets(Sets { every_strategy: !sets.every_strategy, ..sets }),
+        Action::EveryFault => Reply::ShowSets(Sets { every_fault: !sets.every_fault, ..sets }),
         Action::Open => Reply::Go(Target::SelectedRun),
         Action::Chapter(StepDirection::Forward) => Reply::Go(Target::PreparedAnswers),
         // A presenter's remote sends the page keys, so they lead back to the talk.

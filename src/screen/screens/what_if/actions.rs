@@ -33,7 +33,7 @@ pub(crate) fn act(
 
 fn act_in_list(list: &mut QuestionList, action: Action, grid: &Grid) -> Reply {
     let index = match (action, list.variation()) {
-        (Action::Open, Some(variation)) => return Reply::Ask(variation.change.clone()),
+        (Action::Open, Some(variation)) => return Reply::ApplyWhatIf(variation.change.clone()),
         (Action::Open, None) => {
             return Reply::Message(StatusMessage::Elsewhere("This question has no run to open.".to_owned()));
         }
@@ -50,7 +50,7 @@ fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> Reply {
     if action == Action::Open {
         let Some(chosen) = faults.chosen() else { return Reply::Handled };
         // The option that changes nothing has no run of its own.
-        return Reply::Open(chosen.run.as_ref().unwrap_or(trace).spec().clone());
+        return Reply::OpenRun(chosen.run.as_ref().unwrap_or(trace).spec().clone());
     }
     if !faults.move_selection(trace, action) {
         return Reply::Ignored;

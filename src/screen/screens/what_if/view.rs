@@ -31,7 +31,13 @@ pub(crate) fn draw(
     input: &ViewInput<'_>,
 ) {
     let title = format!("What if  {}", circumstances::run_name(input));
-    let body = geometry::content(chrome::page(frame, area, input, &title, &titles::status(input, area.width)));
+    let body = geometry::content_area(chrome::draw_title_and_footer(
+        frame,
+        area,
+        input,
+        &title,
+        &titles::status(input, area.width),
+    ));
     if let Some(what_if) = faults {
         messages::draw(frame, body, input, what_if);
     } else if let Some(list) = list {
@@ -43,7 +49,7 @@ pub(crate) fn draw(
 ///
 /// The runs are to the right of the list, or below it on a phone. If only one run fits, it is the changed run.
 fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
-    let [list_and_divider, beside_list] = geometry::split(area, list_columns + 1);
+    let [list_and_divider, beside_list] = geometry::split_at_column(area, list_columns + 1);
     let fits_beside = narrow::capacity(beside_list.width) > 0;
     let fits_below = area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
     if !fits_beside && fits_below {
@@ -62,7 +68,7 @@ fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<S
     narrow::draw(frame, beside_list, &runs);
 
     // Without a divider, the labels of the runs' time axis would seem to belong to the list.
-    let [list, divider] = geometry::split(list_and_divider, list_columns);
+    let [list, divider] = geometry::split_at_column(list_and_divider, list_columns);
     let appearance = first_run.scene.appearance;
     fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
     list

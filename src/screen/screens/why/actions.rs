@@ -13,7 +13,7 @@ pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
         Action::Move(direction @ (Direction::Up | Direction::Down)) => why.step(trace, direction.way()),
         Action::Move(direction) => why.turn(trace, direction.way()),
         Action::Nth(link) => why.link = link,
-        Action::Open => return why.fixed_run(trace).map_or(Reply::Handled, Reply::Play),
+        Action::Open => return why.fixed_run(trace).map_or(Reply::Handled, Reply::PlayRun),
         Action::Why => return Reply::Close,
         _ => return Reply::Ignored,
     }
@@ -22,7 +22,7 @@ pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
 
 /// The number of items that an arrow key moves between: causes for up and down, and otherwise duplicates. The caller
 /// only asks whether there are several, so duplicates are counted up to 2.
-pub(crate) fn choices(why: &Why, action: Action) -> usize {
+pub(crate) fn selectable_count(why: &Why, action: Action) -> usize {
     match action {
         Action::Move(Direction::Up | Direction::Down) => why.links.len(),
         _ => why.duplicates().take(2).count(),

@@ -14,7 +14,7 @@ use retryscope_core::trace::cause::LinkKind;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Link, Snapshot, Trace};
 
-use crate::explain::causes::{Explanation, History, Place};
+use crate::explain::causes::{Explanation, History, StageAnchor};
 use crate::explain::fix;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
 use crate::runs::task::Task;
@@ -43,20 +43,20 @@ pub struct Why {
 impl Why {
     /// Explains the run at a time: its last duplicate, or else its outcome.
     pub fn new(trace: &Trace, at: Time) -> Self {
-        let world = Snapshot::at(trace, at);
-        let last_duplicate = world.ledger.iter().rposition(|charge| charge.nth > 1);
+        let snapshot = Snapshot::at(trace, at);
+        let last_duplicate = snapshot.ledger.iter().rposition(|charge| charge.nth > 1);
         #[expect(deprecated, reason = "a released field")]
         let mut why = Self {
             opened_at: at,
-            charges: world.ledger.to_vec(),
+            charges: snapshot.ledger.to_vec(),
             charge: 0,
             links: Vec::new(),
             link: 0,
-            wrong: failure_name(trace, &world),
+            wrong: failure_name(trace, &snapshot),
             advice: None,
             said: None,
         };
-        why.explain_charge(trace, last_duplicate.unwrap_or(world.ledger.len().saturating_sub(1)));
+        why.explain_charge(trace, last_duplicate.unwrap_or(snapshot.ledger.len().saturating_sub(1)));
         why
     }
 
@@ -96,9 +96,9 @@ impl Why {
         self.charges.get(self.charge).filter(|charge| charge.nth > 1)
     }
 
-    /// `world` is the run at `opened_at`.
-    pub(crate) fn explanation(&self, trace: &Trace, world: &Snapshot<'_>) -> Explanation {
-        let history = History { trace, world };
+    /// `snapshot` is the run at `opened_at`.
+    pub(crate) fn explanation(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Explanation {
+        let history = History { trace, snapshot };
         match self.duplicate() {
             Some(duplicate) => history.explain_duplicate(duplicate),
             None => history.explain(),
@@ -111,13 +111,13 @@ impl Why {
     }
 
     fn fix(&self, trace: &Trace) -> Option<fix::Fix> {
-        let world = Snapshot::at(trace, self.opened_at);
+        let snapshot = Snapshot::at(trace, self.opened_at);
         // A truthful "failed" is not wrong. It still has a fix if the service refused a missing or unwanted key.
-        let needs_fix = self.wrong.is_some() || (world.ended && fails_over_key(trace));
+        let needs_fix = self.wrong.is_some() || (snapshot.ended && fails_over_key(trace));
         if !needs_fix {
             return None;
         }
-        fix::find(History { trace, world: &world }, self.duplicate())
+        fix::find(History { trace, snapshot: &snapshot }, self.duplicate())
     }
 
     /// Finds the causes and the fix for the charge at this index, and leaves no cause selected.
@@ -128,9 +128,9 @@ impl Why {
             at: cause.at,
             // `place` is the part of the stage that shows the cause, such as a message's arrow.
             kind: match cause.place {
-                Place::Arrow(_) | Place::Service(_) => LinkKind::Fault,
-                Place::Agent(_) | Place::Step(_) | Place::Sender(_) => LinkKind::Decision,
-                Place::Duplicate(_) => LinkKind::Charge,
+                StageAnchor::Arrow(_) | StageAnchor::Service(_) => LinkKind::Fault,
+                StageAnchor::Agent(_) | StageAnchor::Step(_) | StageAnchor::Sender(_) => LinkKind::Decision,
+                StageAnchor::Duplicate(_) => LinkKind::Charge,
             },
             title: format!("Cause {number}"),
             sentence: cause.sentence,
@@ -142,11 +142,11 @@ impl Why {
 }
 
 /// The name of a duplicate so far, or of a false report at the end.
-fn failure_name(trace: &Trace, world: &Snapshot<'_>) -> Option<&'static str> {
+fn failure_name(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<&'static str> {
     let outcome = trace.worst();
-    if world.is_duplicate() {
+    if snapshot.is_duplicate() {
         Some("duplicate")
-    } else if world.ended && Judgement::of(outcome) == Judgement::Wrong {
+    } else if snapshot.ended && Judgement::of(outcome) == Judgement::Wrong {
         Some(outcome.words())
     } else {
         None

@@ -25,7 +25,7 @@ use crate::frame::{chrome, titles};
 use crate::stage::scene::Scene;
 use crate::stage::{circumstances, preview};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{self, LineBuilder, columns_in, paragraph, skip_rows};
+use crate::widgets::lines::{self, LineBuilder, columns_in, skip_rows, write_paragraph};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 use crate::widgets::{geometry, headline};
 
@@ -41,17 +41,17 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     let name = circumstances::run_name(input);
     let title = format!("Why  {name}");
     let status = titles::contract_label(input, area.width).unwrap_or_default();
-    let body = geometry::content(chrome::page(frame, area, input, &title, &status));
+    let body = geometry::content_area(chrome::draw_title_and_footer(frame, area, input, &title, &status));
 
-    let world = Snapshot::at(trace, why.opened_at);
-    let explanation = why.explanation(trace, &world);
+    let snapshot = Snapshot::at(trace, why.opened_at);
+    let explanation = why.explanation(trace, &snapshot);
     let scene = Scene {
-        world,
-        motion: why.opened_at,
-        future: false,
+        snapshot,
+        animated_at: why.opened_at,
+        shows_future: false,
         causes: &explanation.causes,
         // A long run scrolls to the selected cause.
-        centre: why.chosen().map(|cause| cause.at),
+        scroll_to: why.chosen().map(|cause| cause.at),
         ..Scene::of(input, trace)
     };
 
@@ -62,7 +62,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     let picture_rows = if input.grid.has_rewording() { PICTURE_ROWS + 1 } else { PICTURE_ROWS };
     text.fit(body.height.saturating_sub(picture_rows));
     input.announce_lines(Topic::Result, text.lines());
-    paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
+    write_paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
 
     let picture = skip_rows(body, text.rows().into());
     if picture.height >= PICTURE_ROWS_MIN {
@@ -76,7 +76,8 @@ fn unseen_charge_notice(input: &ViewInput<'_>, why: &Why, columns: usize) -> Opt
     let at = input.clock.at;
     let has_unseen_charge = at > Time::ZERO && why.charges.last().is_some_and(|effect| effect.at > at);
     let sentence = format!(" Here the run plays on from {at} to its end.");
-    has_unseen_charge.then(|| LineBuilder::new(input.appearance).cut(StyleRole::Late, &sentence, columns).line())
+    has_unseen_charge
+        .then(|| LineBuilder::new(input.appearance).truncated_text(StyleRole::Late, &sentence, columns).line())
 }
 
 fn text(
@@ -127,7 +128,7 @@ fn add_causes(
         } else {
             (number, StyleRole::Text)
         };
-        text.add(Priority::Required, lines::beside(label, INDENT, role, &cause.sentence, columns));
+        text.add(Priority::Required, lines::wrap_beside_heading(label, INDENT, role, &cause.sentence, columns));
     }
 }
 
@@ -138,7 +139,7 @@ fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &str, columns: usi
 
     text.add(Priority::Low, [Line::default()]);
     let label = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");
-    text.add(Priority::Required, lines::beside(label, INDENT, StyleRole::Title, changes, columns));
+    text.add(Priority::Required, lines::wrap_beside_heading(label, INDENT, StyleRole::Title, changes, columns));
     if !rest_of_recipe.is_empty() {
         text.add(Priority::Required, indented(appearance, rest_of_recipe, columns));
     }

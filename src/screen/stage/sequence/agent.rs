@@ -26,8 +26,8 @@ use super::diagram::{Activity, AgentEntry, Cell, Highlight, Origin, Row, longest
 use super::label::{Label, Rank};
 use crate::explain::wording::key_name;
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{approximately, time_left, write};
-use crate::widgets::outcome::reported;
+use crate::widgets::lines::{precise_duration, short_duration, write};
+use crate::widgets::outcome::{OutcomeStyle, report_style};
 
 /// A real client's key is shown in full up to this width.
 const FULL_KEY_MAX: usize = 40;
@@ -35,13 +35,13 @@ const FULL_KEY_MAX: usize = 40;
 impl Stage<'_> {
     pub(super) fn draw_agent(&self, frame: &mut Frame<'_>) {
         let column = self.columns.agent_text();
-        for (index, row) in self.rows() {
+        for (index, row) in self.rows_in_view() {
             if let Some(label) = self.agent_label(index, row) {
-                let label = self.toned(label, index);
+                let label = self.faded_unless_lit(label, index);
                 // The rows of a pinned key's saved record are drawn inside a box.
                 let is_drawn_in_box = self.draw_record_row(frame, index, row, &label);
                 if !is_drawn_in_box {
-                    let label = self.numbered(label, index, Pane::Agent);
+                    let label = self.with_cause_numbers(label, index, Pane::Agent);
                     write(frame, self.line_of(column, index), &self.with_countdown(label, index, column.width).line());
                 }
             } else if let Some(label) = self.indented_label(index, row) {
@@ -53,9 +53,9 @@ impl Stage<'_> {
 
     /// The label of a row's entry, if the clock has reached the entry and it is worth showing.
     fn agent_label(&self, index: usize, row: &Row) -> Option<Label> {
-        let cell = row.agent.filter(|cell| cell.at <= self.scene.revealed())?;
+        let cell = row.agent.filter(|cell| cell.at <= self.scene.revealed_until())?;
         // The causes of the outcome are numbered on the stage. An entry with such a number is always shown.
-        let is_numbered = self.number_in(index, Pane::Agent).is_some();
+        let is_numbered = self.cause_number_in(index, Pane::Agent).is_some();
         if self.only_repeats_arrow(cell) && !is_numbered { None } else { self.entry_label(row, cell) }
     }
 
@@ -74,10 +74,10 @@ impl Stage<'_> {
     fn indented_label(&self, index: usize, row: &Row) -> Option<Label> {
         let above = self.diagram.rows.get(index.checked_sub(1)?)?;
         if let Some((args, cell)) = above.resent_arguments().zip(above.agent) {
-            if cell.at > self.scene.revealed() {
+            if cell.at > self.scene.revealed_until() {
                 return None;
             }
-            return Some(self.toned(self.saved_arguments_label(cell.agent, args), index - 1));
+            return Some(self.faded_unless_lit(self.saved_arguments_label(cell.agent, args), index - 1));
         }
         if !row.has_wait_label() {
             return None;
@@ -95,35 +95,35 @@ impl Stage<'_> {
     /// An event that the agent cannot see, such as a charge, divides the period into two waits of the diagram. Only the
     /// last wait gets a label, which covers the whole period.
     fn wait_label(&self, index: usize) -> Option<Label> {
-        let (verb, since) = match self.diagram.rows[index].agents.activity {
+        let (verb, since) = match self.diagram.rows[index].activities.activity {
             Activity::Idle => return None,
             Activity::Waiting { since } => ("waits", since),
             Activity::BackingOff { since } => ("backs off", since),
             Activity::Down { since } => ("is down for", since),
         };
-        let until = self.end_of_activity(index).filter(|until| *until <= self.scene.revealed())?;
+        let until = self.end_of_activity(index).filter(|until| *until <= self.scene.revealed_until())?;
         let previous_entry = self.diagram.rows[..index].iter().rev().find_map(|row| row.agent)?;
 
         // If an entry such as a progress notification divides a wait, the second part reads `waits 20 s more`.
         let is_continued = previous_entry.at > since + longest_pause(self.scene.trace);
         let (from, more) = if is_continued { (previous_entry.at, " more") } else { (since, "") };
         let duration = until.since(from);
-        let rounded = approximately(duration);
+        let rounded = short_duration(duration);
         let forms = [
-            format!("{verb} {}{more}", time_left(duration)),
+            format!("{verb} {}{more}", precise_duration(duration)),
             format!("{verb} {rounded}{more}"),
             format!("waits {rounded}{more}"),
         ];
-        Some(self.label().with(StyleRole::Text, forms).whole_or_nothing())
+        Some(self.empty_label().with(StyleRole::Text, forms).whole_or_nothing())
     }
 
     /// The time of the agent's next entry or activity after a row. `None` if another wait comes first.
     fn end_of_activity(&self, index: usize) -> Option<Time> {
-        let activity = self.diagram.rows[index].agents.activity;
+        let activity = self.diagram.rows[index].activities.activity;
         for row in &self.diagram.rows[index + 1..] {
             // One pause can follow another without an entry.
-            if let Activity::BackingOff { since } = row.agents.activity
-                && row.agents.activity != activity
+            if let Activity::BackingOff { since } = row.activities.activity
+                && row.activities.activity != activity
             {
                 return Some(since);
             }
@@ -138,7 +138,7 @@ impl Stage<'_> {
     }
 
     fn entry_label(&self, row: &Row, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
-        let label = self.label_of(agent);
+        let label = self.label_with_agent_name(agent);
         Some(match entry {
             AgentEntry::Call { call, previous } if self.scene.trace.observed().is_some() => {
                 self.call_label(label, agent, call.args, previous)
@@ -166,7 +166,7 @@ impl Stage<'_> {
             AgentEntry::Event(event @ any_event!(HarnessCrashed | HarnessResumed))
                 if steps::repeats_turn(self.scene.trace, agent, at) =>
             {
-                let (glyph, role, forms) = turn_words(event);
+                let (glyph, role, forms) = repeated_turn_words(event);
                 label.with(role, self.with_glyph(glyph, forms.iter().copied()))
             }
             AgentEntry::Event(event) => self.event_label(label, event),
@@ -185,12 +185,12 @@ impl Stage<'_> {
         origin: Origin,
     ) -> Label {
         match origin {
-            Origin::Record { is_new, .. } => {
-                let label = self.sending_label(label, is_new);
+            Origin::DrawnRecord { is_new, .. } => {
+                let label = self.record_attempt_label(label, is_new);
                 // A new record is drawn just above this row, and already shows the key.
                 if is_new || key.is_none() { label } else { self.with_key_unless_on_arrow(label, key, row) }
             }
-            Origin::Pinned { is_new } => {
+            Origin::UndrawnRecord { is_new } => {
                 // A pinned attempt without a key has words of its own, so `no key` is not added.
                 let label = self.pinned_attempt_label(label, key, is_new);
                 let label = if key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label };
@@ -206,7 +206,7 @@ impl Stage<'_> {
     /// Adds `attempt 2` or, below the call of a simulated model, what the harness does: `harness sends it`.
     fn with_attempt_words(&self, label: Label, number: u32, key: Option<Key>, origin: Origin) -> Label {
         // A page that compares keys says how each key is made, as in `makes a new key`.
-        let key_source = self.source_of_key(number, key);
+        let key_source = self.key_source_forms(number, key);
         // A real client may have no model, and so no harness.
         let names_harness = origin != Origin::Unstated && self.scene.trace.observed().is_none();
 
@@ -229,7 +229,7 @@ impl Stage<'_> {
             return label;
         }
         match key {
-            Some(key) => self.with_chip(label, Rank::High, key),
+            Some(key) => self.with_key_chip(label, Rank::High, key),
             None if self.scene.mentions_keys => label.with_optional(Rank::High, StyleRole::Text, ["no key"]),
             None => label,
         }
@@ -306,7 +306,7 @@ impl Stage<'_> {
     }
 
     fn with_report(&self, label: Label, report: Report) -> Label {
-        let (role, glyph) = reported(report);
+        let OutcomeStyle { role, glyph } = report_style(report);
         let forms = match report {
             Report::UnknownEscalate => {
                 ["unknown: asks a person", "reports: unknown", "unknown"].map(str::to_owned).into()
@@ -329,12 +329,12 @@ impl Stage<'_> {
     }
 
     /// An empty label.
-    pub(super) fn label(&self) -> Label {
+    pub(super) fn empty_label(&self) -> Label {
         Label::new(self.scene.appearance)
     }
 
     /// Adds a key as a chip. Successive keys alternate in colour.
-    pub(super) fn with_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
+    pub(super) fn with_key_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
         label.with_styled(rank, self.chip_style(key), self.chip_forms(key))
     }
 
@@ -364,14 +364,14 @@ impl Stage<'_> {
         if clashes_with_ids {
             self.scene.appearance.filled(StyleRole::Late)
         } else {
-            self.scene.appearance.chip(number)
+            self.scene.appearance.key_chip(number)
         }
     }
 }
 
 /// The words for a repeated turn, in which a later step fails and the agent runs its whole turn again. The trace
 /// records that as a crash and a restart, but `crashes` would mislead.
-pub(super) const fn turn_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static str]) {
+pub(super) const fn repeated_turn_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static str]) {
     match event {
         EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["a later step fails", "step fails"]),
         _ => (Glyph::Resumed, StyleRole::Title, &["the turn repeats", "repeats"]),

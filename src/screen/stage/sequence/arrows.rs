@@ -11,8 +11,8 @@
 //!
 //! The lanes are on the left. Labels stay to the right of them, and a line that crosses one passes behind it.
 //!
-//! A [`Lane`] is the whole vertical path, and a [`Track`] is the part of it that the clock has revealed. An `index` is
-//! that of a row of the diagram.
+//! A [`Lane`] is the whole vertical path, and a [`VisibleLane`] is the part of it that the clock has revealed. An
+//! `index` is that of a row of the diagram.
 
 mod horizontal;
 
@@ -22,11 +22,11 @@ use retryscope_core::model::Time;
 use retryscope_core::trace::{Message, Trace};
 
 use super::Stage;
-use super::diagram::{Lane, Wire};
+use super::diagram::{Arrow, Lane};
 use super::label::Label;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::widgets::lines::{capped_u16, put, time_left, write};
+use crate::widgets::lines::{capped_u16, precise_duration, put, write};
 
 /// The columns that the lanes leave for labels. If there are too many lanes for that, they overlap on the right.
 const LABEL_COLUMNS: u16 = 12;
@@ -36,7 +36,7 @@ const AGENT_NAME_COLUMNS: u16 = 9;
 const LANE_PITCH: u16 = 2;
 
 /// The part of a lane that is drawn now.
-pub(super) struct Track<'a> {
+pub(super) struct VisibleLane<'a> {
     pub(super) lane: &'a Lane,
     pub(super) x: u16,
     /// The last row that it reaches.
@@ -45,33 +45,33 @@ pub(super) struct Track<'a> {
     pub(super) has_turned: bool,
 }
 
-impl Track<'_> {
+impl VisibleLane<'_> {
     pub(super) fn passes(&self, row: usize) -> bool {
-        // A lane has no `top` if its message left before the first row.
-        self.lane.top.is_none_or(|top| top <= row) && row <= self.end
+        // A lane has no `departure_row` if its message left before the first row.
+        self.lane.departure_row.is_none_or(|top| top <= row) && row <= self.end
     }
 }
 
 /// When a message starts across the row in which it arrives: one network latency before its arrival. With a latency of
 /// 2 s, a request that arrives at 01:30 leaves its lane at 01:28.
-pub(super) fn turns_at(trace: &Trace, message: &Message) -> Time {
+pub(super) fn starts_crossing_at(trace: &Trace, message: &Message) -> Time {
     let arrival = message.arrives_at().unwrap_or(message.sent_at);
     arrival.back(trace.scenario().network.latency).max(message.sent_at)
 }
 
-/// The part of a line to the right of the tracks that pass it.
-fn beside_tracks(line: Rect, passing: &[&Track<'_>]) -> Rect {
-    let x = passing.iter().map(|track| track.x + LANE_PITCH).max().unwrap_or(line.x + 1).min(line.right());
+/// The part of a line to the right of the lanes that pass it.
+fn beside_lanes(line: Rect, passing: &[&VisibleLane<'_>]) -> Rect {
+    let x = passing.iter().map(|visible| visible.x + LANE_PITCH).max().unwrap_or(line.x + 1).min(line.right());
     Rect { x, width: line.right() - x, ..line }
 }
 
 impl Stage<'_> {
     pub(super) fn draw_arrows(&self, frame: &mut Frame<'_>) {
-        let tracks = self.tracks(|lane| self.track_x(lane));
+        let visible_lanes = self.visible_lanes(|lane| self.track_x(lane));
         for index in self.in_view() {
             let line = self.line_of(self.columns.in_flight_rows(), index);
-            let passing: Vec<&Track<'_>> = tracks.iter().filter(|track| track.passes(index)).collect();
-            let label_area = beside_tracks(line, &passing);
+            let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
+            let label_area = beside_lanes(line, &passing);
 
             let row = self.diagram.rows.get(index);
             let has_arrow = match row {
@@ -83,13 +83,13 @@ impl Stage<'_> {
             }
 
             // If a lane starts or ends in this row, the arrow has drawn its corner.
-            let turning_lane = match row.and_then(|row| row.wire) {
-                Some(wire) if has_arrow => self.lane_of(wire),
+            let turning_lane = match row.and_then(|row| row.arrow) {
+                Some(arrow) if has_arrow => self.lane_of(arrow),
                 _ => None,
             };
             let turn_x = turning_lane.map(|lane| self.track_x(lane));
-            for track in passing.iter().filter(|track| Some(track.x) != turn_x) {
-                self.draw_track(frame, line, index, track);
+            for visible in passing.iter().filter(|visible| Some(visible.x) != turn_x) {
+                self.draw_lane_cell(frame, line, index, visible);
             }
             if let Some(lane) = turning_lane {
                 self.draw_junction(frame, line.y, index, lane, &passing);
@@ -98,28 +98,29 @@ impl Stage<'_> {
     }
 
     /// The part of a row of the In flight column that is free for words, if the row has neither an arrow nor a remark.
-    pub(super) fn free_part(&self, index: usize) -> Option<Rect> {
-        let has_arrow = self.diagram.rows.get(index)?.wire.is_some();
+    pub(super) fn free_in_flight_line(&self, index: usize) -> Option<Rect> {
+        let has_arrow = self.diagram.rows.get(index)?.arrow.is_some();
         if has_arrow || !self.in_view().contains(&index) {
             return None;
         }
 
-        let tracks = self.tracks(|lane| self.track_x(lane));
-        let passing: Vec<&Track<'_>> = tracks.iter().filter(|track| track.passes(index)).collect();
+        let visible_lanes = self.visible_lanes(|lane| self.track_x(lane));
+        let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
         if self.remark(index, &passing).is_some() {
             return None;
         }
-        Some(beside_tracks(self.line_of(self.columns.in_flight_rows(), index), &passing))
+        Some(beside_lanes(self.line_of(self.columns.in_flight_rows(), index), &passing))
     }
 
     /// Replaces the corner of `lane` with a tee (`┣`) if an overlapping lane continues below it. A corner (`┗`) would
     /// cut that other lane in two.
-    fn draw_junction(&self, frame: &mut Frame<'_>, y: u16, index: usize, lane: &Lane, passing: &[&Track<'_>]) {
+    fn draw_junction(&self, frame: &mut Frame<'_>, y: u16, index: usize, lane: &Lane, passing: &[&VisibleLane<'_>]) {
         let x = self.track_x(lane);
-        let overlaps_and_continues = |track: &&Track<'_>| track.x == x && track.lane != lane && track.end > index;
+        let overlaps_and_continues =
+            |visible: &&VisibleLane<'_>| visible.x == x && visible.lane != lane && visible.end > index;
         if passing.iter().any(overlaps_and_continues) {
             let appearance = self.scene.appearance;
-            let is_departure = lane.top == Some(index);
+            let is_departure = lane.departure_row == Some(index);
             let goes_to_service = self.scene.trace.message(lane.message).is_outbound();
             let (sender_side, receiver_side) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
             let side = if is_departure { sender_side } else { receiver_side };
@@ -128,10 +129,10 @@ impl Stage<'_> {
         }
     }
 
-    fn lane_of(&self, wire: Wire) -> Option<&Lane> {
-        match wire {
-            Wire::Departure(lane) | Wire::Landing(lane) => self.diagram.lanes.get(lane),
-            Wire::Whole(_) => None,
+    fn lane_of(&self, arrow: Arrow) -> Option<&Lane> {
+        match arrow {
+            Arrow::Departure(lane) | Arrow::Landing(lane) => self.diagram.lanes.get(lane),
+            Arrow::Whole(_) => None,
         }
     }
 
@@ -146,46 +147,45 @@ impl Stage<'_> {
     }
 
     /// The revealed parts of the lanes in view. `x_of` gives the screen column of a lane.
-    pub(super) fn tracks(&self, x_of: impl Fn(&Lane) -> u16) -> Vec<Track<'_>> {
+    pub(super) fn visible_lanes(&self, x_of: impl Fn(&Lane) -> u16) -> Vec<VisibleLane<'_>> {
         let in_view = self.in_view();
-        let mut tracks: Vec<Track<'_>> = Vec::new();
+        let mut visible_lanes: Vec<VisibleLane<'_>> = Vec::new();
         for lane in &self.diagram.lanes {
             let message = self.scene.trace.message(lane.message);
-            let ends_above_view = lane.bottom.is_some_and(|bottom| bottom < in_view.start);
+            let ends_above_view = lane.landing_row.is_some_and(|landing_row| landing_row < in_view.start);
             if !self.scene.shows_departure(message) || ends_above_view {
                 continue;
             }
 
-            let has_turned = lane.bottom.is_some_and(|bottom| self.has_turned(message, bottom));
-            let end = match lane.bottom {
-                Some(bottom) if has_turned => bottom,
+            let has_turned = lane.landing_row.is_some_and(|landing_row| self.has_turned(message, landing_row));
+            let end = match lane.landing_row {
+                Some(landing_row) if has_turned => landing_row,
                 // The lane grows with the clock. Its `▼` is at least one row below its departure.
-                _ => self.reach().max(lane.row_below_departure()),
+                _ => self.last_reached_row().max(lane.row_below_departure()),
             };
             let x = x_of(lane);
 
             // Skip a lane if the previous one already draws all of its visible cells.
-            let is_covered = tracks.last().is_some_and(|previous| {
+            let is_covered = visible_lanes.last().is_some_and(|previous| {
                 previous.x == x && previous.passes(in_view.start) && previous.end >= in_view.end.min(end + 1)
             });
             if !is_covered {
-                tracks.push(Track { lane, x, end, has_turned });
+                visible_lanes.push(VisibleLane { lane, x, end, has_turned });
             }
         }
-        tracks
+        visible_lanes
     }
 
-    /// Whether a message has left its lane towards the receiver, in row `bottom`. It may start to cross before the
+    /// Whether a message has left its lane towards the receiver, in `landing_row`. It may start to cross before the
     /// clock reaches that row, but only if no other event comes first.
-    fn has_turned(&self, message: &Message, bottom: usize) -> bool {
-        let first_unfinished_row = self.front;
-        if bottom < first_unfinished_row {
+    fn has_turned(&self, message: &Message, landing_row: usize) -> bool {
+        if landing_row < self.first_unfinished_row {
             return true;
         }
 
-        let rows_between = self.diagram.rows.get(first_unfinished_row..bottom).unwrap_or_default();
+        let rows_between = self.diagram.rows.get(self.first_unfinished_row..landing_row).unwrap_or_default();
         let is_next_event = rows_between.iter().all(|row| !row.is_event());
-        is_next_event && turns_at(self.scene.trace, message) < self.scene.revealed_smoothly()
+        is_next_event && starts_crossing_at(self.scene.trace, message) < self.scene.revealed_smoothly()
     }
 
     pub(super) fn lane_style(&self, lane: &Lane) -> (StyleRole, Stroke) {
@@ -197,27 +197,27 @@ impl Stage<'_> {
     }
 
     /// Draws one cell of a lane, in front of any line that crosses it.
-    fn draw_track(&self, frame: &mut Frame<'_>, line: Rect, index: usize, track: &Track<'_>) {
+    fn draw_lane_cell(&self, frame: &mut Frame<'_>, line: Rect, index: usize, visible: &VisibleLane<'_>) {
         let appearance = self.scene.appearance;
-        let (role, stroke) = self.lane_style(track.lane);
+        let (role, stroke) = self.lane_style(visible.lane);
         let style = appearance.line_style(role);
-        if track.lane.top == Some(index) {
+        if visible.lane.departure_row == Some(index) {
             // The network's copy of a request branches off from the arrow of the original.
-            put(frame, (track.x, line.y), appearance.branch(stroke), 1, style);
+            put(frame, (visible.x, line.y), appearance.branch(stroke), 1, style);
             return;
         }
-        let is_head = index == track.end && !track.has_turned;
-        let symbol = if is_head { appearance.arrowhead(DOWN) } else { appearance.stroke_of(stroke, UP | DOWN) };
-        put(frame, (track.x, line.y), symbol, 1, style);
+        let is_head = index == visible.end && !visible.has_turned;
+        let symbol = if is_head { appearance.arrowhead(DOWN) } else { appearance.line_symbol(stroke, UP | DOWN) };
+        put(frame, (visible.x, line.y), symbol, 1, style);
     }
 
     /// The remark beside a lane in this row, such as `90 s in flight`.
-    fn remark(&self, index: usize, passing: &[&Track<'_>]) -> Option<Label> {
-        let track = self.track_with_remark(index, passing)?;
-        let message = self.scene.trace.message(track.lane.message);
-        let now = self.scene.revealed();
+    fn remark(&self, index: usize, passing: &[&VisibleLane<'_>]) -> Option<Label> {
+        let visible = self.lane_with_remark(index, passing)?;
+        let message = self.scene.trace.message(visible.lane.message);
+        let now = self.scene.revealed_until();
         let duration = message.arrives_at().map_or(now, |arrival| arrival.min(now)).since(message.sent_at);
-        let age = time_left(duration);
+        let age = precise_duration(duration);
 
         // In a game, the player can hold a message back. Any other slow message there has been released.
         let forms = if self.scene.held.contains(&message.id) {
@@ -227,34 +227,34 @@ impl Stage<'_> {
                 vec![format!("held for {age}"), "held".to_owned()]
             }
         } else if self.scene.is_game {
-            vec![if track.has_turned { "was held" } else { "released" }.to_owned()]
+            vec![if visible.has_turned { "was held" } else { "released" }.to_owned()]
         } else if duration.is_zero() {
             return None;
         } else {
             vec![format!("{age} in flight"), age]
         };
-        Some(self.label().with(StyleRole::Late, forms))
+        Some(self.empty_label().with(StyleRole::Late, forms))
     }
 
-    /// The track whose remark is in this row. Each delayed message takes the first free row beside its lane.
-    fn track_with_remark<'t>(&self, index: usize, passing: &[&'t Track<'t>]) -> Option<&'t Track<'t>> {
+    /// The lane whose remark is in this row. Each delayed message takes the first free row beside its lane.
+    fn lane_with_remark<'t>(&self, index: usize, passing: &[&'t VisibleLane<'t>]) -> Option<&'t VisibleLane<'t>> {
         let mut taken_rows = Vec::new();
         let mut departure_times = Vec::new();
-        for track in passing.iter().filter(|track| track.lane.is_delayed) {
+        for visible in passing.iter().filter(|visible| visible.lane.is_delayed) {
             // Copies that left together share one remark, except in a game.
-            let sent_at = self.scene.trace.message(track.lane.message).sent_at;
+            let sent_at = self.scene.trace.message(visible.lane.message).sent_at;
             if departure_times.contains(&sent_at) && !self.scene.is_game {
                 continue;
             }
             departure_times.push(sent_at);
 
-            let below_top = track.lane.row_below_departure().max(self.top);
-            let free_row = (below_top..=index).find(|row| {
-                let has_arrow = self.diagram.rows.get(*row).is_some_and(|row| row.wire.is_some());
+            let below_departure = visible.lane.row_below_departure().max(self.first_row_in_view);
+            let free_row = (below_departure..=index).find(|row| {
+                let has_arrow = self.diagram.rows.get(*row).is_some_and(|row| row.arrow.is_some());
                 !has_arrow && !taken_rows.contains(row)
             });
             if free_row == Some(index) {
-                return Some(track);
+                return Some(visible);
             }
             taken_rows.extend(free_row);
         }

@@ -90,9 +90,9 @@ impl Stage<'_> {
         put(frame, (gutter.x, gutter.y - 1), title, gutter.width.into(), style);
 
         let past = appearance.style(StyleRole::Dim);
-        let last_reached_row = self.reach();
+        let last_reached_row = self.last_reached_row();
         let mut last_shown_time = None;
-        for (index, row) in self.rows().take_while(|(index, _)| *index <= last_reached_row) {
+        for (index, row) in self.rows_in_view().take_while(|(index, _)| *index <= last_reached_row) {
             // Events that share a time show it once, but the start of an attempt shows it again.
             let is_new_time = last_shown_time.is_none_or(|shown| self.time_text(shown) != self.time_text(row.at));
             let time = match row.kind {
@@ -100,7 +100,7 @@ impl Stage<'_> {
                 RowKind::Wait(wait) => wait.round_time,
                 RowKind::Event | RowKind::Filler => None,
             };
-            if let Some(time) = time.filter(|time| *time <= self.scene.revealed()) {
+            if let Some(time) = time.filter(|time| *time <= self.scene.revealed_until()) {
                 self.draw_time(frame, index, time, past);
                 last_shown_time = Some(time);
             }
@@ -108,7 +108,7 @@ impl Stage<'_> {
             let is_top_margin = last_shown_time.is_none() && row.kind == RowKind::Filler;
             if !is_top_margin {
                 let stroke = if row.wait().is_some() { Stroke::Dashed } else { Stroke::Heavy };
-                put(frame, (x, self.line_of(gutter, index).y), appearance.stroke_of(stroke, UP | DOWN), 1, past);
+                put(frame, (x, self.line_of(gutter, index).y), appearance.line_symbol(stroke, UP | DOWN), 1, past);
             }
         }
 
@@ -119,12 +119,12 @@ impl Stage<'_> {
 
     fn draw_clock(&self, frame: &mut Frame<'_>, x: u16) {
         let appearance = self.scene.appearance;
-        let line = self.line_of(self.columns.gutter(), self.present);
+        let line = self.line_of(self.columns.gutter(), self.present_row);
         if line.is_empty() {
             return;
         }
-        let time = self.time_text(self.scene.world.at);
-        let hurry_sign = if self.scene.is_hurried { appearance.hurry() } else { " " };
+        let time = self.time_text(self.scene.snapshot.at);
+        let hurry_sign = if self.scene.is_hurried { appearance.fast_forward_mark() } else { " " };
         let text =
             if self.gutter_margin() > 0 { format!(" {time} {hurry_sign}") } else { format!("{time}{hurry_sign}") };
         put(frame, (line.x, line.y), &text, line.width.into(), appearance.line_style(StyleRole::Cursor));
@@ -132,7 +132,7 @@ impl Stage<'_> {
     }
 
     pub(super) fn draw_time(&self, frame: &mut Frame<'_>, index: usize, at: Time, style: Style) {
-        if index == self.present && !self.scene.is_finished() {
+        if index == self.present_row && !self.scene.is_finished() {
             // The clock takes this place.
             return;
         }

@@ -20,7 +20,7 @@ use serde_json::Value;
 use super::Stage;
 use super::label::{Label, Rank, abbreviations, argument_forms};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::tail;
+use crate::widgets::lines::last_chars;
 
 /// The most arguments that a row lists.
 pub(super) const FIELDS_MAX: usize = 4;
@@ -53,14 +53,22 @@ impl Stage<'_> {
         let values: Vec<Vec<String>> = match previous {
             Some(previous) => changed_arguments(trace.args(previous), args)
                 .iter()
-                .map(|change| distinct(appearance, change.new.as_deref().unwrap_or("left out"), change.old.as_deref()))
+                .map(|change| {
+                    forms_showing_difference(
+                        appearance,
+                        change.new.as_deref().unwrap_or("left out"),
+                        change.old.as_deref(),
+                    )
+                })
                 .collect(),
             None => Argument::all(trace.task_of(agent).effect(), args)
                 .iter()
                 .map(|argument| argument_forms(appearance, argument))
                 .collect(),
         };
-        values.into_iter().fold(self.label(), |label, forms| label.with_optional(Rank::High, StyleRole::Text, forms))
+        values
+            .into_iter()
+            .fold(self.empty_label(), |label, forms| label.with_optional(Rank::High, StyleRole::Text, forms))
     }
 }
 
@@ -83,7 +91,7 @@ fn changed_arguments(previous: &Args, args: &Args) -> Vec<ChangedArgument> {
 /// The arguments by name. The fields of an object are listed one by one, so `{"card": {"id": 7}}` gives `card.id`. An
 /// MCP call wraps its own arguments in an object called `arguments`, whose fields get no prefix.
 fn flattened(args: &Args) -> BTreeMap<String, String> {
-    let field = |name: &str, value| (Text::new(name).to_string(), quoted(name, value, args));
+    let field = |name: &str, value| (Text::new(name).to_string(), value_text(name, value, args));
     let mut fields = BTreeMap::new();
     for (name, value) in args.map() {
         match value {
@@ -100,7 +108,7 @@ fn flattened(args: &Args) -> BTreeMap<String, String> {
 }
 
 /// A value as the stage shows it. An amount is in the currency of `call`.
-pub(super) fn quoted(name: &str, value: &Value, call: &Args) -> String {
+pub(super) fn value_text(name: &str, value: &Value, call: &Args) -> String {
     if let Some(amount) = value.as_u64()
         && name == "amountCents"
     {
@@ -112,7 +120,7 @@ pub(super) fn quoted(name: &str, value: &Value, call: &Args) -> String {
 
 /// The forms of a text, longest first. The shortened forms keep its first difference from `other` visible: beside "will
 /// arrive on Monday", "will arrive on Tuesday" becomes "…Tuesday".
-pub(super) fn distinct(appearance: Appearance, text: &str, other: Option<&str>) -> Vec<String> {
+pub(super) fn forms_showing_difference(appearance: Appearance, text: &str, other: Option<&str>) -> Vec<String> {
     /// A difference within this many bytes of the start is visible in every form.
     const NEAR_START: usize = 6;
 
@@ -128,7 +136,7 @@ pub(super) fn distinct(appearance: Appearance, text: &str, other: Option<&str>) 
     let common = &text[..common_bytes];
     let start = match common.rfind(' ') {
         Some(space) if common_bytes - space <= NEAR_START => space + 1,
-        _ => common_bytes - tail(common, 3).len(),
+        _ => common_bytes - last_chars(common, 3).len(),
     };
     let ending = format!("{}{}", appearance.glyph(Glyph::Ellipsis), &text[start..]);
     forms.retain(|form| form == text);
@@ -144,7 +152,7 @@ mod tests {
     fn texts_that_differ_late_still_differ_when_shortened() {
         let first = "\"Your order has shipped and will arrive on Monday\"";
         let second = "\"Your order has shipped and will arrive on Tuesday\"";
-        let shortest = |text, other| distinct(Appearance::default(), text, Some(other)).pop().unwrap();
+        let shortest = |text, other| forms_showing_difference(Appearance::default(), text, Some(other)).pop().unwrap();
         assert_eq!([shortest(first, second), shortest(second, first)], ["…Monday\"", "…Tuesday\""]);
     }
 }

@@ -19,9 +19,9 @@ use retryscope_core::model::text::width;
 use crate::stage::scene::Scene;
 use crate::theme::symbols::{DOWN, UP};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::geometry::split;
-use crate::widgets::letters::{self, FULL, QUARTER};
-use crate::widgets::lines::{capped_u16, centered, first_fitting, put, skip_rows};
+use crate::widgets::geometry::split_at_column;
+use crate::widgets::letters::{self, FULL_FONT, QUARTER_FONT};
+use crate::widgets::lines::{capped_u16, first_fitting, put, skip_rows, write_centered};
 use crate::widgets::pane::Border;
 
 /// The width from which text keeps its distance from the right border too.
@@ -38,7 +38,7 @@ const WORDING_WIDTH: u16 = 33;
 const BESIDE_WORDING_MIN: u16 = 38;
 const BESIDE_RECORD_MIN: u16 = 27;
 /// The width of an In flight column that holds a large key with both ends of its arrow.
-pub(super) const CARD_LANE_COLUMNS: u16 = 31;
+pub(super) const LARGE_KEY_IN_FLIGHT_WIDTH: u16 = 31;
 /// The width of a Ledger column that holds `ch_2 $49 DUPLICATE 00:33`.
 const DUPLICATE_WIDTH: u16 = 28;
 /// The Agent column does not shrink below this width to make room for a duplicate.
@@ -78,9 +78,10 @@ pub(crate) struct Columns {
 impl Columns {
     /// The usual layout. In flight takes nearly a third of the width, and Agent and Ledger share the rest.
     pub(crate) fn new(area: Rect, gutter_width: u16) -> Self {
-        let [_, rest] = split(area, gutter_width);
+        let [_, rest] = split_at_column(area, gutter_width);
         let is_wide = area.width >= WIDE_STAGE_FROM;
-        let in_flight_width = if is_wide { CARD_LANE_COLUMNS.max(rest.width * 10 / 32) } else { rest.width * 9 / 32 };
+        let in_flight_width =
+            if is_wide { LARGE_KEY_IN_FLIGHT_WIDTH.max(rest.width * 10 / 32) } else { rest.width * 9 / 32 };
 
         let agent_and_ledger = rest.width.saturating_sub(in_flight_width);
         let agent_width = if is_wide {
@@ -93,36 +94,36 @@ impl Columns {
             agent_and_ledger.div_ceil(2).min(available.max(AGENT_WIDTH_MIN))
         };
 
-        let [agent, rest] = split(rest, agent_width);
-        let [in_flight, ledger] = split(rest, in_flight_width);
+        let [agent, rest] = split_at_column(rest, agent_width);
+        let [in_flight, ledger] = split_at_column(rest, in_flight_width);
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: false }
     }
 
     /// The columns for a run that quotes the model. The Agent column takes room from the others, if they can spare it.
     pub(super) fn for_wording(area: Rect, gutter_width: u16, has_record: bool) -> Self {
         let usual = Self::new(area, gutter_width);
-        let [_, rest] = split(area, gutter_width);
+        let [_, rest] = split_at_column(area, gutter_width);
         let others_width_min = if has_record { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
         let agent_width = WORDING_WIDTH.min(rest.width.saturating_sub(others_width_min));
         if agent_width <= usual.agent.width || area.width >= WIDE_STAGE_FROM {
             return usual;
         }
 
-        let [agent, rest] = split(rest, agent_width);
+        let [agent, rest] = split_at_column(rest, agent_width);
         // In flight gets a little under half of what remains.
-        let [in_flight, ledger] = split(rest, rest.width * 14 / 32);
+        let [in_flight, ledger] = split_at_column(rest, rest.width * 14 / 32);
         Self { agent, in_flight, ledger, ..usual }
     }
 
     /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart.
     pub(super) fn for_phone(area: Rect, gutter_width: u16, quotes_model: bool) -> Self {
-        let [_, rest] = split(area, gutter_width);
+        let [_, rest] = split_at_column(area, gutter_width);
         // With one more cell, `req 2` fits beside the vertical line of a slow message. If the Agent column quotes the
         // model, it needs that cell more.
         let in_flight_width = if quotes_model { PHONE_IN_FLIGHT_WIDTH } else { PHONE_IN_FLIGHT_WIDTH + 1 };
         let spare = rest.width.saturating_sub(in_flight_width + PHONE_LEDGER_WIDTH);
-        let [agent, rest] = split(rest, spare.clamp(*PHONE_AGENT_WIDTH.start(), *PHONE_AGENT_WIDTH.end()));
-        let [in_flight, ledger] = split(rest, rest.width.saturating_sub(PHONE_LEDGER_WIDTH));
+        let [agent, rest] = split_at_column(rest, spare.clamp(*PHONE_AGENT_WIDTH.start(), *PHONE_AGENT_WIDTH.end()));
+        let [in_flight, ledger] = split_at_column(rest, rest.width.saturating_sub(PHONE_LEDGER_WIDTH));
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: true }
     }
 
@@ -136,8 +137,8 @@ impl Columns {
             return None;
         }
 
-        let [others, rest] = split(area, others_width);
-        let [_, person] = split(rest, gap);
+        let [others, rest] = split_at_column(area, others_width);
+        let [_, person] = split_at_column(rest, gap);
         Some(Self { area, person: Some(person), ..Self::new(others, gutter_width) })
     }
 
@@ -157,7 +158,7 @@ impl Columns {
     /// The strip at the left of the Ledger column that holds the bars of effects.
     pub(super) fn effect_bars(&self) -> Rect {
         let bars_max = if self.ledger.width >= THREE_BARS_FROM { 3 } else { 2 };
-        let [bars, _] = split(self.ledger.inner(Margin::new(1, 1)), bars_max);
+        let [bars, _] = split_at_column(self.ledger.inner(Margin::new(1, 1)), bars_max);
         bars
     }
 
@@ -166,7 +167,7 @@ impl Columns {
         let bars = self.effect_bars().width;
         let indent =
             if self.ledger.width >= FIXED_BARS_FROM { bars } else { capped_u16(effects).clamp(1, bars.max(1)) };
-        let [_, text] = split(self.ledger.inner(Margin::new(1, 1)), indent);
+        let [_, text] = split_at_column(self.ledger.inner(Margin::new(1, 1)), indent);
         text.inner(Margin::new(self.ledger_padding(), 0))
     }
 
@@ -188,9 +189,9 @@ impl Columns {
         }
         if scene.is_focused(Pane::Wire) && self.in_flight.width >= TITLE_WIDTH {
             let title = format!(" {} In flight ", appearance.glyph(Glyph::Chosen));
-            centered(frame, self.in_flight, &title, appearance.filled(StyleRole::Key));
+            write_centered(frame, self.in_flight, &title, appearance.filled(StyleRole::Key));
         } else {
-            centered(frame, self.in_flight, "In flight", appearance.style(StyleRole::Title));
+            write_centered(frame, self.in_flight, "In flight", appearance.style(StyleRole::Title));
         }
         for (pane, area) in [(Pane::Agent, self.agent), (Pane::Wire, self.in_flight), (Pane::Ledger, self.ledger)] {
             if scene.staging.hide.contains(&pane) {
@@ -219,7 +220,7 @@ impl Columns {
     /// Says, between the bottom borders, that the run goes on below the view.
     pub(super) fn draw_later(&self, frame: &mut Frame<'_>, appearance: Appearance) {
         let row = skip_rows(self.in_flight, usize::from(self.in_flight.height) - 1);
-        centered(frame, row, &format!("{} more", appearance.arrowhead(DOWN)), appearance.style(StyleRole::Text));
+        write_centered(frame, row, &format!("{} more", appearance.arrowhead(DOWN)), appearance.style(StyleRole::Text));
     }
 }
 
@@ -245,10 +246,11 @@ fn write_on_top_border(frame: &mut Frame<'_>, column: Rect, appearance: Appearan
 pub(crate) fn draw_question_mark(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
     let centered_area = |rows: u16| skip_rows(area, usize::from(area.height.saturating_sub(rows) / 2));
     let style = appearance.style(StyleRole::Unknown);
-    match [FULL, QUARTER].into_iter().find(|font| 2 * font.height <= area.height && font.width <= area.width) {
+    match [FULL_FONT, QUARTER_FONT].into_iter().find(|font| 2 * font.height <= area.height && font.width <= area.width)
+    {
         Some(font) if !appearance.ascii => {
             letters::draw_centered(frame, centered_area(font.height), appearance, font, "?", style);
         }
-        _ => centered(frame, centered_area(1), "?", style),
+        _ => write_centered(frame, centered_area(1), "?", style),
     }
 }

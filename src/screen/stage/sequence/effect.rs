@@ -46,7 +46,7 @@ impl Stage<'_> {
 
     fn pre_existing_entry(&self, charge: &Charge, columns: u16) -> EntryText {
         let summary = self.effect_summary(charge, columns.saturating_sub(capped_u16(" (old)".len())));
-        let label = self.label().with(StyleRole::Text, [summary]);
+        let label = self.empty_label().with(StyleRole::Text, [summary]);
         let age = ["(an earlier operation)", "(earlier)", "(old)"];
         EntryText::one_line(label.with_optional(Rank::High, StyleRole::Text, age))
     }
@@ -56,7 +56,7 @@ impl Stage<'_> {
             return EntryText::one_line(line);
         }
         EntryText {
-            first: self.label().with(StyleRole::Good, [self.effect_summary(charge, columns)]),
+            first: self.empty_label().with(StyleRole::Good, [self.effect_summary(charge, columns)]),
             second: self.key_line(index, charge),
             is_time_below: false,
         }
@@ -70,7 +70,8 @@ impl Stage<'_> {
             return None;
         }
 
-        let key_columns = ", ".len() + self.with_chip(self.label(), Rank::Required, key).longest_line().width();
+        let key_columns =
+            ", ".len() + self.with_key_chip(self.empty_label(), Rank::Required, key).longest_line().width();
         let summary_columns = columns.checked_sub(capped_u16(key_columns))?;
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
         // A second line is better than a shortened name.
@@ -78,7 +79,7 @@ impl Stage<'_> {
             return None;
         }
 
-        let label = self.label().with(StyleRole::Good, [self.effect_summary(charge, summary_columns) + ","]);
+        let label = self.empty_label().with(StyleRole::Good, [self.effect_summary(charge, summary_columns) + ","]);
         Some(self.with_stored_key(label, index, key))
     }
 
@@ -95,7 +96,7 @@ impl Stage<'_> {
         } else {
             (self.summary_with_short_flag(charge, columns), self.key_line(index, charge))
         };
-        EntryText { first: self.label().with(StyleRole::Alarm, [first]), second, is_time_below }
+        EntryText { first: self.empty_label().with(StyleRole::Alarm, [first]), second, is_time_below }
     }
 
     /// The longest that fits of `ch_2 acme $49.00 DUPLICATE`, `ch_2 $49.00 DUPLICATE` and `ch_2 $49 DUPLICATE`.
@@ -134,14 +135,14 @@ impl Stage<'_> {
     fn line_below_flag(&self, index: usize, charge: &Charge) -> Label {
         let values = self.committed_values(charge);
         if let Some(amount) = values.amount() {
-            let label = amount.add_to(self.label());
+            let label = amount.add_to(self.empty_label());
             if let Some(key) = charge.key { self.with_stored_key(label, index, key) } else { label }
         } else if let Some(key_line) = self.key_line(index, charge) {
             key_line
         } else if let Some(name) = values.name() {
-            name.add_to(self.label())
+            name.add_to(self.empty_label())
         } else {
-            self.label()
+            self.empty_label()
         }
     }
 
@@ -157,7 +158,7 @@ impl Stage<'_> {
         let is_caused_by_new_key = is_duplicate && !is_key_reused && is_known_to_honour_keys;
 
         let prefix: &[&str] = if is_caused_by_new_key { &["with new", "with"] } else { &["with"] };
-        let label = self.label().with_optional(Rank::Medium, StyleRole::Text, prefix.iter().copied());
+        let label = self.empty_label().with_optional(Rank::Medium, StyleRole::Text, prefix.iter().copied());
         let label = self.with_stored_key(label, index, key);
         Some(if self.service_ignores_keys() {
             label.with_optional(Rank::Low, StyleRole::Text, ["ignored"])
@@ -177,9 +178,9 @@ impl Stage<'_> {
     /// service has recognised the key in a later request.
     fn with_stored_key(&self, label: Label, index: usize, key: Key) -> Label {
         let is_latest_event = self.is_lit(index) && !self.scene.is_finished();
-        let is_recognised = self.rows().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
+        let is_recognised = self.rows_in_view().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
             LedgerEntry::Event(EventKind::Replayed { request, .. } | EventKind::Refused { request, .. }) => {
-                cell.at <= self.scene.revealed() && self.key_of(request) == Some(key)
+                cell.at <= self.scene.revealed_until() && self.key_of(request) == Some(key)
             }
             _ => false,
         });

@@ -17,8 +17,8 @@ use super::Stage;
 use super::diagram::{LedgerEntry, Row};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, Stroke, UP};
-use crate::widgets::geometry::split;
-use crate::widgets::lines::{approximately, capped_u16, put, time_left, write};
+use crate::widgets::geometry::split_at_column;
+use crate::widgets::lines::{capped_u16, precise_duration, put, short_duration, write};
 
 /// How many of the latest effects above the view are searched for a duplicate.
 const SEARCHED_EFFECTS_MAX: usize = 64;
@@ -29,17 +29,17 @@ impl Stage<'_> {
     /// Draws each effect's bar from its entry down to the present, also if that entry has scrolled out of view.
     pub(super) fn draw_effect_bars(&self, frame: &mut Frame<'_>, area: Rect) {
         let appearance = self.scene.appearance;
-        let latest_row = self.reach();
+        let latest_row = self.last_reached_row();
         let last_row = if self.has_second_line(latest_row) { latest_row + 1 } else { latest_row };
 
         let mut bars = self.bars_from_above_view(area.width.into());
-        for (index, row) in self.rows().take_while(|(index, _)| *index <= last_row) {
+        for (index, row) in self.rows_in_view().take_while(|(index, _)| *index <= last_row) {
             if let Some(effect) = self.shown_effect(row) {
                 bars.add(effect);
             }
             let line = self.line_of(area, index);
             for (x, role) in (line.x..).zip(&bars.roles) {
-                put(frame, (x, line.y), appearance.effect_bar(), 1, appearance.quiet(*role));
+                put(frame, (x, line.y), appearance.effect_bar(), 1, appearance.without_emphasis(*role));
             }
         }
     }
@@ -50,7 +50,7 @@ impl Stage<'_> {
         // The effects from before the run come first, and have no bars.
         let pre_existing = ledger.partition_point(|effect| effect.nth == 0);
         let made_in_run = &ledger[pre_existing..];
-        let count_above = self.diagram.earlier_than(self.top).map_or(0, |earlier| earlier.effects);
+        let count_above = self.diagram.earlier_than(self.first_row_in_view).map_or(0, |earlier| earlier.effects);
         let above_view = &made_in_run[..count_above.min(made_in_run.len())];
         let (with_own_bar, sharing_last_bar) = above_view.split_at(above_view.len().min(capacity));
 
@@ -63,7 +63,7 @@ impl Stage<'_> {
 
     /// The effect in a row, once the picture shows it.
     fn shown_effect(&self, row: &Row) -> Option<&Charge> {
-        if row.ledger?.at > self.scene.revealed() {
+        if row.ledger?.at > self.scene.revealed_until() {
             return None;
         }
         self.scene.trace.ledger().get(row.effect()?.index())
@@ -77,7 +77,7 @@ impl Stage<'_> {
 
     /// Draws a bar below each request on which the service is working, and says how long that has taken.
     pub(super) fn draw_work(&self, frame: &mut Frame<'_>) {
-        let last_row = self.reach().min(self.in_view().end);
+        let last_row = self.last_reached_row().min(self.in_view().end);
         let mut running: Vec<Work> = Vec::new();
         // Start at the diagram's first row, because work may have begun above the view.
         for (index, row) in self.diagram.rows.iter().enumerate().take(last_row + 1) {
@@ -87,7 +87,7 @@ impl Stage<'_> {
             }
 
             if let Some(cell) = row.ledger
-                && cell.at <= self.scene.revealed()
+                && cell.at <= self.scene.revealed_until()
                 && let LedgerEntry::Event(EventKind::Began { until, .. }) = cell.entry
             {
                 running.push(Work { from: cell.at, until, is_labelled: false });
@@ -98,10 +98,10 @@ impl Stage<'_> {
     /// Draws the bars of the `running` work in one row, and labels the first work that has no label yet.
     fn draw_work_row(&self, frame: &mut Frame<'_>, index: usize, running: &mut [Work]) {
         let appearance = self.scene.appearance;
-        let now = self.scene.revealed();
+        let now = self.scene.revealed_until();
         let bar_count = running.len().min(WORK_BARS_MAX);
-        let [bar_area, label_area] = split(self.ledger_line(index), capped_u16(bar_count) + 1);
-        let bars = appearance.stroke_of(Stroke::Heavy, UP | DOWN).repeat(bar_count);
+        let [bar_area, label_area] = split_at_column(self.ledger_line(index), capped_u16(bar_count) + 1);
+        let bars = appearance.line_symbol(Stroke::Heavy, UP | DOWN).repeat(bar_count);
         put(frame, (bar_area.x, bar_area.y), &bars, bar_area.width.into(), appearance.line_style(StyleRole::Late));
 
         // A row out of view has an empty area, so the label is left for a later row.
@@ -109,7 +109,7 @@ impl Stage<'_> {
             return;
         }
         let Some(work) = running.iter().find(|work| !work.is_labelled) else { return };
-        let label = self.label().with(StyleRole::Late, work.words(now)).whole_or_nothing();
+        let label = self.empty_label().with(StyleRole::Late, work.words(now)).whole_or_nothing();
         write(frame, label_area, &label.fit(label_area.width).line());
 
         // One label serves all requests that have taken equally long.
@@ -153,11 +153,11 @@ impl Work {
     /// Alternative labels, longest first.
     fn words(&self, now: Time) -> Vec<String> {
         let duration = self.duration(now);
-        let exact = time_left(duration);
+        let exact = precise_duration(duration);
         if now < self.until {
-            vec![format!("working for {exact}"), format!("{exact} so far"), exact, approximately(duration)]
+            vec![format!("working for {exact}"), format!("{exact} so far"), exact, short_duration(duration)]
         } else {
-            vec![format!("works for {exact}"), format!("works {}", approximately(duration)), approximately(duration)]
+            vec![format!("works for {exact}"), format!("works {}", short_duration(duration)), short_duration(duration)]
         }
     }
 }

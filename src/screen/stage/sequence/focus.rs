@@ -8,12 +8,12 @@ use ratatui::layout::Rect;
 use retryscope_core::trace::{Message, MessageId};
 
 use super::Stage;
-use super::arrows::turns_at;
+use super::arrows::starts_crossing_at;
 use super::diagram::{Diagram, Row};
 use super::label::Label;
 use crate::explain::causes::History;
 use crate::stage::scene::Scene;
-use crate::widgets::lines::cells;
+use crate::widgets::lines::row_cells;
 
 pub(super) enum Focus {
     /// Nothing is grey, because the finished run has no cause to point at.
@@ -33,9 +33,9 @@ impl Default for Focus {
 /// The clock moves on to a message's row as soon as the arrow starts to cross that row. With a latency of 2 s, the row
 /// in which a late request lands at 01:30 is the present from 01:28 on.
 pub(super) fn present_row(diagram: &Diagram, scene: &Scene<'_>) -> usize {
-    let current = diagram.row_at(scene.world.at);
-    // During playback, `motion` runs ahead of the clock by a part of a tick.
-    let now = scene.motion.max(scene.world.at);
+    let current = diagram.row_at(scene.snapshot.at);
+    // During playback, `animated_at` runs ahead of the clock by a part of a tick.
+    let now = scene.animated_at.max(scene.snapshot.at);
     let Some(row) = diagram.rows.get(current) else { return current };
     let is_event_in_progress = row.is_event() && now <= row.until;
     if is_event_in_progress {
@@ -46,7 +46,7 @@ pub(super) fn present_row(diagram: &Diagram, scene: &Scene<'_>) -> usize {
     let Some(next) = next_event else { return current };
     let Some(id) = diagram.message_in(&diagram.rows[next]) else { return current };
     let message = scene.trace.message(id);
-    let has_started_to_cross = message.sent_at <= scene.world.at && turns_at(scene.trace, message) < now;
+    let has_started_to_cross = message.sent_at <= scene.snapshot.at && starts_crossing_at(scene.trace, message) < now;
     if has_started_to_cross { next } else { current }
 }
 
@@ -61,29 +61,32 @@ impl Stage<'_> {
 
     /// The row of the latest event, and the rows above it that start or end at the same instant.
     fn rows_of_latest_event(&self) -> Vec<usize> {
-        let so_far = self.diagram.rows.get(..=self.present).unwrap_or_default();
+        let so_far = self.diagram.rows.get(..=self.present_row).unwrap_or_default();
         let Some(latest) = so_far.iter().rfind(|row| row.is_event()) else { return Vec::new() };
-        self.event_rows(|index, row| index <= self.present && (row.at == latest.at || row.until == latest.at))
+        self.event_rows(|index, row| index <= self.present_row && (row.at == latest.at || row.until == latest.at))
     }
 
     /// The rows of the causes and of the ledger's entries, with the rows that lead up to them at the same instant.
     /// `None` if the outcome has no causes.
     fn rows_of_causes(&self) -> Option<Vec<usize>> {
-        let Scene { trace, world, causes, .. } = self.scene;
+        let Scene { trace, snapshot, causes, .. } = self.scene;
         // A scene lists its causes only if they are numbered on the stage. Otherwise they are worked out here.
-        let causes = if causes.is_empty() { History { trace, world }.explain().causes } else { causes.to_vec() };
+        let causes = if causes.is_empty() { History { trace, snapshot }.explain().causes } else { causes.to_vec() };
         if causes.is_empty() {
             return None;
         }
 
         let places = causes.iter().filter_map(|cause| self.locate(cause.place));
         let mut lit_times: Vec<_> = places.map(|(index, _)| self.diagram.rows[index].at).collect();
-        lit_times.extend(self.rows().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
+        lit_times.extend(self.rows_in_view().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
         Some(self.event_rows(|_, row| lit_times.contains(&row.at)))
     }
 
     fn event_rows(&self, is_wanted: impl Fn(usize, &Row) -> bool) -> Vec<usize> {
-        self.rows().filter(|(index, row)| row.is_event() && is_wanted(*index, row)).map(|(index, _)| index).collect()
+        self.rows_in_view()
+            .filter(|(index, row)| row.is_event() && is_wanted(*index, row))
+            .map(|(index, _)| index)
+            .collect()
     }
 
     pub(super) fn is_lit(&self, index: usize) -> bool {
@@ -95,7 +98,7 @@ impl Stage<'_> {
 
     /// Whether a message is still in flight, or crosses a lit row.
     pub(super) fn is_message_lit(&self, message: &Message) -> bool {
-        let is_in_flight = message.arrives_at().is_some_and(|arrival| arrival > self.scene.world.at);
+        let is_in_flight = message.arrives_at().is_some_and(|arrival| arrival > self.scene.snapshot.at);
         match &self.focus {
             Focus::Everything => true,
             Focus::Only { messages, .. } => is_in_flight || messages.contains(&message.id),
@@ -103,17 +106,17 @@ impl Stage<'_> {
     }
 
     /// The label of a row, in grey unless the row is lit.
-    pub(super) fn toned(&self, label: Label, index: usize) -> Label {
+    pub(super) fn faded_unless_lit(&self, label: Label, index: usize) -> Label {
         if self.is_lit(index) { label } else { label.faded() }
     }
 
     /// Marks the row of the present across `columns`, until the picture is finished.
-    pub(super) fn draw_band(&self, frame: &mut Frame<'_>, columns: Rect) {
+    pub(super) fn highlight_present_row(&self, frame: &mut Frame<'_>, columns: Rect) {
         if self.scene.is_finished() {
             return;
         }
-        let band = self.line_of(columns, self.present).intersection(frame.area());
-        for cell in cells(frame.buffer_mut(), band) {
+        let band = self.line_of(columns, self.present_row).intersection(frame.area());
+        for cell in row_cells(frame.buffer_mut(), band) {
             cell.set_style(self.scene.appearance.on_band(cell.style()));
         }
     }

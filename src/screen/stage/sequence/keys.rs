@@ -81,20 +81,20 @@ impl Stage<'_> {
     }
 
     /// Whether a request leaves at the moment of a question, to which its key would be the answer.
-    pub(super) fn is_withheld(&self, message: &Message) -> bool {
+    pub(super) fn is_key_withheld(&self, message: &Message) -> bool {
         // While the page still plays towards its question, earlier requests must show their keys. So a key is withheld
         // only once less than a frame of playback is left.
-        let is_at_question = self.scene.is_question && self.scene.position.is_none_or(|position| position.left < FRAME);
-        is_at_question && message.sent_at == self.scene.revealed() && self.compared_key(message).is_some()
+        let is_at_question = self.scene.is_question && self.scene.playback.is_none_or(|position| position.left < FRAME);
+        is_at_question && message.sent_at == self.scene.revealed_until() && self.compared_key(message).is_some()
     }
 
     pub(super) fn withholds_a_key(&self) -> bool {
-        self.compares_keys() && self.key_rows().any(|row| self.is_withheld(row.message))
+        self.compares_keys() && self.key_rows().any(|row| self.is_key_withheld(row.message))
     }
 
     /// Alternative texts for how the harness makes an attempt's key, longest first. On a page that compares keys, the
     /// Agent column says this, because the key itself is on the arrow.
-    pub(super) fn source_of_key(&self, attempt: u32, key: Option<Key>) -> Option<&'static [&'static str]> {
+    pub(super) fn key_source_forms(&self, attempt: u32, key: Option<Key>) -> Option<&'static [&'static str]> {
         if !self.compares_keys() {
             return None;
         }
@@ -112,7 +112,7 @@ impl Stage<'_> {
     pub(super) fn keyed_label(&self, label: Label, message: &Message, key: Key, role: StyleRole) -> Label {
         if self.highlight == Highlight::LargeKeys {
             // An empty label.
-            return self.label();
+            return self.empty_label();
         }
 
         let columns = self.columns.in_flight.width;
@@ -150,7 +150,7 @@ impl Stage<'_> {
 
     /// The rows in view that have a compared key, from the top.
     fn key_rows(&self) -> impl Iterator<Item = KeyRow<'_>> {
-        self.rows().filter_map(|(index, row)| {
+        self.rows_in_view().filter_map(|(index, row)| {
             let message = self.scene.trace.message(self.diagram.message_in(row)?);
             Some(KeyRow { index, message, key: self.compared_key(message)? })
         })

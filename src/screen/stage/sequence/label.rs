@@ -8,7 +8,7 @@ use retryscope_core::internal::Argument;
 use retryscope_core::model::text::width;
 
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{LineBuilder, cut};
+use crate::widgets::lines::{LineBuilder, truncate};
 
 /// The width of the space between two fields.
 const SEPARATOR_COLUMNS: usize = 1;
@@ -136,8 +136,10 @@ impl Label {
             }
             let room = columns.saturating_sub(line.width());
             let text = field.forms.swap_remove(form);
-            line = line
-                .styled_text(if width(&text) > room { cut(self.appearance, &text, room) } else { text }, field.style);
+            line = line.styled_text(
+                if width(&text) > room { truncate(self.appearance, &text, room) } else { text },
+                field.style,
+            );
         }
         line
     }
@@ -203,7 +205,7 @@ pub(super) fn abbreviations(appearance: Appearance, text: &str) -> Vec<String> {
 
     let whole = if width(text) <= WHOLE_COLUMNS_MAX { Some(text.to_owned()) } else { None };
     let shorter = CUT_COLUMNS.into_iter().filter(|columns| *columns < width(text));
-    whole.into_iter().chain(shorter.map(|columns| cut(appearance, text, columns))).collect()
+    whole.into_iter().chain(shorter.map(|columns| truncate(appearance, text, columns))).collect()
 }
 
 /// The forms for a text on a solid background: each with a space on both sides, and finally the shortest without.

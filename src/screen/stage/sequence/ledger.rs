@@ -23,9 +23,9 @@ use retryscope_core::trace::{EventKind, Key, MessageId, Payload};
 use super::Stage;
 use super::diagram::{LedgerEntry, Row};
 use super::label::Label;
-use super::numbers::NUMBER_COLUMNS;
+use super::numbers::CAUSE_NUMBER_COLUMNS;
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{capped_u16, put, replacing, write};
+use crate::widgets::lines::{capped_u16, put, replacing_modifiers, write};
 
 /// A narrower column shows fractions of a second only if the axis does.
 const FRACTIONS_FROM: u16 = 36;
@@ -49,14 +49,14 @@ impl EntryText {
 impl Stage<'_> {
     pub(super) fn draw_ledger(&self, frame: &mut Frame<'_>) {
         // Start one row above the view, because the second line of that row's entry may be in view.
-        for index in self.top.saturating_sub(1)..self.in_view().end {
+        for index in self.first_row_in_view.saturating_sub(1)..self.in_view().end {
             let Some(EntryText { first, second, is_time_below }) = self.ledger_entry(index) else { continue };
             let time = self.entry_time(index);
             let (time_beside, time_below) = if is_time_below { (None, time) } else { (time, None) };
             self.draw_first_line(frame, index, first, time_beside);
 
             let below = self.line_of(self.ledger_text_area(index), index + 1);
-            let second = self.toned(second.unwrap_or_else(|| self.label()), index);
+            let second = self.faded_unless_lit(second.unwrap_or_else(|| self.empty_label()), index);
             self.draw_second_line(frame, below, second, time_below);
         }
     }
@@ -65,12 +65,13 @@ impl Stage<'_> {
     fn ledger_entry(&self, index: usize) -> Option<EntryText> {
         let row = self.diagram.rows.get(index)?;
         let Some(cell) = row.ledger else { return self.unobserved_label(row).map(EntryText::one_line) };
-        if cell.at > self.scene.revealed() {
+        if cell.at > self.scene.revealed_until() {
             return None;
         }
 
         // A cause of the outcome has its number after the words. The number and the time each follow a space.
-        let number_columns = if self.number_in(index, Pane::Ledger).is_some() { NUMBER_COLUMNS + 1 } else { 0 };
+        let number_columns =
+            if self.cause_number_in(index, Pane::Ledger).is_some() { CAUSE_NUMBER_COLUMNS + 1 } else { 0 };
         let columns = self.ledger_text_area(index).width.saturating_sub(number_columns);
         let time_columns = self.entry_time(index).map_or(0, |time| capped_u16(time.len()) + 1);
         match cell.entry {
@@ -93,7 +94,7 @@ impl Stage<'_> {
 
     fn draw_first_line(&self, frame: &mut Frame<'_>, index: usize, label: Label, time: Option<String>) {
         let line = self.ledger_line(index);
-        let label = self.numbered(self.toned(label, index), index, Pane::Ledger);
+        let label = self.with_cause_numbers(self.faded_unless_lit(label, index), index, Pane::Ledger);
         let free_columns = self.draw_entry_time(frame, line, time, label.required_columns());
         let words = label.fit(free_columns).line();
         write(frame, Rect { width: free_columns, ..line }, &words);
@@ -102,7 +103,9 @@ impl Stage<'_> {
         if self.is_duplicate(&self.diagram.rows[index]) && !line.is_empty() {
             let padding = self.columns.ledger_padding();
             let padded_line = Rect { x: line.x - padding, width: line.width + 2 * padding, ..line };
-            frame.buffer_mut().set_style(padded_line, replacing(self.scene.appearance.style(StyleRole::Alarm)));
+            frame
+                .buffer_mut()
+                .set_style(padded_line, replacing_modifiers(self.scene.appearance.style(StyleRole::Alarm)));
             self.redraw_cause_number(frame, line, &words, index);
         }
     }
@@ -157,8 +160,8 @@ impl Stage<'_> {
         let row = &self.diagram.rows[index];
         let at = row.ledger?.at;
         // In the row of the present, the axis shows the running clock in place of the row's time.
-        let axis_shows_clock = index == self.present && !self.scene.is_finished();
-        let differs_from_axis = at != row.at || (axis_shows_clock && at < self.scene.world.at);
+        let axis_shows_clock = index == self.present_row && !self.scene.is_finished();
+        let differs_from_axis = at != row.at || (axis_shows_clock && at < self.scene.snapshot.at);
         if !differs_from_axis {
             return None;
         }
@@ -173,7 +176,7 @@ impl Stage<'_> {
 
     /// Whether the entry in a row goes on in the next row, with words or with its time.
     pub(super) fn has_second_line(&self, index: usize) -> bool {
-        let is_line_reserved = self.diagram.rows.get(index).is_some_and(|row| row.has_long_entry);
+        let is_line_reserved = self.diagram.rows.get(index).is_some_and(|row| row.has_second_ledger_line);
         is_line_reserved && self.ledger_entry(index).is_some_and(|entry| entry.second.is_some() || entry.is_time_below)
     }
 

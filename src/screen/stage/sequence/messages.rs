@@ -3,14 +3,14 @@
 //! For example, a request reads `req 1 no key`, and its response `charged: ch_1`. Each text is a [`Label`] with several
 //! *forms*, of which the longest that fits is drawn.
 //!
-//! A slow message has two rows: its `Wire::Departure` and its `Wire::Landing`. An *outbound* message goes from the
+//! A slow message has two rows: its `Arrow::Departure` and its `Arrow::Landing`. An *outbound* message goes from the
 //! agent to the service.
 
 use retryscope_core::internal::names::{self, Names};
 use retryscope_core::trace::{Key, Message, Payload, Response, Trace};
 
 use super::Stage;
-use super::diagram::{AgentEntry, Origin, Wire};
+use super::diagram::{AgentEntry, Arrow, Origin};
 use super::label::{Label, Rank};
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
@@ -66,14 +66,20 @@ impl Stage<'_> {
 
     /// Whether a message has arrived after the agent stopped waiting for it.
     pub(super) fn is_unread(&self, message: &Message) -> bool {
-        let has_arrived = message.arrives_at().is_some_and(|at| at <= self.scene.revealed());
-        has_arrived && !message.is_outbound() && self.diagram.ignored.contains(&message.id)
+        let has_arrived = message.arrives_at().is_some_and(|at| at <= self.scene.revealed_until());
+        has_arrived && !message.is_outbound() && self.diagram.unread_messages.contains(&message.id)
     }
 
     /// The label of a message in one row. `row_names_agent` means that the Agent column has an entry of the message's
     /// agent in the same row.
-    pub(super) fn message_label(&self, message: &Message, wire: Wire, role: StyleRole, row_names_agent: bool) -> Label {
-        let is_selected = self.scene.marked == Some(message.id);
+    pub(super) fn message_label(
+        &self,
+        message: &Message,
+        arrow: Arrow,
+        role: StyleRole,
+        row_names_agent: bool,
+    ) -> Label {
+        let is_selected = self.scene.selected_message == Some(message.id);
         let role = if is_selected { StyleRole::Cursor } else { role };
         let label = self.agent_name_on_arrow(message, row_names_agent);
 
@@ -83,10 +89,10 @@ impl Stage<'_> {
             return self.keyed_label(label, message, key, role);
         }
         if let Some(key) = self.key_in_place_of_name(message) {
-            return self.with_chip(label, Rank::Required, key);
+            return self.with_key_chip(label, Rank::Required, key);
         }
 
-        let words = if self.is_unread(message) && !matches!(wire, Wire::Departure(_)) {
+        let words = if self.is_unread(message) && !matches!(arrow, Arrow::Departure(_)) {
             ["response unread", "unread"].map(str::to_owned).into()
         } else {
             self.message_words(message)
@@ -95,7 +101,7 @@ impl Stage<'_> {
 
         let is_keyless = matches!(message.payload, Payload::Request { key: None, copy_of: None, .. });
         // A slow request has already said `no key` in the row where it left.
-        let is_first_row = !matches!(wire, Wire::Landing(_));
+        let is_first_row = !matches!(arrow, Arrow::Landing(_));
         if is_keyless && is_first_row && self.scene.mentions_keys && self.arrow_shows_key(message) {
             let remark_role = if role == StyleRole::Dim { StyleRole::Dim } else { StyleRole::Text };
             label.with_optional(Rank::High, remark_role, ["no key"])
@@ -107,16 +113,16 @@ impl Stage<'_> {
     /// Starts the label of an arrow. Several agents each have a `req 1`, so the arrow has to say whose it is.
     fn agent_name_on_arrow(&self, message: &Message, row_names_agent: bool) -> Label {
         if !row_names_agent {
-            return self.label_of(message.agent);
+            return self.label_with_agent_name(message.agent);
         }
         // The arrow points at the name of the agent that receives it, so the label starts empty.
         if !message.is_outbound() {
-            return self.label();
+            return self.empty_label();
         }
         match self.operation_name(message.agent) {
             // The Agent column has the operation ID too, so the arrow may drop it.
-            Some(id) => self.label().with_optional(Rank::High, StyleRole::Text, [id]),
-            None => self.label_of(message.agent),
+            Some(id) => self.empty_label().with_optional(Rank::High, StyleRole::Text, [id]),
+            None => self.label_with_agent_name(message.agent),
         }
     }
 
@@ -133,7 +139,10 @@ impl Stage<'_> {
         }
 
         let has_pinned_attempts = self.diagram.rows.iter().filter_map(|row| row.agent).any(|cell| {
-            matches!(cell.entry, AgentEntry::Attempt { origin: Origin::Pinned { .. } | Origin::Record { .. }, .. })
+            matches!(
+                cell.entry,
+                AgentEntry::Attempt { origin: Origin::UndrawnRecord { .. } | Origin::DrawnRecord { .. }, .. }
+            )
         });
         if has_pinned_attempts { key } else { None }
     }

@@ -27,7 +27,7 @@ use retryscope_core::model::{AgentId, Text};
 use retryscope_core::trace::Trace;
 
 use super::Stage;
-use super::calls::{FIELDS_MAX, distinct};
+use super::calls::{FIELDS_MAX, forms_showing_difference};
 use super::diagram::ModelCall;
 use super::label::{Label, Rank, padded_forms};
 use crate::theme::{Appearance, Glyph, StyleRole};
@@ -85,7 +85,7 @@ impl Stage<'_> {
             return self.differs_sign_if(is_reworded).with(role, self.scripted_forms(agent, call, text));
         }
         if self.compares_keys() {
-            return self.with_words(self.label(), role, self.value_forms(agent, call));
+            return self.with_words(self.empty_label(), role, self.value_forms(agent, call));
         }
 
         let mut label = self.differs_sign_if(is_reworded);
@@ -106,9 +106,9 @@ impl Stage<'_> {
     /// A label that starts with `≠` if the call is reworded and the column is wide enough. Otherwise it is empty.
     fn differs_sign_if(&self, is_reworded: bool) -> Label {
         if is_reworded && self.columns.agent_text().width >= DIFFERS_SIGN_FROM {
-            self.label().with(StyleRole::Title, [self.scene.appearance.glyph(Glyph::Differs)])
+            self.empty_label().with(StyleRole::Title, [self.scene.appearance.glyph(Glyph::Differs)])
         } else {
-            self.label()
+            self.empty_label()
         }
     }
 
@@ -133,12 +133,12 @@ impl Stage<'_> {
     pub(super) fn rest_of_call_label(&self, agent: AgentId) -> Option<Label> {
         let (_, second_row) = split_call(self.script(agent).first()?)?;
         let forms = ArgumentText::parse(second_row).forms(self.scene.appearance, None);
-        Some(self.label().with(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
+        Some(self.empty_label().with(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
     }
 
     /// A call in a single row, such as `model writes "March invoice"`. The verb is dropped before the words shrink.
     pub(super) fn written_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
-        let label = self.label_of(agent).with(StyleRole::Title, [MODEL]);
+        let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
         let words = self.words_that_fit(agent, call, label.required_columns() + " ".len());
 
         let is_reworded = self.is_reworded(agent, call);
@@ -150,7 +150,7 @@ impl Stage<'_> {
     /// A reworded call that the harness replaces with its record: `model writes "Bill for March" ignored`. The words
     /// are struck out too, but not every terminal draws that.
     pub(super) fn ignored_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
-        let label = self.label_of(agent).with(StyleRole::Title, [MODEL]);
+        let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
         // A phone has no room for `ignored`, without which the new words would seem to be sent. So they are left out.
         if self.columns.is_for_phone {
             return label.with(StyleRole::Text, ["rewords", "edits"]);
@@ -177,7 +177,11 @@ impl Stage<'_> {
     pub(super) fn value_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(text) = self.scripted_text(agent, call) {
-            return distinct(appearance, ArgumentText::parse(text).value, self.other_scripted_value(agent, text));
+            return forms_showing_difference(
+                appearance,
+                ArgumentText::parse(text).value,
+                self.other_scripted_value(agent, text),
+            );
         }
 
         let Some(argument) = arguments::changeable(self.scene.trace, agent, call.args).next() else {
@@ -188,7 +192,7 @@ impl Stage<'_> {
             Some(value) if needs_name => {
                 ArgumentText { name: Some(&name), value }.forms(appearance, other_value.as_deref())
             }
-            Some(value) => distinct(appearance, value, other_value.as_deref()),
+            Some(value) => forms_showing_difference(appearance, value, other_value.as_deref()),
             None => vec![format!("no {name}")],
         }
     }
@@ -298,7 +302,7 @@ impl<'a> ArgumentText<'a> {
 
     /// The name is dropped first. The value is then shortened so that it still shows how it differs from `other_value`.
     fn forms(&self, appearance: Appearance, other_value: Option<&str>) -> Vec<String> {
-        let values = distinct(appearance, self.value, other_value);
+        let values = forms_showing_difference(appearance, self.value, other_value);
         let named = self.name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
         named.into_iter().chain(values).collect()
     }

@@ -11,9 +11,9 @@ use retryscope_core::model::text::width;
 
 use super::label::{Label, Rank};
 use super::{COLUMNS_MIN, Stage};
-use crate::explain::wording::operation_of;
+use crate::explain::wording::distinguishing_operation_id;
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::tail;
+use crate::widgets::lines::last_chars;
 
 /// The width of the Agent column's text from which agents go by `agent 2`, and not by `#2`.
 const FULL_NAMES_FROM: u16 = 34;
@@ -26,17 +26,17 @@ const ID_ENDING_COLUMNS: [usize; 3] = [4, 3, 2];
 impl Stage<'_> {
     /// Starts a label with the name of its agent, if there are several. The name is the same in every column, except
     /// that an operation ID shrinks to its end, such as `…-42`, if the words after it would otherwise be cut.
-    pub(super) fn label_of(&self, agent: AgentId) -> Label {
+    pub(super) fn label_with_agent_name(&self, agent: AgentId) -> Label {
         if self.scene.trace.agents().len() == 1 {
-            return self.label();
+            return self.empty_label();
         }
         let number = format!("#{}", agent.index() + 1);
         let Some(id) = self.operation_name(agent) else {
             let name = if self.has_full_agent_names() { format!("{agent}:") } else { number };
-            return self.label().with(StyleRole::Text, [name]);
+            return self.empty_label().with(StyleRole::Text, [name]);
         };
 
-        let mut label = self.label().with(StyleRole::Text, [id]);
+        let mut label = self.empty_label().with(StyleRole::Text, [id]);
         for columns in ID_ENDING_COLUMNS {
             let ending = self.distinct_id(agent, columns).unwrap_or_else(|| number.clone());
             label = label.or_as_last_resort(ending);
@@ -51,7 +51,7 @@ impl Stage<'_> {
     /// The operation ID that names an agent. `None` if IDs cannot tell the agents apart in the available width.
     pub(super) fn operation_name(&self, agent: AgentId) -> Option<String> {
         let trace = self.scene.trace;
-        let each_has_own_operation = operation_of(trace, agent).is_some();
+        let each_has_own_operation = distinguishing_operation_id(trace, agent).is_some();
         // In one of several runs side by side, an ID would be cut to a fragment.
         let is_narrow_run = self.columns.area.width < COLUMNS_MIN;
         if !each_has_own_operation || is_narrow_run {
@@ -88,7 +88,7 @@ impl Stage<'_> {
         if width(id) <= columns {
             return id.to_string();
         }
-        format!("{}{}", self.scene.appearance.glyph(Glyph::Ellipsis), tail(id, columns - 1))
+        format!("{}{}", self.scene.appearance.glyph(Glyph::Ellipsis), last_chars(id, columns - 1))
     }
 
     /// Adds the ID of an agent's operation, if another agent has a different one and the agents go by their numbers.

@@ -38,13 +38,13 @@ use retryscope_core::trace::OutcomeKind;
 use super::axis::{self, ROOMY_FROM};
 use super::columns::Columns;
 use super::diagram::{Aligned, Diagram};
-use super::{ROWS_AHEAD, Stage, script};
+use super::{ROWS_AHEAD, Stage, row_options};
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::theme::symbols::UP;
-use crate::widgets::geometry::split;
-use crate::widgets::lines::{best_fit, capped_u16, centered, put, skip_rows};
-use crate::widgets::outcome::{WITH_CAVEAT, bar, beside_report, is_wrong, outcome_style};
+use crate::widgets::geometry::split_at_column;
+use crate::widgets::lines::{best_fit, capped_u16, put, skip_rows, write_centered};
+use crate::widgets::outcome::{WITH_CAVEAT, is_wrong, merge_duplicate_kinds, outcome_style, result_bar_style};
 use crate::widgets::pane::{Border, fill};
 
 /// The width of a run, with its borders.
@@ -79,8 +79,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
         return;
     }
 
-    let Aligned { axis, runs: diagrams } = aligned_diagrams(runs, height, longest.world.at);
-    let top = first_row_in_view(&axis, height, longest.world.at);
+    let Aligned { axis, runs: diagrams } = aligned_diagrams(runs, height, longest.snapshot.at);
+    let top = first_row_in_view(&axis, height, longest.snapshot.at);
 
     // In a window of medium width, the time axis gives two columns of its margins to the runs.
     let gutter_columns = axis::width(&axis, longest, area.width);
@@ -94,11 +94,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     // hold `Agent   Ledger` and the bottom border.
     let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
     let is_scrolled = top > 0 || axis.earlier.is_some();
-    let axis_stage = Stage::showing(axis, top, Columns::new(stage_area, gutter_columns), longest);
+    let axis_stage = Stage::from_diagram(axis, top, Columns::new(stage_area, gutter_columns), longest);
 
-    let [_, mut remaining] = split(area, gutter_columns);
+    let [_, mut remaining] = split_at_column(area, gutter_columns);
     for (run, diagram) in runs.iter().zip(diagrams) {
-        let [run_area, others] = split(remaining, run_columns);
+        let [run_area, others] = split_at_column(remaining, run_columns);
         remaining = others;
         let run_area =
             if run_columns >= SPACED_FROM { Rect { width: run_area.width - 1, ..run_area } } else { run_area };
@@ -106,7 +106,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
 
         // A run has no gutter of its own.
         let columns = Columns::new(Rect { y: stage_area.y, height: stage_area.height, ..inside }, 0);
-        let stage = Stage::showing(diagram, top, columns, &run.scene);
+        let stage = Stage::from_diagram(diagram, top, columns, &run.scene);
         stage.draw_narrow_rows(frame);
         stage.dim_future(frame);
 
@@ -116,7 +116,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
 
     axis_stage.draw_axis(frame, area.x + gutter_columns);
     // The band highlights the row of the present across all runs.
-    axis_stage.draw_band(
+    axis_stage.highlight_present_row(
         frame,
         Rect { width: gutter_columns + run_columns * capped_u16(runs.len()), ..axis_stage.columns.rows() },
     );
@@ -144,13 +144,13 @@ pub(crate) fn shows_every_effect(rows: u16, runs: &[Run<'_>]) -> bool {
 }
 
 fn aligned_diagrams(runs: &[Run<'_>], height: usize, now: Time) -> Aligned {
-    let scripted: Vec<_> = runs.iter().map(|run| (run.scene.trace, script(&run.scene))).collect();
-    Aligned::fitted(&scripted, height, now)
+    let traces_and_options: Vec<_> = runs.iter().map(|run| (run.scene.trace, row_options(&run.scene))).collect();
+    Aligned::fitted(&traces_and_options, height, now)
 }
 
 /// Scrolls so that the clock stays near the bottom of the view, but not beyond the end of the runs.
 fn first_row_in_view(axis: &Diagram, height: usize, now: Time) -> usize {
-    let wanted_bottom = axis.front(now) + ROWS_AHEAD.min(height / 4);
+    let wanted_bottom = axis.first_unfinished_row(now) + ROWS_AHEAD.min(height / 4);
     let bottom = if axis.continues { wanted_bottom } else { wanted_bottom.min(axis.rows.len()) };
     bottom.saturating_sub(height)
 }
@@ -176,20 +176,22 @@ fn draw_frame(frame: &mut Frame<'_>, area: Rect, run: &Run<'_>) -> Rect {
 
 /// The number of effects so far. It is on a solid colour, with the outcome's symbol, once the run can be judged.
 fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
-    let Scene { trace, world, appearance, .. } = scene;
+    let Scene { trace, snapshot, appearance, .. } = scene;
     if trace.unknown_verdict_reason().is_some() {
-        return centered(frame, row, "unknown", appearance.style(StyleRole::Unknown));
+        return write_centered(frame, row, "unknown", appearance.style(StyleRole::Unknown));
     }
 
     let kind = match scene.outcome() {
         // A duplicate is wrong as soon as it exists, whatever the agent reports later.
-        None if world.is_duplicate() => Some(OutcomeKind::QuietDuplicate),
+        None if snapshot.is_duplicate() => Some(OutcomeKind::QuietDuplicate),
         outcome => outcome,
     };
     let caveat = scene.caveat();
     let style = match (caveat, kind) {
         (Some(_), _) => appearance.style(WITH_CAVEAT.role),
-        (None, Some(kind)) => bar(*appearance, outcome_style(beside_report(kind)).role, is_wrong(kind)),
+        (None, Some(kind)) => {
+            result_bar_style(*appearance, outcome_style(merge_duplicate_kinds(kind)).role, is_wrong(kind))
+        }
         (None, None) => appearance.style(StyleRole::Title),
     };
 
@@ -207,7 +209,7 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
     if kind.is_some() {
         fill(frame, row, " ", style);
     }
-    centered(frame, row, &best_fit(*appearance, &texts, row.width.into()), style);
+    write_centered(frame, row, &best_fit(*appearance, &texts, row.width.into()), style);
 }
 
 /// The ways to say how many effects there are so far, longest first.
@@ -218,12 +220,12 @@ fn count_forms(scene: &Scene<'_>) -> Vec<String> {
     }
 
     let effect = scene.trace.scenario().task.effect();
-    let total = scene.world.charged();
-    let mut forms = vec![scene.counted()];
-    if let operations @ 2.. = scene.operations() {
+    let total = scene.snapshot.charged();
+    let mut forms = vec![scene.effect_count_text()];
+    if let operations @ 2.. = scene.operation_count() {
         forms.push(format!("{total} for {operations} operations"));
     }
-    forms.extend([effect.counted_each(&scene.world.charged_each()), effect.counted(total), total.to_string()]);
+    forms.extend([effect.counted_each(&scene.snapshot.charged_each()), effect.counted(total), total.to_string()]);
     forms
 }
 
@@ -231,13 +233,13 @@ fn count_forms(scene: &Scene<'_>) -> Vec<String> {
 fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String> {
     let mut forms = count_forms(scene);
     // `1 charge` looks right even if the agent reported "failed", so such an outcome is named too.
-    if kind != OutcomeKind::Right && !scene.world.is_duplicate() {
+    if kind != OutcomeKind::Right && !scene.snapshot.is_duplicate() {
         let longest = &forms[0];
         let labelled = outcome::words(kind).labels.map(|label| format!("{longest}: {label}"));
         forms.splice(..0, labelled);
     }
 
-    let symbol = scene.appearance.glyph(outcome_style(beside_report(kind)).glyph);
+    let symbol = scene.appearance.glyph(outcome_style(merge_duplicate_kinds(kind)).glyph);
     forms.iter().map(|form| format!("{symbol} {form}")).collect()
 }
 
@@ -248,7 +250,7 @@ fn count_forms_with_caveat(scene: &Scene<'_>, longest_count: &str, caveat: Cavea
         format!("{longest_count}: {long}"),
         format!("{longest_count}: {short}"),
         short.to_owned(),
-        scene.world.charged().to_string(),
+        scene.snapshot.charged().to_string(),
     ];
     forms.map(|text| format!("{} {text}", scene.appearance.glyph(WITH_CAVEAT.glyph))).into()
 }

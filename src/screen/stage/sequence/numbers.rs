@@ -13,23 +13,23 @@ use retryscope_core::trace::{Event, EventKind};
 use super::Stage;
 use super::diagram::{AgentEntry, LedgerEntry};
 use super::label::{Label, Rank};
-use crate::explain::causes::Place;
+use crate::explain::causes::StageAnchor;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{capped_u16, put};
 
 /// The columns of a number with its padding.
-pub(super) const NUMBER_COLUMNS: u16 = 3;
+pub(super) const CAUSE_NUMBER_COLUMNS: u16 = 3;
 
 impl Stage<'_> {
     /// Adds the numbers of the causes that happened in row `index` of a pane.
-    pub(super) fn numbered(&self, label: Label, index: usize, pane: Pane) -> Label {
+    pub(super) fn with_cause_numbers(&self, label: Label, index: usize, pane: Pane) -> Label {
         let is_in_person_column = pane == Pane::Agent && self.is_person_row(index);
         if is_in_person_column { label } else { self.with_numbers(label, index, pane) }
     }
 
     /// Adds the numbers to a label of the Person column. That column is not a `Pane`, so the cause is located in
-    /// `Pane::Agent`, where `numbered` skips it.
-    pub(super) fn numbered_for_person(&self, label: Label, index: usize) -> Label {
+    /// `Pane::Agent`, where `with_cause_numbers` skips it.
+    pub(super) fn with_person_cause_numbers(&self, label: Label, index: usize) -> Label {
         if self.is_person_row(index) { self.with_numbers(label, index, Pane::Agent) } else { label }
     }
 
@@ -45,17 +45,17 @@ impl Stage<'_> {
         self.columns.person.is_some() && matches!(entry, Some(AgentEntry::PersonDecides { .. }))
     }
 
-    pub(super) fn number_in(&self, index: usize, pane: Pane) -> Option<usize> {
+    pub(super) fn cause_number_in(&self, index: usize, pane: Pane) -> Option<usize> {
         self.numbers_in(index, pane).next()
     }
 
     /// Draws the number at the end of `words` again, after their row of the ledger was filled with one colour.
     pub(super) fn redraw_cause_number(&self, frame: &mut Frame<'_>, line: Rect, words: &Line<'_>, index: usize) {
         if let Some(number) = self.numbers_in(index, Pane::Ledger).last() {
-            let x = line.x + capped_u16(words.width()).saturating_sub(NUMBER_COLUMNS);
+            let x = line.x + capped_u16(words.width()).saturating_sub(CAUSE_NUMBER_COLUMNS);
             let appearance = self.scene.appearance;
             let style = Style { bg: appearance.dimmed().bg, ..appearance.filled(StyleRole::Late) };
-            put(frame, (x, line.y), &format!(" {number} "), NUMBER_COLUMNS.into(), style);
+            put(frame, (x, line.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
         }
     }
 
@@ -65,26 +65,28 @@ impl Stage<'_> {
     }
 
     /// The index of the row that shows a place, and its pane. `None` if the diagram does not include the place.
-    pub(super) fn locate(&self, place: Place) -> Option<(usize, Pane)> {
+    pub(super) fn locate(&self, place: StageAnchor) -> Option<(usize, Pane)> {
         let mut rows = self.diagram.rows.iter();
         let index = match place {
-            Place::Arrow(id) => rows.position(|row| self.diagram.message_in(row) == Some(id)),
-            Place::Agent(event) => self.row_of_agent_event(&event),
-            Place::Step(step) => rows.position(|row| match row.agent_entry() {
+            StageAnchor::Arrow(id) => rows.position(|row| self.diagram.message_in(row) == Some(id)),
+            StageAnchor::Agent(event) => self.row_of_agent_event(&event),
+            StageAnchor::Step(step) => rows.position(|row| match row.agent_entry() {
                 Some(AgentEntry::Step(other) | AgentEntry::PersonDecides { step: other, .. }) => other == step,
                 _ => false,
             }),
-            Place::Sender(id) => rows.position(|row| row.agent.is_some() && self.diagram.message_in(row) == Some(id)),
-            Place::Service(id) => rows.rposition(|row| match row.ledger_entry() {
+            StageAnchor::Sender(id) => {
+                rows.position(|row| row.agent.is_some() && self.diagram.message_in(row) == Some(id))
+            }
+            StageAnchor::Service(id) => rows.rposition(|row| match row.ledger_entry() {
                 Some(LedgerEntry::Event(event)) => event.message() == Some(id),
                 _ => false,
             }),
-            Place::Duplicate(id) => rows.position(|row| row.effect() == Some(id)),
+            StageAnchor::Duplicate(id) => rows.position(|row| row.effect() == Some(id)),
         };
         let pane = match place {
-            Place::Arrow(_) => Pane::Wire,
-            Place::Agent(_) | Place::Step(_) | Place::Sender(_) => Pane::Agent,
-            Place::Service(_) | Place::Duplicate(_) => Pane::Ledger,
+            StageAnchor::Arrow(_) => Pane::Wire,
+            StageAnchor::Agent(_) | StageAnchor::Step(_) | StageAnchor::Sender(_) => Pane::Agent,
+            StageAnchor::Service(_) | StageAnchor::Duplicate(_) => Pane::Ledger,
         };
         Some((index?, pane))
     }

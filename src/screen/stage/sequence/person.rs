@@ -24,7 +24,7 @@ use super::diagram::{AgentEntry, Row, RowKind};
 use super::label::{Label, Rank, padded_forms};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::widgets::lines::{put, time_left, write};
+use crate::widgets::lines::{precise_duration, put, write};
 use crate::widgets::pane::Border;
 
 pub(super) const ROLE: StyleRole = StyleRole::Unknown;
@@ -43,18 +43,19 @@ impl Stage<'_> {
 
         let appearance = self.scene.appearance;
         let text = text_area(column);
-        for (index, row) in self.rows() {
+        for (index, row) in self.rows_in_view() {
             let line = self.line_of(text, index);
             if let Some(label) = self.person_label(row) {
-                write(frame, line, &self.numbered_for_person(label, index).fit(text.width).line());
+                write(frame, line, &self.with_person_cause_numbers(label, index).fit(text.width).line());
                 if let Some(target) = self.target_of_person_arrow(row) {
                     self.draw_arrow_of_person(
                         frame,
                         Rect { x: target.right(), width: column.x - target.right(), ..line },
                     );
                 }
-            } else if row.at <= self.scene.revealed() && self.waits_of_person().any(|wait| wait.contains(&row.at)) {
-                let dashes = appearance.stroke_of(Stroke::Dashed, UP | DOWN);
+            } else if row.at <= self.scene.revealed_until() && self.waits_of_person().any(|wait| wait.contains(&row.at))
+            {
+                let dashes = appearance.line_symbol(Stroke::Dashed, UP | DOWN);
                 put(frame, (line.x + WAIT_LINE_INDENT, line.y), dashes, 1, appearance.line_style(ROLE));
             }
         }
@@ -71,7 +72,7 @@ impl Stage<'_> {
 
     fn person_label(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
-        let now = self.scene.revealed();
+        let now = self.scene.revealed_until();
         if let RowKind::Wait(wait) = row.kind {
             return self.person_wait_label(row, wait.from);
         }
@@ -81,12 +82,18 @@ impl Stage<'_> {
             AgentEntry::Event(EventKind::Reported(Report::UnknownEscalate)) => {
                 let is_asked =
                     steps::at(trace, cell.agent, cell.at).any(|step| matches!(step.what, StepKind::PersonWaits(_)));
-                is_asked.then(|| self.label().with(ROLE, ["is asked to check", "is asked", "asked"]))
+                is_asked.then(|| self.empty_label().with(ROLE, ["is asked to check", "is asked", "asked"]))
             }
-            AgentEntry::PersonLooks(_) => Some(self.label().with(StyleRole::Text, action_forms(trace, cell.entry))),
+            AgentEntry::PersonLooks(_) => {
+                Some(self.empty_label().with(StyleRole::Text, action_forms(trace, cell.entry)))
+            }
             AgentEntry::PersonDecides { .. } => {
                 let forms = action_forms(trace, cell.entry);
-                Some(self.label().with_styled(Rank::Required, self.scene.appearance.filled(ROLE), padded_forms(&forms)))
+                Some(self.empty_label().with_styled(
+                    Rank::Required,
+                    self.scene.appearance.filled(ROLE),
+                    padded_forms(&forms),
+                ))
             }
             _ => None,
         }
@@ -96,18 +103,18 @@ impl Stage<'_> {
     ///
     /// Other events can divide a person's wait into several such pauses. Only the first in view gets the label.
     fn person_wait_label(&self, row: &Row, pause_start: Time) -> Option<Label> {
-        let now = self.scene.revealed();
+        let now = self.scene.revealed_until();
         let Range { start: asked_at, end: until } = self.waits_of_person().find(|wait| wait.contains(&pause_start))?;
         let (_, labelled_row) = self
-            .rows()
+            .rows_in_view()
             .find(|(_, other)| other.wait().is_some_and(|wait| wait.is_labelled && wait.from >= asked_at))?;
         if row != labelled_row || asked_at > now || row.at > now {
             return None;
         }
 
         // The whole length is shown before the wait is over. The person chose it in advance, so it gives nothing away.
-        let duration = time_left(until.since(asked_at));
-        Some(self.label().with(StyleRole::Title, [format!("waits {duration}"), duration]))
+        let duration = precise_duration(until.since(asked_at));
+        Some(self.empty_label().with(StyleRole::Title, [format!("waits {duration}"), duration]))
     }
 
     /// When each wait of a person starts and ends.
@@ -123,17 +130,19 @@ impl Stage<'_> {
         let runs_again = matches!(entry, AgentEntry::PersonDecides { runs_again: true, .. });
         // The short form of their choice would read "person failed".
         if self.columns.is_for_phone && runs_again {
-            return Some(self.label().with(StyleRole::Title, ["person"]).with(ROLE, ["reruns it", "reruns", "redo"]));
+            return Some(
+                self.empty_label().with(StyleRole::Title, ["person"]).with(ROLE, ["reruns it", "reruns", "redo"]),
+            );
         }
         if self.columns.person.is_none() {
-            return Some(with_action(self.label(), self.scene.trace, entry));
+            return Some(with_action(self.empty_label(), self.scene.trace, entry));
         }
 
         // The Person column has the words, so this column shows only what the agent does as a result.
         if !runs_again {
             return None;
         }
-        Some(self.label().with(ROLE, ["runs the operation again", "runs it again", "again"]))
+        Some(self.empty_label().with(ROLE, ["runs the operation again", "runs it again", "again"]))
     }
 
     /// Draws an arrow from the person's border to the start of `span`. It passes behind the borders, and behind the
@@ -143,7 +152,7 @@ impl Stage<'_> {
         let style = appearance.line_style(ROLE);
         for x in span.x + 1..span.right() {
             if frame.buffer_mut().cell((x, span.y)).is_some_and(|cell| cell.symbol() == " ") {
-                put(frame, (x, span.y), appearance.stroke_of(Stroke::Dashed, LEFT | RIGHT), 1, style);
+                put(frame, (x, span.y), appearance.line_symbol(Stroke::Dashed, LEFT | RIGHT), 1, style);
             }
         }
         put(frame, (span.x, span.y), appearance.arrowhead(LEFT), 1, style);

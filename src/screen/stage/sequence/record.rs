@@ -23,10 +23,10 @@ use retryscope_core::model::{AgentId, ArgsId, Time};
 
 use super::diagram::{AgentEntry, ModelCall, Origin, RecordRow, Row};
 use super::label::{Label, Rank, argument_forms};
-use super::{Stage, script};
+use super::{Stage, row_options};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::widgets::geometry::split;
+use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{capped_u16, first_fitting, put, write};
 use crate::widgets::pane::fill;
 
@@ -46,7 +46,7 @@ const COLUMNS_MAX: u16 = 56;
 impl Stage<'_> {
     /// Whether this lesson page is about the record. The stage then leaves out details such as the model's error text.
     pub(super) fn is_about_record(&self) -> bool {
-        self.compares_keys() && script(self.scene).has_record
+        self.compares_keys() && row_options(self.scene).has_record
     }
 
     /// The words of one of the record's rows, without its frame.
@@ -54,11 +54,12 @@ impl Stage<'_> {
         match row {
             RecordRow::Call(call) if self.is_replaced(agent, at, call) => self.ignored_call_label(agent, call),
             RecordRow::Call(call) => self.written_call_label(agent, call),
-            RecordRow::Top(_) => self.label().with(StyleRole::Title, ["harness saves", "saves"]),
+            RecordRow::Top(_) => self.empty_label().with(StyleRole::Title, ["harness saves", "saves"]),
             RecordRow::Saved(args) => self.saved_arguments_label(agent, args),
             RecordRow::Bottom => {
-                let id = self.operation_id(agent);
-                self.label().with(StyleRole::Text, [format!("in its database, under {id}"), format!("under {id}"), id])
+                let id = self.fitted_operation_id(agent);
+                self.empty_label()
+                    .with(StyleRole::Text, [format!("in its database, under {id}"), format!("under {id}"), id])
             }
         }
     }
@@ -66,17 +67,17 @@ impl Stage<'_> {
     /// Whether the harness has resent its record in place of the reworded `call` that the model wrote at `at`.
     fn is_replaced(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
         let cells_of_agent = self.diagram.rows.iter().filter_map(|row| row.agent).filter(|cell| cell.agent == agent);
-        let mut since_call = cells_of_agent.filter(|cell| (at..=self.scene.revealed()).contains(&cell.at));
+        let mut since_call = cells_of_agent.filter(|cell| (at..=self.scene.revealed_until()).contains(&cell.at));
         let origin_of_next_attempt = since_call.find_map(|cell| match cell.entry {
             AgentEntry::Attempt { origin, .. } => Some(origin),
             _ => None,
         });
-        let resends_record = matches!(origin_of_next_attempt, Some(Origin::Record { is_new: false, .. }));
+        let resends_record = matches!(origin_of_next_attempt, Some(Origin::DrawnRecord { is_new: false, .. }));
         resends_record && self.is_reworded(agent, call)
     }
 
     /// Adds the words of an attempt that sends the record. `is_new` means that the record was saved in the rows above.
-    pub(super) fn sending_label(&self, label: Label, is_new: bool) -> Label {
+    pub(super) fn record_attempt_label(&self, label: Label, is_new: bool) -> Label {
         let label = self.with_word_harness(label);
         if is_new {
             label.with(StyleRole::Text, ["then sends it", "sends"])
@@ -86,7 +87,7 @@ impl Stage<'_> {
     }
 
     /// The agent's operation ID, short enough to follow a word or two in the Agent column.
-    pub(super) fn operation_id(&self, agent: AgentId) -> String {
+    pub(super) fn fitted_operation_id(&self, agent: AgentId) -> String {
         let columns = usize::from(self.columns.agent_text().width).saturating_sub(COLUMNS_BEFORE_ID);
         self.shortened_operation_id(agent, columns.max(ID_COLUMNS_MIN))
     }
@@ -97,7 +98,7 @@ impl Stage<'_> {
         let words = self.value_forms(agent, ModelCall { attempt: 1, args });
         let args = trace.args(args);
 
-        let mut label = self.label();
+        let mut label = self.empty_label();
         let mut first_argument_columns = None;
         for argument in Argument::all(trace.task_of(agent).effect(), args) {
             // The words are added at the end, so they must not be listed here too.
@@ -133,7 +134,7 @@ impl Stage<'_> {
         let inside = line.inner(Margin::new(1, 0));
         // The words have a space on each side.
         let room = inside.width.saturating_sub(2);
-        let [_, on_edge] = split(inside, EDGE_INDENT);
+        let [_, on_edge] = split_at_column(inside, EDGE_INDENT);
 
         match row.agent_entry() {
             Some(AgentEntry::Record(RecordRow::Top(key))) => {
@@ -142,8 +143,8 @@ impl Stage<'_> {
                 // The key is fitted first, beside the shortest title. The title then takes the remaining columns.
                 let shortest_title = capped_u16(label.required_columns());
                 let key_label = match key {
-                    Some(key) => self.with_chip(self.label(), Rank::High, key),
-                    None => self.label(),
+                    Some(key) => self.with_key_chip(self.empty_label(), Rank::High, key),
+                    None => self.empty_label(),
                 };
                 let key_text = key_label.fit(room.saturating_sub(EDGE_INDENT + shortest_title));
                 let key_columns = capped_u16(key_text.width());
@@ -156,7 +157,7 @@ impl Stage<'_> {
                     put(
                         frame,
                         (x, line.y),
-                        appearance.stroke_of(Stroke::Heavy, UP | DOWN),
+                        appearance.line_symbol(Stroke::Heavy, UP | DOWN),
                         1,
                         appearance.style(RECORD_ROLE),
                     );
@@ -176,9 +177,9 @@ impl Stage<'_> {
     fn draw_record_edge(&self, frame: &mut Frame<'_>, line: Rect, vertical: u8) {
         let appearance = self.scene.appearance;
         let style = appearance.style(RECORD_ROLE);
-        fill(frame, line, appearance.stroke_of(Stroke::Heavy, LEFT | RIGHT), style);
+        fill(frame, line, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), style);
         for (x, side) in [(line.x, RIGHT), (line.right() - 1, LEFT)] {
-            put(frame, (x, line.y), appearance.stroke_of(Stroke::Heavy, vertical | side), 1, style);
+            put(frame, (x, line.y), appearance.line_symbol(Stroke::Heavy, vertical | side), 1, style);
         }
     }
 }

@@ -22,8 +22,8 @@ use super::diagram::AgentEntry;
 use super::label::Label;
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::geometry::split;
-use crate::widgets::lines::{LineBuilder, capped_u16, put, time_left, write};
+use crate::widgets::geometry::split_at_column;
+use crate::widgets::lines::{LineBuilder, capped_u16, precise_duration, put, write};
 
 const ROLE: StyleRole = StyleRole::Unknown;
 /// The most bars side by side. Further agents share the last.
@@ -48,9 +48,9 @@ impl PendingAttempt {
 
 impl Stage<'_> {
     pub(super) fn draw_wait_bars(&self, frame: &mut Frame<'_>) {
-        let latest_row = self.reach();
-        for (index, row) in self.rows().filter(|(index, row)| *index <= latest_row && row.agent.is_none()) {
-            for agent in self.scene.trace.agents().filter(|agent| row.agents.is_waiting(*agent)) {
+        let latest_row = self.last_reached_row();
+        for (index, row) in self.rows_in_view().filter(|(index, row)| *index <= latest_row && row.agent.is_none()) {
+            for agent in self.scene.trace.agents().filter(|agent| row.activities.is_waiting(*agent)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Heavy);
             }
         }
@@ -59,7 +59,7 @@ impl Stage<'_> {
     /// The part of a row of the Agent column that is to the right of the waits' bars.
     pub(super) fn beside_wait_bars(&self, index: usize) -> Rect {
         let bars = capped_u16(self.scene.trace.agents().len().min(BARS_MAX));
-        let [_bars_and_gap, beside] = split(self.line_of(self.columns.agent_text(), index), bars + 1);
+        let [_bars_and_gap, beside] = split_at_column(self.line_of(self.columns.agent_text(), index), bars + 1);
         beside
     }
 
@@ -70,7 +70,7 @@ impl Stage<'_> {
         put(
             frame,
             (x, line.y),
-            appearance.stroke_of(stroke, UP | DOWN),
+            appearance.line_symbol(stroke, UP | DOWN),
             line.width.into(),
             appearance.line_style(ROLE),
         );
@@ -82,14 +82,14 @@ impl Stage<'_> {
         // A lesson page can stop between two events with the same time. The old timer has then run out, and the next
         // has not started.
         let is_mid_instant = scene.event_limit.is_some();
-        let shows_future = scene.revealed() != scene.world.at;
+        let shows_future = scene.revealed_until() != scene.snapshot.at;
         !scene.is_finished() && !is_mid_instant && !shows_future && !self.withholds_a_key()
     }
 
     /// `None` if the agent is not waiting for the response to an attempt, or its deadline is unknown.
     fn pending_attempt(&self, agent: AgentId) -> Option<PendingAttempt> {
-        let Activity::Attempting(_) = self.scene.world.doing_of(agent) else { return None };
-        let attempt = self.scene.world.last_attempt_of(agent)?;
+        let Activity::Attempting(_) = self.scene.snapshot.doing_of(agent) else { return None };
+        let attempt = self.scene.snapshot.last_attempt_of(agent)?;
         Some(PendingAttempt { started_at: attempt.started_at, deadline: attempt.times_out_at? })
     }
 
@@ -100,7 +100,7 @@ impl Stage<'_> {
             return None;
         }
 
-        let (index, _) = self.rows().find(|(_, row)| {
+        let (index, _) = self.rows_in_view().find(|(_, row)| {
             let cell = row.agent.filter(|cell| cell.agent == agent && cell.at == attempt.started_at);
             cell.is_some_and(|cell| matches!(cell.entry, AgentEntry::Attempt { .. }))
         })?;
@@ -122,8 +122,8 @@ impl Stage<'_> {
     /// `attempt 1 ▰▰▰▰▱▱ 18 s left`. As room shrinks, it loses the word "left", then the gauge, and then the time.
     fn countdown(&self, label: Label, attempt: PendingAttempt, columns: u16) -> LineBuilder {
         // The time is padded to its width at the start, so that nothing moves when `10 s` becomes `9 s`.
-        let time_columns = time_left(attempt.timeout()).len();
-        let time = format!(" {:>time_columns$}", time_left(attempt.deadline.since(self.scene.world.at)));
+        let time_columns = precise_duration(attempt.timeout()).len();
+        let time = format!(" {:>time_columns$}", precise_duration(attempt.deadline.since(self.scene.snapshot.at)));
         if label.required_columns() + width(&time) > usize::from(columns) {
             return label.fit(columns);
         }
@@ -159,8 +159,9 @@ impl Stage<'_> {
             return;
         }
 
-        let mut free_rows = (self.present..self.in_view().end).filter(|index| !self.has_agent_text(*index)).peekable();
-        let mut below_timers = self.present + 1;
+        let mut free_rows =
+            (self.present_row..self.in_view().end).filter(|index| !self.has_agent_text(*index)).peekable();
+        let mut below_timers = self.present_row + 1;
         for agent in self.scene.trace.agents() {
             let Some(&index) = free_rows.peek() else { break };
             let line = self.beside_wait_bars(index);
@@ -173,7 +174,7 @@ impl Stage<'_> {
 
         // A scrolled stage has free rows below the clock only if more events follow. A deadline drawn in those rows
         // would tell the audience that the run goes on. A game has no future to give away.
-        let is_scrolled = self.top > 0;
+        let is_scrolled = self.first_row_in_view > 0;
         if !is_scrolled || self.scene.is_game {
             self.draw_deadlines(frame, wait_start, below_timers);
         }
@@ -181,25 +182,25 @@ impl Stage<'_> {
 
     /// The time from which the rows of the current wait count. `None` if the clock is not in a wait.
     fn start_of_wait(&self) -> Option<Time> {
-        let present = self.diagram.rows.get(self.present)?;
+        let present = self.diagram.rows.get(self.present_row)?;
         if let Some(wait) = present.wait() {
             return Some(wait.from);
         }
 
         // An event that no agent sees, such as a late charge, does not end a wait. The rows then count from that event.
         let mut since_agent_acted =
-            self.diagram.rows[..=self.present].iter().rev().take_while(|row| row.agent.is_none());
+            self.diagram.rows[..=self.present_row].iter().rev().take_while(|row| row.agent.is_none());
         let is_still_waiting = since_agent_acted.any(|row| row.wait().is_some());
         if is_still_waiting { Some(present.until) } else { None }
     }
 
     /// What an agent is waiting for, with a time that changes at every tick.
     fn timer(&self, agent: AgentId, columns: u16) -> Option<LineBuilder> {
-        let world = &self.scene.world;
-        let now = world.at;
-        let label = self.label_of(agent);
+        let snapshot = &self.scene.snapshot;
+        let now = snapshot.at;
+        let label = self.label_with_agent_name(agent);
 
-        let forms = match world.doing_of(agent) {
+        let forms = match snapshot.doing_of(agent) {
             Activity::Nothing | Activity::Reported => return None,
             Activity::Pausing { until } => time_left_forms("backs off", until.since(now)),
             Activity::Down { until } => time_left_forms("down", until.since(now)),
@@ -209,7 +210,7 @@ impl Stage<'_> {
             Activity::Attempting(_) => match self.pending_attempt(agent) {
                 Some(attempt) => return Some(self.countdown(label, attempt, columns)),
                 // This attempt has no known deadline.
-                None => time_waited_forms(now.since(world.last_attempt_of(agent)?.started_at)),
+                None => time_waited_forms(now.since(snapshot.last_attempt_of(agent)?.started_at)),
             },
         };
         Some(label.with(StyleRole::Text, forms).fit(columns))
@@ -229,7 +230,7 @@ impl Stage<'_> {
                 self.draw_bar_cell(frame, index, agent, Stroke::Dashed);
             }
 
-            let label = self.label_of(agent).with(ROLE, self.with_glyph(Glyph::TimedOut, ["timeout"]));
+            let label = self.label_with_agent_name(agent).with(ROLE, self.with_glyph(Glyph::TimedOut, ["timeout"]));
             let line = self.line_of(self.columns.agent_text(), deadline_row);
             write(frame, line, &label.fit(line.width).line());
             deadline_rows.push(deadline_row);
@@ -248,9 +249,9 @@ impl Stage<'_> {
         first_free: usize,
     ) -> usize {
         let appearance = self.scene.appearance;
-        let rows_upwards = self.diagram.rows[..=self.present].iter().rev();
+        let rows_upwards = self.diagram.rows[..=self.present_row].iter().rev();
         let rows_waited = rows_upwards.take_while(|row| row.wait().is_some_and(|wait| wait.from == wait_start)).count();
-        let first_wait_row = self.present + 1 - rows_waited;
+        let first_wait_row = self.present_row + 1 - rows_waited;
 
         let full_wait: Vec<_> = self.diagram.spacing.wait(wait_start, deadline).take(self.in_view().len()).collect();
         let last_in_view = self.in_view().end - 1;
@@ -259,12 +260,12 @@ impl Stage<'_> {
         for index in first_free..=deadline_row {
             // The axis is the left border of the Agent column. That area includes the top border, hence `y + 1`.
             let line = self.line_of(self.columns.agent, index);
-            let dashes = appearance.stroke_of(Stroke::Dashed, UP | DOWN);
+            let dashes = appearance.line_symbol(Stroke::Dashed, UP | DOWN);
             put(frame, (line.x, line.y + 1), dashes, line.width.min(1).into(), appearance.border());
 
             if let Some(round_time) = full_wait.get(index - first_wait_row).and_then(|row| row.wait()?.round_time)
                 && index < deadline_row
-                && round_time > self.scene.world.at
+                && round_time > self.scene.snapshot.at
             {
                 self.draw_time(frame, index, round_time, appearance.style(StyleRole::Dim));
             }
@@ -276,7 +277,7 @@ impl Stage<'_> {
 
 /// Alternative texts, from `backs off: 4 s left` down to `4 s`.
 fn time_left_forms(activity: &str, duration: SimDuration) -> Vec<String> {
-    let left = time_left(duration);
+    let left = precise_duration(duration);
     // In words, a time with hours may not fit.
     let as_clock = (Time::ZERO + duration).to_string();
     let shorter_clock = if as_clock.len() < left.len() { Some(as_clock) } else { None };
@@ -286,6 +287,6 @@ fn time_left_forms(activity: &str, duration: SimDuration) -> Vec<String> {
 }
 
 fn time_waited_forms(duration: SimDuration) -> Vec<String> {
-    let waited = time_left(duration);
+    let waited = precise_duration(duration);
     vec![format!("has waited {waited}"), waited]
 }

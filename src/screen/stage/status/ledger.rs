@@ -38,8 +38,8 @@ enum CountState {
 
 impl CountState {
     fn of(scene: &Scene<'_>) -> Self {
-        let world = &scene.world;
-        let worst_verdict = world.charged_each().into_iter().filter_map(|count| scene.wrong(count)).max();
+        let snapshot = &scene.snapshot;
+        let worst_verdict = snapshot.charged_each().into_iter().filter_map(|count| scene.failing_verdict(count)).max();
         if let Some(verdict) = worst_verdict {
             return Self::Wrong(verdict);
         }
@@ -53,7 +53,7 @@ impl CountState {
 
         // "So far" would hint at a question's answer, or at a message that the page does not show.
         let may_hint = !scene.is_question && !hides_messages && scene.staging.chat.is_none();
-        let has_progress = world.charged() > 0 || world.report.is_some();
+        let has_progress = snapshot.charged() > 0 || snapshot.report.is_some();
         if may_hint && has_progress { Self::Provisional } else { Self::Open }
     }
 }
@@ -72,8 +72,8 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
     }
 
     let state = CountState::of(scene);
-    let has_charges = scene.world.charged() > 0;
-    let has_report = scene.world.report.is_some();
+    let has_charges = scene.snapshot.charged() > 0;
+    let has_report = scene.snapshot.report.is_some();
     let role = match state {
         CountState::Wrong(_) => StyleRole::Bad,
         CountState::WithCaveat(_) => WITH_CAVEAT.role,
@@ -86,7 +86,7 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
     let is_final = match state {
         CountState::Wrong(_) => true,
         CountState::Provisional | CountState::Open => false,
-        CountState::WithCaveat(_) | CountState::Settled => has_report || scene.world.ended,
+        CountState::WithCaveat(_) | CountState::Settled => has_report || scene.snapshot.ended,
     };
 
     let texts = match state {
@@ -102,16 +102,16 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
 
 /// The count in three lengths: `3 charges for 2 operations`, `3 charges` and `3`.
 fn count_texts(scene: &Scene<'_>) -> [String; 3] {
-    let charges = scene.world.charged();
+    let charges = scene.snapshot.charged();
     let effect = scene.trace.scenario().task.effect();
-    [scene.counted(), effect.counted(charges), charges.to_string()]
+    [scene.effect_count_text(), effect.counted(charges), charges.to_string()]
 }
 
 /// The count with its amount, if it has one, and then without: `2 charges, $98.00`, `2 charges, $98`, `2 charges`.
 fn amount_texts(scene: &Scene<'_>) -> Vec<String> {
     let mut texts = Vec::new();
     if let Some(amount) = total_amount(scene) {
-        let with_cents = format!("{}, {amount}", scene.counted());
+        let with_cents = format!("{}, {amount}", scene.effect_count_text());
         let without_zero_cents = with_cents.trim_end_matches(".00").to_owned();
         texts.extend([with_cents, without_zero_cents]);
     }
@@ -122,9 +122,9 @@ fn amount_texts(scene: &Scene<'_>) -> Vec<String> {
 /// Entries from before the run take precedence over the amount: `1 charge, 2 pre-existing`.
 fn settled_texts(scene: &Scene<'_>) -> Vec<String> {
     let mut texts = Vec::new();
-    let pre_existing = scene.world.ledger.len() - scene.world.charged();
+    let pre_existing = scene.snapshot.ledger.len() - scene.snapshot.charged();
     if pre_existing > 0 {
-        texts.push(format!("{}, {pre_existing} pre-existing", scene.counted()));
+        texts.push(format!("{}, {pre_existing} pre-existing", scene.effect_count_text()));
     }
     texts.extend(amount_texts(scene));
     texts
@@ -144,7 +144,7 @@ fn caveat_texts(scene: &Scene<'_>, caveat: Caveat) -> Vec<String> {
 
 /// The count with what is wrong: `2 charges, DUPLICATE`, or `3 charges, order-2 DUPLICATE` for several operations.
 fn problem_texts(scene: &Scene<'_>, verdict: Verdict, placement: Placement) -> Vec<String> {
-    let counts = scene.world.charged_each();
+    let counts = scene.snapshot.charged_each();
     let has_several_operations = counts.len() > 1;
     if placement == Placement::BesideComparison && !has_several_operations {
         return amount_texts(scene);
@@ -155,7 +155,7 @@ fn problem_texts(scene: &Scene<'_>, verdict: Verdict, placement: Placement) -> V
     if has_several_operations {
         // A count alone would not say which operation went wrong.
         let tasks = scene.trace.scenario().tasks();
-        let affected = tasks.iter().zip(counts).filter(|(_, count)| scene.wrong(*count) == Some(verdict));
+        let affected = tasks.iter().zip(counts).filter(|(_, count)| scene.failing_verdict(*count) == Some(verdict));
         let names = affected.map(|(task, _)| task.id.to_string()).collect::<Vec<_>>().join(", ");
         let [long_count, short_count, _] = count_texts(scene);
         texts.push(format!("{long_count}, {names} {problem}"));
@@ -172,10 +172,11 @@ fn problem_texts(scene: &Scene<'_>, verdict: Verdict, placement: Placement) -> V
 ///
 /// Several operations with at most one charge each read `2 of 3`, because `2 charges` would look like a duplicate.
 fn banner_texts(scene: &Scene<'_>, state: CountState) -> Vec<String> {
-    let counts = scene.world.charged_each();
+    let counts = scene.snapshot.charged_each();
     let operations = counts.len();
-    let is_at_most_one_each = operations > 1 && !scene.world.is_duplicate() && scene.world.charged() <= operations;
-    let missing = counts.into_iter().filter(|&count| count == 0 && scene.wrong(count).is_some()).count();
+    let is_at_most_one_each =
+        operations > 1 && !scene.snapshot.is_duplicate() && scene.snapshot.charged() <= operations;
+    let missing = counts.into_iter().filter(|&count| count == 0 && scene.failing_verdict(count).is_some()).count();
     let [_, short_count, number] = count_texts(scene);
 
     if state == CountState::Provisional {
@@ -192,7 +193,7 @@ fn banner_texts(scene: &Scene<'_>, state: CountState) -> Vec<String> {
 /// The sum of the amounts charged so far, if every charge has one in the same currency.
 fn total_amount(scene: &Scene<'_>) -> Option<String> {
     // Skip the entries from before the run, which come first.
-    let charges = &scene.world.ledger[scene.world.ledger.len() - scene.world.charged()..];
+    let charges = &scene.snapshot.ledger[scene.snapshot.ledger.len() - scene.snapshot.charged()..];
     let currency = Currency::of(scene.trace.args_of(charges.first()?));
 
     let mut total_cents = 0_u64;

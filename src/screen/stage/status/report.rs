@@ -15,16 +15,16 @@ use retryscope_core::lesson::Pane;
 use retryscope_core::trace::{OutcomeKind, Report};
 
 use super::StatusBar;
-use crate::explain::wording::operation_of;
+use crate::explain::wording::distinguishing_operation_id;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::lines::join_values;
-use crate::widgets::outcome::{outcome_style, reported};
+use crate::widgets::outcome::{outcome_style, report_style};
 
 pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
     // An agent that has not reported has `None`.
     let reports: Vec<Option<Report>> =
-        scene.agents_so_far().map(|agent| scene.world.report_of(agent).map(|(_, report)| report)).collect();
+        scene.agents_so_far().map(|agent| scene.snapshot.report_of(agent).map(|(_, report)| report)).collect();
     let missing = missing_report_text(scene);
     let short = join_values(reports.iter().map(|report| report.map_or(missing, names::of_report).to_owned()));
     // Any other report is worse than "completed". `None` if no agent has reported.
@@ -43,7 +43,7 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
         ];
         (outcome_style(OutcomeKind::FalseFailure).role, texts)
     } else {
-        let role = worst.map(|report| reported(*report)).map_or(StyleRole::Dim, |(role, _glyph)| role);
+        let role = worst.map_or(StyleRole::Dim, |report| report_style(*report).role);
         (role, report_texts(scene, &reports, &short, choice))
     };
 
@@ -99,8 +99,8 @@ fn named_reports(scene: &Scene<'_>, missing: &str) -> Option<Vec<String>> {
     let mut all = Vec::new();
     let mut made = Vec::new();
     for agent in scene.agents_so_far() {
-        let id = operation_of(scene.trace, agent)?;
-        let report = scene.world.report_of(agent).map(|(_, report)| names::of_report(report));
+        let id = distinguishing_operation_id(scene.trace, agent)?;
+        let report = scene.snapshot.report_of(agent).map(|(_, report)| names::of_report(report));
         all.push(format!("{id} {}", report.unwrap_or(missing)));
         made.extend(report.map(|report| format!("{id} {report}")));
     }
@@ -111,8 +111,8 @@ fn named_reports(scene: &Scene<'_>, missing: &str) -> Option<Vec<String>> {
 /// A person's decision about a report that still says unknown. It is shown beside that report, and does not change it.
 fn choice_of_person(scene: &Scene<'_>) -> Option<&'static str> {
     for agent in scene.trace.agents() {
-        if let Some((reported_at, Report::UnknownEscalate)) = scene.world.report_of(agent)
-            && let Some(decision) = steps::decision(scene.trace, agent, scene.settled())
+        if let Some((reported_at, Report::UnknownEscalate)) = scene.snapshot.report_of(agent)
+            && let Some(decision) = steps::decision(scene.trace, agent, scene.settled_until())
             && let StepKind::PersonDecides { found: effect_in_ledger, is_accepted: true } = decision.what
             && reported_at <= decision.at
         {

@@ -122,16 +122,16 @@ macro_rules! conversions {
 }
 
 conversions! {
-    Tick(step) = Tick, Event(step) = Event, Start = Start, End = End, Play = Play, Speed(step) = Speed,
+    Tick(step) = StepClock, Event(step) = JumpToEvent, Start = Start, End = End, Play = Play, Speed(step) = Speed,
     Nth(index) = Nth, Fault(step) = Fault, Future = Future, Summary = Summary, Theme = Theme, Blank = Blank,
     Help = Help, Close = Close, Move(direction) = Move, Open = Open, Contract(step) = Contract,
-    ContractOwn = ResetContract, EveryStrategy = EveryStrategy, EveryFault = EveryFault, Cases = Cases,
+    ContractOwn = ResetContract, EveryStrategy = EveryStrategy, EveryFault = EveryFault, Cases = Incidents,
     Details = Details, Why = Why, WhatIf = WhatIf, Compare = Compare, Lesson = Lesson, Lock = Lock,
     PageForward = PageForward, PageBack = PageBack, Chapter(step) = Chapter, FirstPage = FirstPage, Hand(step) = Hand,
-    Room = Room, Join = Join, Count = Count, Notes = Notes, Big = Big, Kiosk = Kiosk, Evidence = Explore,
-    Tab(step) = Tab, Across(step) = XAxis, Upward(step) = YAxis, Export = Export, Edit = Edit, Remove = Remove,
-    Undo = Undo, Redo = Redo, Challenges = Challenges, Advise = Advise, Hint = Hint, Judge = Check,
-    Fresh = ResetLedger, Quit = Quit, Interrupt = Interrupt, Suspend = Suspend,
+    Room = HandsOrVotes, Join = ShowJoinAddress, Count = SwitchVotingRound, Notes = Notes, Big = LargeType,
+    Kiosk = Autoplay, Evidence = SearchAndMap, Tab(step) = Tab, Across(step) = XAxis, Upward(step) = YAxis,
+    Export = Save, Edit = Edit, Remove = Remove, Undo = Undo, Redo = Redo, Challenges = Challenges, Advise = Advise,
+    Hint = Hint, Judge = Check, Fresh = ResetLedger, Quit = Quit, Interrupt = Interrupt, Suspend = Suspend,
 }
 
 impl Action {
@@ -158,7 +158,10 @@ impl App {
     pub fn update(&mut self, action: Option<Action>) -> ControlFlow {
         // Callers expect `None` to skip a page's animation, and `PageForward` to turn the page even while it plays. So
         // finish the animation first, unless an overlay hides the page.
-        if self.is_page_unfinished() && !self.is_covered() && matches!(action, None | Some(Action::PageForward)) {
+        if self.is_page_unfinished()
+            && !self.has_overlay_or_modal()
+            && matches!(action, None | Some(Action::PageForward))
+        {
             self.finish_playback();
         }
         let Some(action) = action else { return self.apply(None) };
@@ -180,7 +183,7 @@ impl App {
 
         // Callers expect `WhatIf` to show the faults of one message. The screen opens on its list of questions, so go
         // on to the next tab.
-        if action == Action::WhatIf && !self.is_covered() && self.screen == Screen::WhatIf {
+        if action == Action::WhatIf && !self.has_overlay_or_modal() && self.screen == Screen::WhatIf {
             self.apply(Some(keys::Action::Tab(StepDirection::Forward)));
         }
         if action == Action::Odds {

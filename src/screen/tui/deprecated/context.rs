@@ -64,8 +64,9 @@ macro_rules! conversions {
             pub(super) const fn to_current(self) -> Context {
                 match self {
                     $(Self::$released => Context::$current,)*
-                    // These tabs of the Search and Map screen were removed. `Explore` has the keys that its tabs share.
-                    Self::Policies | Self::Odds => Context::Explore,
+                    // These tabs of the Search and Map screen were removed. Its context has the keys that all tabs
+                    // share.
+                    Self::Policies | Self::Odds => Context::SearchAndMap,
                 }
             }
 
@@ -81,9 +82,9 @@ macro_rules! conversions {
 
 conversions! {
     Lesson = Lesson, Ask = Question, Clock = Clock, Run = Run, Observed = Recorded, Live = Live, Why = Why,
-    WhatIf = WhatIf, Compare = Compare, Summary = Summary, Cases = Cases, Details = Details, Evidence = Explore,
-    Search = Search, Map = Map, Edit = Edit, Typing = Typing,
-    Challenges = Challenges, Ladder = Game, Advice = Advice, Anywhere = Anywhere,
+    WhatIf = WhatIf, Compare = Compare, Summary = Summary, Cases = Incidents, Details = Details,
+    Evidence = SearchAndMap, Search = Search, Map = Map, Edit = Edit, Typing = Typing, Challenges = Challenges,
+    Ladder = Game, Advice = Advice, Anywhere = Anywhere,
 }
 
 impl App {

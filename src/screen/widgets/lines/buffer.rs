@@ -46,7 +46,7 @@ pub(super) fn end_with_ellipsis(frame: &mut Frame<'_>, row: Rect, style: Style) 
 }
 
 /// Makes a style replace a cell's modifiers instead of adding to them.
-pub(crate) const fn replacing(style: Style) -> Style {
+pub(crate) const fn replacing_modifiers(style: Style) -> Style {
     let sub_modifier = Modifier::all().difference(style.add_modifier);
     Style { sub_modifier, ..style }
 }
@@ -56,14 +56,14 @@ pub(crate) const fn replacing(style: Style) -> Style {
 /// Grapheme segmentation would dominate a frame's cost, so text with one column per character takes a fast path.
 pub(crate) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str, max_columns: usize, style: Style) -> u16 {
     let buffer = frame.buffer_mut();
-    let style = replacing(style);
+    let style = replacing_modifiers(style);
     let Some(columns) = plain_width(text) else {
         return put_graphemes(buffer, (x, y), text, max_columns, style);
     };
 
     let max_columns = buffer.area.right().saturating_sub(x).min(u16::try_from(max_columns).unwrap_or(u16::MAX));
     let used_columns = max_columns.min(u16::try_from(columns).unwrap_or(u16::MAX));
-    for (cell, char) in cells(buffer, Rect::new(x, y, used_columns, 1)).iter_mut().zip(text.chars()) {
+    for (cell, char) in row_cells(buffer, Rect::new(x, y, used_columns, 1)).iter_mut().zip(text.chars()) {
         // Writing a space over a space is the most common case.
         if char != ' ' || cell.symbol() != " " {
             cell.set_char(char);
@@ -77,7 +77,7 @@ pub(crate) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str, max_col
 fn put_graphemes(buffer: &mut Buffer, (x, y): (u16, u16), text: &str, max_columns: usize, style: Style) -> u16 {
     let (end_x, _) = buffer.set_stringn(x, y, text, max_columns, style);
     let used_columns = end_x.saturating_sub(x);
-    for cell in cells(buffer, Rect::new(x, y, used_columns, 1)) {
+    for cell in row_cells(buffer, Rect::new(x, y, used_columns, 1)) {
         // Style the cell under a wide character too, so that it is cleared when a narrow one replaces it.
         cell.set_style(style).set_diff_option(CellDiffOption::None);
     }
@@ -91,7 +91,7 @@ pub(crate) const fn diff_option(is_ascii: bool) -> CellDiffOption {
 }
 
 /// The cells of one row, as a slice.
-pub(crate) fn cells(buffer: &mut Buffer, row: Rect) -> &mut [Cell] {
+pub(crate) fn row_cells(buffer: &mut Buffer, row: Rect) -> &mut [Cell] {
     if row.is_empty() {
         return &mut [];
     }

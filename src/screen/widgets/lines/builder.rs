@@ -6,7 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use retryscope_core::model::text::width;
 
-use super::cut;
+use super::truncate;
 use crate::theme::{Appearance, Glyph, StyleRole};
 
 /// A builder for a line of styled spans.
@@ -61,8 +61,8 @@ impl LineBuilder {
     }
 
     /// Appends text, truncated so that the line fits in `columns`.
-    pub(crate) fn cut(self, role: StyleRole, text: &str, columns: usize) -> Self {
-        let text = cut(self.appearance, text, columns.saturating_sub(self.width()));
+    pub(crate) fn truncated_text(self, role: StyleRole, text: &str, columns: usize) -> Self {
+        let text = truncate(self.appearance, text, columns.saturating_sub(self.width()));
         self.text(role, text)
     }
 

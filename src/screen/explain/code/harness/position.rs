@@ -15,29 +15,29 @@ use retryscope_core::trace::{ActionSubject, EventKind, Refusal, Report, Response
 use super::{Step, after_last_attempt, record};
 
 /// The line that the first agent is executing, or returned from. `None` while it is not running.
-pub(in crate::explain::code) fn current_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
-    match world.doing_of(AgentId::default()) {
+pub(in crate::explain::code) fn current_step(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Step> {
+    match snapshot.doing_of(AgentId::default()) {
         Activity::Nothing | Activity::Down { .. } => None,
         Activity::Attempting(_) => Some(Step::Call),
         Activity::Pausing { .. } => Some(Step::Backoff),
         Activity::LookingUp(_) => Some(Step::Verify),
         Activity::Reported => {
-            let (at, report) = world.report_of(AgentId::default())?;
+            let (at, report) = snapshot.report_of(AgentId::default())?;
             // A second agent may have skipped its operation, because the cache held the first agent's success with
             // equal arguments. The check of the cache is then the line that matters.
-            if report == Report::Completed && has_skipped_an_operation(trace, world) {
+            if report == Report::Completed && has_skipped_an_operation(trace, snapshot) {
                 return Some(Step::Cache);
             }
-            step_of_unsent_call(trace, at).or_else(|| return_step(trace, world, report))
+            step_of_unsent_call(trace, at).or_else(|| return_step(trace, snapshot, report))
         }
     }
 }
 
 /// Whether an agent with this code has reported a cached success for an operation that never took effect.
-pub(in crate::explain::code) fn has_skipped_an_operation(trace: &Trace, world: &Snapshot<'_>) -> bool {
+pub(in crate::explain::code) fn has_skipped_an_operation(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     trace.agents().any(|agent| {
-        let Some((reported_at, _)) = world.report_of(agent) else { return false };
-        let has_no_effect = world.charged_for(agent) == 0;
+        let Some((reported_at, _)) = snapshot.report_of(agent) else { return false };
+        let has_no_effect = snapshot.charged_for(agent) == 0;
         has_no_effect
             && has_used_cache(trace, agent, reported_at)
             && *trace.strategy_of(agent) == trace.scenario().strategy
@@ -69,8 +69,8 @@ fn step_of_unsent_call(trace: &Trace, at: Time) -> Option<Step> {
 }
 
 /// The line that returned `report`.
-fn return_step(trace: &Trace, world: &Snapshot<'_>, report: Report) -> Option<Step> {
-    let exit = exit_without_record(trace, world)?;
+fn return_step(trace: &Trace, snapshot: &Snapshot<'_>, report: Report) -> Option<Step> {
+    let exit = exit_without_record(trace, snapshot)?;
     if trace.spec().key().pin().is_none() {
         return Some(exit.step);
     }
@@ -96,7 +96,7 @@ struct Exit {
 }
 
 /// The exit that the strategy alone would take after the first agent's last action.
-fn exit_without_record(trace: &Trace, world: &Snapshot<'_>) -> Option<Exit> {
+fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
     let strategy = &trace.scenario().strategy;
     // The agent has reported. So if its last action called for a retry, it had no attempts left.
     let out_of_attempts = Exit { step: Step::Exhausted, reaction: after_last_attempt(strategy) };
@@ -105,10 +105,10 @@ fn exit_without_record(trace: &Trace, world: &Snapshot<'_>) -> Option<Exit> {
         reaction => Exit { step: Step::LookupFailed, reaction },
     };
 
-    let mut latest_first = trace.agent_actions(AgentId::default(), world.at).iter().rev();
+    let mut latest_first = trace.agent_actions(AgentId::default(), snapshot.at).iter().rev();
     latest_first.find_map(|action| match action.done {
         ActionSubject::Attempt(index) => {
-            let (_, end) = world.attempt(index).ended?;
+            let (_, end) = snapshot.attempt(index).ended?;
             let reaction = reaction_to(strategy, end);
             Some(match reaction {
                 Reaction::Retry => out_of_attempts,
@@ -118,7 +118,7 @@ fn exit_without_record(trace: &Trace, world: &Snapshot<'_>) -> Option<Exit> {
             })
         }
         ActionSubject::Lookup(index) => {
-            let (_, end) = world.lookup(index).ended?;
+            let (_, end) = snapshot.lookup(index).ended?;
             Some(match end {
                 LookupEnd::Found(Some(_)) => Exit { step: Step::Verify, reaction: Reaction::Completed },
                 LookupEnd::Found(None) | LookupEnd::Abandoned => out_of_attempts,

@@ -23,7 +23,7 @@ use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
 use crate::screens::advice::state::{AdviceState, Page};
 use crate::theme::Appearance;
-use crate::widgets::lines::{columns_in, paragraph};
+use crate::widgets::lines::{columns_in, write_paragraph};
 
 /// The title bar and the footer.
 const FRAME_ROWS: u16 = 2;
@@ -37,7 +37,7 @@ pub(super) fn draw(
 ) {
     let sentences = sentences(advice);
     let shown = visible_sentences(advising, &sentences, area);
-    let control = input.control("Enter", "next page");
+    let control = input.control_name("Enter", "next page");
     let prompt = if shown.end < sentences.len() {
         format!("{control} shows more.")
     } else if input.is_seat() {
@@ -50,7 +50,7 @@ pub(super) fn draw(
         shown.flat_map(|index| sentence_rows(input.appearance, &sentences, index, area)).collect();
     input.announce_lines(Topic::Result, &text);
     let above_prompt = draw_prompt(frame, area, input.appearance, &prompt);
-    paragraph(frame, above_prompt, &text);
+    write_paragraph(frame, above_prompt, &text);
 }
 
 /// The index of the first sentence that does not fit on the current screen. `None` if no more details follow.
@@ -58,7 +58,7 @@ pub(in crate::screens::advice) fn first_sentence_of_next_screen(advising: &Advic
     if advising.page() != Page::Details {
         return None;
     }
-    let sentences = sentences(&advising.about_answers(advising.completed_advice()?));
+    let sentences = sentences(&advising.spec_advice_from(advising.completed_advice()?));
     let body = Rect::new(0, 0, screen.width.min(COLUMNS_MAX), screen.height.saturating_sub(FRAME_ROWS));
     let end = visible_sentences(advising, &sentences, body).end;
     (end < sentences.len()).then_some(end)

@@ -24,7 +24,7 @@ use crate::keys::Action;
 use crate::screens::advice::state::AdviceState;
 use crate::stage::preview;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{self, LineBuilder, capped_u16, columns_in, paragraph, skip_rows};
+use crate::widgets::lines::{self, LineBuilder, capped_u16, columns_in, skip_rows, write_paragraph};
 use crate::widgets::list;
 
 /// The list of answers shrinks to this many rows to make room for the verdict.
@@ -48,7 +48,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
 
     let rows_wanted = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
     let below_question = chrome::headline(frame, area, appearance, &question_text, rows_wanted);
-    paragraph(frame, below_question, &current_choices);
+    write_paragraph(frame, below_question, &current_choices);
     if input.is_seat() {
         add_answer_targets(below_question, input, advising);
         let answer = answer_text_in(advising.question(), advising.spec());
@@ -72,10 +72,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
     let verdict_area = skip_rows(below_list, gap);
     if advising.knows_client() {
         let shown = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
-        preview::below(frame, verdict_area, appearance, &verdict, shown);
+        preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, shown);
     } else {
         // The user has not described their client yet. A failing run would imply "not safe", so show no fault.
-        preview::below(frame, verdict_area, appearance, &verdict, faultless(advising.spec()).simulate().ok().as_ref());
+        preview::draw_text_and_run(
+            frame,
+            verdict_area,
+            appearance,
+            &verdict,
+            faultless(advising.spec()).simulate().ok().as_ref(),
+        );
     }
 }
 
@@ -87,7 +93,7 @@ fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advisi
         LineBuilder::new(input.appearance)
             .text(StyleRole::Dim, question.label.to_string())
             .pad_to(label_width + GAP_COLUMNS)
-            .cut(StyleRole::Text, &answer_text_in(question, advising.spec()), columns)
+            .truncated_text(StyleRole::Text, &answer_text_in(question, advising.spec()), columns)
     });
     for (row, index) in rows {
         input.add_target(row, Action::Nth(index));
@@ -123,10 +129,12 @@ fn choice_lines(
 /// One radio button for each answer to a question.
 fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, columns: usize) -> Vec<LineBuilder> {
     let current = answer_text_in(question, advising.spec());
-    let checked = |text: &str| LineBuilder::new(input.appearance).cut(StyleRole::Key, &format!("(x) {text}"), columns);
-    let unchecked =
-        |text: &str| LineBuilder::new(input.appearance).cut(StyleRole::Text, &format!("( ) {text}"), columns);
-    let typed = if question.id == RETENTION { advising.typed() } else { None };
+    let checked =
+        |text: &str| LineBuilder::new(input.appearance).truncated_text(StyleRole::Key, &format!("(x) {text}"), columns);
+    let unchecked = |text: &str| {
+        LineBuilder::new(input.appearance).truncated_text(StyleRole::Text, &format!("( ) {text}"), columns)
+    };
+    let typed = if question.id == RETENTION { advising.typed_retention() } else { None };
 
     let texts = question.answers.iter().map(|answer| in_words_of_task(advising, &answer.say));
     let mut choices: Vec<_> =
@@ -157,7 +165,7 @@ fn verdict(input: &ViewInput<'_>, advising: &AdviceState, columns: usize) -> Vec
         return wrapped(StyleRole::Late, problem);
     }
     if advising.asks_for_retention() {
-        let control = input.control("Enter", "next question");
+        let control = input.control_name("Enter", "next question");
         return wrapped(
             StyleRole::Late,
             &format!("A key only protects you until it expires. Choose an answer, then press {control}."),
@@ -174,7 +182,7 @@ fn verdict(input: &ViewInput<'_>, advising: &AdviceState, columns: usize) -> Vec
     };
 
     // Only the first two lines are shown: the headline, and then an example or the meaning of "safe".
-    let verdict_lines = advising.about_answers(&assessment.advice).verdict_lines();
+    let verdict_lines = advising.spec_advice_from(&assessment.advice).verdict_lines();
     let headline_role = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
     let lines = [headline_role, StyleRole::Text].into_iter().zip(verdict_lines);
     let mut text: Vec<_> = lines.flat_map(|(role, line)| wrapped(role, &line)).collect();

@@ -12,7 +12,7 @@ use crate::screens::advice::state::AdviceState;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::code;
 use crate::widgets::geometry::PHONE_BELOW;
-use crate::widgets::lines::{capped_u16, columns_in, paragraph, skip_rows};
+use crate::widgets::lines::{capped_u16, columns_in, skip_rows, write_paragraph};
 use crate::widgets::listing::Listing;
 use crate::widgets::text_block::prose;
 
@@ -26,7 +26,8 @@ const SPARE_ROWS_MAX: u16 = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {
     // If resending is not yet safe with the user's service, the headline says so: "Send once for now. …".
-    let condition = advising.completed_advice().and_then(|results| advising.about_answers(results).recipe_condition());
+    let condition =
+        advising.completed_advice().and_then(|results| advising.spec_advice_from(results).recipe_condition());
     let headline = condition.unwrap_or(RECIPE_HEADLINE);
 
     let (outline, steps) = outline(area.width);
@@ -40,14 +41,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ad
 /// each step moves down by the rows that were added above it.
 fn outline(columns: u16) -> (CodeView, Vec<Step>) {
     let listing = recipe::outline();
-    let mut code = CodeView::own(listing);
+    let mut code = CodeView::from_lesson_listing(listing);
     let mut steps = steps(&Code::Own(listing.clone())).to_vec();
     if columns >= PHONE_BELOW {
         return (code, steps);
     }
 
     let code_columns = usize::from(columns).saturating_sub(CODE_COLUMN);
-    let folded: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| code::fold(line, code_columns)).collect();
+    let folded: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| code::break_wide_line(line, code_columns)).collect();
     for step in &mut steps {
         // Line numbers start at 1.
         let lines_above = usize::from(step.line) - 1;
@@ -67,5 +68,5 @@ fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listi
     let listing_height = if height > listing.boxed_rows() { height - 1 } else { height };
 
     listing.draw(frame, Rect { height: listing_height, ..area });
-    paragraph(frame, skip_rows(area, height.into()), &next_step);
+    write_paragraph(frame, skip_rows(area, height.into()), &next_step);
 }

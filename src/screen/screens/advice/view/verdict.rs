@@ -26,7 +26,7 @@ use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::Appearance;
 use crate::widgets::geometry::PHONE_BELOW;
-use crate::widgets::lines::{capped_u16, columns_in, paragraph};
+use crate::widgets::lines::{capped_u16, columns_in, write_paragraph};
 
 const STEPS_MAX: usize = 3;
 const PROMPT_ROWS: usize = 1;
@@ -58,7 +58,7 @@ pub(super) fn draw(
 
     let below_headline =
         chrome::headline(frame, area, appearance, &headline, reasons.len() + rows_with_steps(STEPS_MAX));
-    let below_reasons = paragraph(frame, below_headline, &reasons);
+    let below_reasons = write_paragraph(frame, below_headline, &reasons);
 
     // List as many steps as leave space for the picture, but at least one.
     let free_rows = usize::from(below_reasons.height);
@@ -66,7 +66,7 @@ pub(super) fn draw(
     let hidden_steps = fix.iter().filter(|line| is_step(line)).count().saturating_sub(shown_steps);
     let steps = wrap_all(appearance, first_steps(&fix, shown_steps), columns);
 
-    let control = input.control("Enter", "next page");
+    let control = input.control_name("Enter", "next page");
     let prompt = match hidden_steps {
         0 => format!("{control} shows the details."),
         more => format!("{control} shows {}.", counted(more, "more change")),
@@ -78,9 +78,9 @@ pub(super) fn draw(
     if let Some(run) = run
         && picture.height >= PICTURE_ROWS_MIN
     {
-        preview::draw_current(frame, picture, &Scene::whole(appearance, run));
+        preview::draw_current(frame, picture, &Scene::finished(appearance, run));
     }
-    paragraph(frame, steps_area, &steps);
+    write_paragraph(frame, steps_area, &steps);
 
     input.announce(Topic::Goal, &headline);
     input.announce_lines(Topic::Result, reasons.iter().chain(&steps));

@@ -58,7 +58,7 @@ impl Grading {
     }
 
     /// The number of runs so far, while a submission is being graded.
-    pub(crate) fn runs(&self) -> Option<u64> {
+    pub(crate) fn submission_run_count(&self) -> Option<u64> {
         Some(self.submission_search.as_ref()?.monitor.runs())
     }
 

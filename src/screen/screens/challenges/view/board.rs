@@ -14,15 +14,14 @@ use ratatui::text::Line;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::width;
 
-use super::HEADLINE_PADDING;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::screens::challenges::audience::{Audience, Counts};
 use crate::screens::challenges::state::Challenges;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::geometry::{self, split};
+use crate::widgets::geometry::{self, split_at_column};
 use crate::widgets::lines::{
-    LineBuilder, best_fit, capped_u16, columns_in, indented, paragraph, skip_rows, wrapped, write, write_all,
+    LineBuilder, best_fit, capped_u16, columns_in, indented, skip_rows, wrapped, write, write_all, write_paragraph,
 };
 use crate::widgets::{list, qr_code};
 
@@ -47,30 +46,36 @@ pub(crate) fn draw(
     input: &ViewInput<'_>,
 ) {
     let appearance = input.appearance;
-    let body = chrome::page(frame, area, input, "Challenges  you are the network", &counted(audience.seats(), "seat"));
+    let body = chrome::draw_title_and_footer(
+        frame,
+        area,
+        input,
+        "Challenges  you are the network",
+        &counted(audience.seat_count(), "seat"),
+    );
     let body = geometry::centered_columns(body, COLUMNS_MAX);
     let address = &audience.address;
     let headlines = [format!("Play in your browser: {address}"), format!("Play at {address}"), address.clone()];
-    let headline = best_fit(appearance, &headlines, columns_in(body) - HEADLINE_PADDING);
-    let who_can_join = wrapped(appearance, StyleRole::Text, audience.reach, columns_in(body));
+    let headline = best_fit(appearance, &headlines, chrome::headline_columns(body));
+    let who_can_join = wrapped(appearance, StyleRole::Text, audience.who_can_join, columns_in(body));
     let table_rows = challenges.each().len() + 1;
 
     // Take the largest QR code that fits beside the table, and leaves a row for the headline. It is empty if none fits.
     let fits = |qr: &Vec<Line<'_>>| {
         qr[0].width() + TABLE_COLUMNS_MIN <= columns_in(body) && qr.len() + who_can_join.len() < body.height.into()
     };
-    let qr_lines = qr_code::sizes(appearance, address).into_iter().find(fits).unwrap_or_default();
+    let qr_lines = qr_code::renderings(appearance, address).into_iter().find(fits).unwrap_or_default();
     let qr_columns_with_margin = qr_lines.first().map_or(0, |row| capped_u16(row.width() + 1));
 
     let rows_needed = qr_lines.len().max(table_rows) + who_can_join.len();
     let below_headline = chrome::headline(frame, body, appearance, &headline, rows_needed);
-    let [left, qr_area] = split(below_headline, below_headline.width - qr_columns_with_margin);
+    let [left, qr_area] = split_at_column(below_headline, below_headline.width - qr_columns_with_margin);
     write_all(frame, qr_area, &qr_lines);
 
     let table_height = below_headline.height.saturating_sub(capped_u16(who_can_join.len()));
     let table_area = Rect { height: table_height, width: left.width.saturating_sub(1), ..left };
     draw_table(frame, table_area, appearance, challenges, audience);
-    paragraph(frame, skip_rows(below_headline, table_height.into()), &who_can_join);
+    write_paragraph(frame, skip_rows(below_headline, table_height.into()), &who_can_join);
 }
 
 fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challenges: &Challenges, audience: &Audience) {
@@ -78,7 +83,7 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
     let free_columns = usize::from(area.width).saturating_sub(LIST_MARGIN_COLUMNS + COUNT_COLUMNS);
     let longest = names.iter().map(|name| width(name)).max().unwrap_or(0);
     let counts_column = free_columns.min(NUMBER_COLUMNS + longest);
-    let [area, _] = split(area, capped_u16(counts_column + COUNT_COLUMNS + LIST_MARGIN_COLUMNS));
+    let [area, _] = split_at_column(area, capped_u16(counts_column + COUNT_COLUMNS + LIST_MARGIN_COLUMNS));
     let heading = LineBuilder::new(appearance).pad_to(counts_column).text(StyleRole::Title, HEADINGS.concat());
     write(frame, indented(area), &heading.line());
 
@@ -86,7 +91,7 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
         let Counts { playing, solved, at_par } = audience.counts(index);
         let mut line = LineBuilder::new(appearance)
             .text(StyleRole::Key, format!("{:>2} ", index + 1))
-            .cut(StyleRole::Text, names[index], counts_column)
+            .truncated_text(StyleRole::Text, names[index], counts_column)
             .pad_to(counts_column);
         let cells = [(playing, StyleRole::Title), (solved, StyleRole::Good), (at_par, StyleRole::Good)];
         for ((count, role), heading) in cells.into_iter().zip(HEADINGS) {

@@ -25,13 +25,13 @@ use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
 use crate::screens::challenges::settings::Setting;
 use crate::screens::challenges::state::OpenChallenge;
-use crate::screens::game::view::{ROOMY_FROM, content};
+use crate::screens::game::view::{HEIGHT_FOR_BLANK_ROWS, content_area};
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::code;
 use crate::widgets::geometry::PHONE_BELOW;
-use crate::widgets::lines::{capped_u16, columns_in, indented, paragraph, skip_rows, styled, wrap_to_rows};
+use crate::widgets::lines::{capped_u16, columns_in, indented, skip_rows, styled, wrap_to_rows, write_paragraph};
 
 /// The width from which the code is beside the settings.
 const WIDE: u16 = 116;
@@ -52,7 +52,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     let view = input.view;
     let title = messages::title(input.challenges);
     let status = if area.width < PHONE_BELOW { String::new() } else { titles::status(view, area.width) };
-    let body = content(chrome::page(frame, area, view, &title, &status));
+    let body = content_area(chrome::draw_title_and_footer(frame, area, view, &title, &status));
     view.announce(Topic::Goal, &format!("{title}. {}", challenge.ask));
 
     let scene = scene(view);
@@ -61,7 +61,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         return result::win(input, grade).draw(frame, body, view, &scene);
     }
 
-    let below_goal = chrome::headline(frame, body, view.appearance, &challenge.ask, ROOMY_FROM.into());
+    let below_goal = chrome::headline(frame, body, view.appearance, &challenge.ask, HEIGHT_FOR_BLANK_ROWS.into());
     let run_area = draw_form_and_code(frame, below_goal, input, open, &scene);
 
     // The heading gives its row to the stage if the outcome would not fit otherwise. That is allowed only if a grade
@@ -100,7 +100,7 @@ fn draw_form_and_code(
 
 /// The height that the stage needs to show the outcome of the finished run, such as both charges of a duplicate.
 fn rows_to_show_outcome(scene: &Scene<'_>) -> u16 {
-    preview::heights(&Scene::whole(scene.appearance, scene.trace)).point
+    preview::heights(&Scene::finished(scene.appearance, scene.trace)).up_to_outcome
 }
 
 /// The run as far as it has played. It is spaced like the finished run, so that its rows do not move meanwhile.
@@ -109,11 +109,11 @@ fn scene<'a>(view: &ViewInput<'a>) -> Scene<'a> {
     if view.clock.at >= trace.end() {
         return Scene::of_result(view.appearance, trace);
     }
-    Scene { future: false, page_end: Some(trace.end()), allows_large_type: false, ..Scene::of(view, trace) }
+    Scene { shows_future: false, page_end: Some(trace.end()), allows_large_type: false, ..Scene::of(view, trace) }
 }
 
 fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
-    let listing = CodeView::harness(scene.trace, &scene.world, None);
+    let listing = CodeView::harness(scene.trace, &scene.snapshot, None);
     let height = capped_u16(listing.lines.len() + 1).min(CODE_ROWS);
     code::draw(frame, Rect { height, ..area }, scene.appearance, &listing);
 }
@@ -138,10 +138,10 @@ fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open
     let message_rows = capped_u16(message.len());
     let list_rows = form_rows_max.saturating_sub(message_rows).clamp(1, setting_count);
     let rows = [Length(list_rows), Length(message_rows), Fill(1)];
-    let gap = u16::from(area.height >= ROOMY_FROM);
+    let gap = u16::from(area.height >= HEIGHT_FOR_BLANK_ROWS);
     let [list, message_area, below_form] = Layout::vertical(rows).spacing(gap).areas(area);
     setting_rows::draw(frame, list, input);
-    paragraph(frame, message_area, &message);
+    write_paragraph(frame, message_area, &message);
     messages::announce_status(input.view, open, &text);
     below_form
 }
@@ -169,10 +169,10 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
     /// The rule and the spaces around the two texts.
     const RULE_COLUMNS: usize = 7;
     let title = format!("This run: {}", describe_run(input));
-    let submit = format!("{} tests your fix", input.view.control("Enter", "submit"));
+    let submit = format!("{} tests your fix", input.view.control_name("Enter", "submit"));
     let has_room = width(&title) + submit.len() + RULE_COLUMNS <= row.width.into();
     let prompt = if has_room && open.judged.is_none() { &submit } else { "" };
-    chrome::bar(frame, row, input.view.appearance, &title, prompt);
+    chrome::rule_with_titles(frame, row, input.view.appearance, &title, prompt);
 }
 
 /// What happens to the run on screen: any circumstances that the grader added to break the fix, and then its faults.

@@ -13,7 +13,7 @@ use crate::frame::input::ViewInput;
 use crate::screens::challenges::state::{Challenges, OpenChallenge};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::LineBuilder;
-use crate::widgets::outcome::charged;
+use crate::widgets::outcome::effect_count_text;
 
 /// The number and the name of the open challenge.
 pub(super) fn title(challenges: &Challenges) -> String {
@@ -48,7 +48,7 @@ pub(super) fn status_line(
         line.text(StyleRole::Late, "Not solved yet.")
     };
 
-    line.cut(StyleRole::Text, &format!(" This run: {}.", charged(view.trace())), columns).line()
+    line.truncated_text(StyleRole::Text, &format!(" This run: {}.", effect_count_text(view.trace())), columns).line()
 }
 
 /// Passes the status on to a screen reader.
@@ -58,7 +58,7 @@ pub(super) fn announce_status(view: &ViewInput<'_>, open: &OpenChallenge, status
 
 /// The progress of a submission that is being graded.
 pub(super) fn grading_progress(view: &ViewInput<'_>, challenges: &Challenges) -> Option<(StyleRole, String)> {
-    let runs = thousands(challenges.grading.runs()?);
+    let runs = thousands(challenges.grading.submission_run_count()?);
     // A *seat* is a participant's browser, which has buttons instead of keys.
     let stop = if view.is_seat() { "" } else { " Esc stops." };
     Some((StyleRole::Late, format!("Trying every combination: {runs} simulations so far.{stop}")))
@@ -87,14 +87,14 @@ pub(super) fn guidance(view: &ViewInput<'_>, challenge: &Challenge, open: &OpenC
 }
 
 fn key_instructions(view: &ViewInput<'_>, challenge: &Challenge) -> String {
-    let submit = view.control("=", "submit");
+    let submit = view.control_name("=", "submit");
     let mut sentences = match challenge.kind {
         Kind::Break => vec![format!("Press {submit} if you think it is impossible.")],
         Kind::Mend => vec![format!("Press {submit} to submit your fix.")],
         Kind::Read => Vec::new(),
     };
     if !challenge.hints.is_empty() {
-        sentences.push(format!("Press {} for a hint.", view.control("!", "hint")));
+        sentences.push(format!("Press {} for a hint.", view.control_name("!", "hint")));
     }
     sentences.join(" ")
 }

@@ -31,8 +31,6 @@ use crate::widgets::lines::{capped_u16, columns_in, styled, wrap, wrap_to_rows};
 const PANEL_ROWS: u16 = 5;
 /// The most rows for the *target*: the ledger and reports that a diagnosis challenge asks the player to reproduce.
 const TARGET_ROWS: usize = 3;
-/// The run's share of the rows on a narrow screen.
-const STAGE_PERCENT: u16 = 50;
 
 pub(crate) struct ChallengeInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
@@ -51,7 +49,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
             title: messages::title(challenges),
             par: challenges.grading.par,
             grade: open.judged.as_ref(),
-            target: messages::target(challenges.chosen_spec()),
+            result_to_reproduce: messages::target(challenges.chosen_spec()),
             notice: messages::grading_progress(view, challenges).or_else(|| messages::hint(challenge, open)),
         };
         return game::draw(frame, area, &input);
@@ -62,10 +60,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 
     view.announce(Topic::Goal, &challenge.ask);
     let title_status = format!("{}{}", change_count(input), titles::playback(view));
-    let body = chrome::page(frame, area, view, &messages::title(challenges), &title_status);
+    let body = chrome::draw_title_and_footer(frame, area, view, &messages::title(challenges), &title_status);
     let body = chrome::headline(frame, body, view.appearance, &challenge.ask, editor::ROWS_MIN - 1);
 
-    let [list, stage] = editor::list_and_stage(body, STAGE_PERCENT);
+    let [list, stage] = editor::list_and_stage(body);
     let field_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(field_rows), Constraint::Fill(1)]).areas(list);
     editor::draw_fields(frame, fields, view.appearance, edit, in_lesson_words);
@@ -108,7 +106,14 @@ fn draw_panel(
 ) {
     let appearance = input.view.appearance;
     if let Some(refused) = &input.edit.refused {
-        return editor::draw_panel(frame, area, appearance, Vec::new(), (StyleRole::Bad, &labels::in_text(refused)));
+        return editor::draw_panel(
+            frame,
+            area,
+            appearance,
+            Vec::new(),
+            StyleRole::Bad,
+            &labels::replace_field_names(refused),
+        );
     }
 
     let columns = columns_in(area);
@@ -122,7 +127,7 @@ fn draw_panel(
         }
         None => vec![messages::status_line(input.view, challenge, open, columns)],
     };
-    editor::draw_panel(frame, area, appearance, lines, (role, &guidance));
+    editor::draw_panel(frame, area, appearance, lines, role, &guidance);
 }
 
 /// The target, and below it the ledger and reports of the player's run. If rows are short, the latter are cut first.

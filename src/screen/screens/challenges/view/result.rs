@@ -7,7 +7,7 @@ use retryscope_core::trace::Snapshot;
 use super::open::ChallengeInput;
 use crate::explain::causes::History;
 use crate::screens::game::buttons;
-use crate::screens::game::view::win::{Note, Weight, Win};
+use crate::screens::game::view::win::{Note, NotePriority, Win};
 
 /// The banner and notes for an accepted fix. On a small screen, a note with the weight `Aside` is dropped first, and
 /// then one with `Main`. The other notes here are always shown.
@@ -19,8 +19,8 @@ pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
 
     if !grade.at_par {
         let notes = vec![
-            Note { heading: "Tests", text: feedback, weight: Weight::Shortfall },
-            Note { heading: "Scope", text: scope, weight: Weight::Main },
+            Note { heading: "Tests", text: feedback, priority: NotePriority::Shortfall },
+            Note { heading: "Scope", text: scope, priority: NotePriority::Main },
         ];
         // An accepted fix can still fail a run beyond the challenge's rules. The stage then shows that run.
         let is_flawed = !input.view.trace().worst().is_honest();
@@ -33,9 +33,13 @@ pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
     }
 
     let notes = vec![
-        Note { heading: "Tests", text: feedback, weight: Weight::Evidence },
-        Note { heading: "Scope", text: scope, weight: Weight::Evidence },
-        Note { heading: "Code", text: format!("For real code, run {}.", recipe::COMMAND), weight: Weight::Aside },
+        Note { heading: "Tests", text: feedback, priority: NotePriority::Evidence },
+        Note { heading: "Scope", text: scope, priority: NotePriority::Evidence },
+        Note {
+            heading: "Code",
+            text: format!("For real code, run {}.", recipe::COMMAND),
+            priority: NotePriority::Aside,
+        },
     ];
     Win { verdict: "Solved!".to_owned(), is_flawed: false, moral: challenge.moral(), notes, buttons }
 }
@@ -52,10 +56,11 @@ pub(super) fn rejection(input: &ChallengeInput<'_>, grade: &Grade) -> String {
 /// The cause of the run on screen, in one or two sentences.
 fn cause(input: &ChallengeInput<'_>) -> String {
     let trace = input.view.trace();
-    let world = Snapshot::at(trace, trace.end());
-    let cause = History { trace, world: &world }.explain();
+    let snapshot = Snapshot::at(trace, trace.end());
+    let cause = History { trace, snapshot: &snapshot }.explain();
     // For a duplicate, the detail says why the key did not help. It comes first, because the player can change the key
     // but cannot change the fault.
-    let sentences = if world.is_duplicate() { [cause.detail, cause.headline] } else { [cause.headline, cause.detail] };
+    let sentences =
+        if snapshot.is_duplicate() { [cause.detail, cause.headline] } else { [cause.headline, cause.detail] };
     sentences.join(" ").trim().to_owned()
 }

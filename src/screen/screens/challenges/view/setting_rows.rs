@@ -13,7 +13,7 @@ use crate::frame::annotations::Topic;
 use crate::keys::Action;
 use crate::screens::challenges::settings::{Setting, Value};
 use crate::theme::StyleRole;
-use crate::widgets::geometry::split;
+use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{LineBuilder, capped_u16, write};
 use crate::widgets::list;
 
@@ -24,7 +24,7 @@ const LABEL_PADDING: usize = 2;
 /// Draws as many settings around the selected one as fit.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
     let settings = Setting::offered_by(input.challenges.chosen_spec());
-    for (row, area) in list::window(input.challenges.fix_it_row, settings.len(), area.height).zip(area.rows()) {
+    for (row, area) in list::visible_range(input.challenges.fix_it_row, settings.len(), area.height).zip(area.rows()) {
         draw_setting(frame, area, input, row, settings[row]);
     }
 }
@@ -41,8 +41,8 @@ fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, r
         LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, setting.name()).pad_to(VALUE_COLUMN);
     if let Some(labels) = labels_that_fit(&values, area.width.into()) {
         for (index, label) in labels.iter().enumerate() {
-            let [_, free_area] = split(area, capped_u16(line.width()));
-            let [label_area, _] = split(free_area, capped_u16(label.len() + LABEL_PADDING));
+            let [_, free_area] = split_at_column(area, capped_u16(line.width()));
+            let [label_area, _] = split_at_column(free_area, capped_u16(label.len() + LABEL_PADDING));
             input.view.add_target(label_area, Action::Value { row, index });
             line = if values[index] == current {
                 line.styled_text(format!("[{label}]"), current_style)

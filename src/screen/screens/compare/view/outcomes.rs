@@ -12,7 +12,7 @@ use retryscope_core::model::text::capital;
 use retryscope_core::search::fix::is_unsafe;
 use retryscope_core::trace::OutcomeKind;
 
-use crate::explain::wording::{self, listed};
+use crate::explain::wording::{self, join_with_and};
 use crate::frame::input::ViewInput;
 use crate::runs::side_by_side::{Row, Runs};
 use crate::screens::compare::state::{Compare, CompareBy};
@@ -68,7 +68,7 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
 }
 
 fn duplicates_so_far(input: &ViewInput<'_>, runs: &Runs) -> String {
-    let duplicated = runs.traces().filter(|trace| comparison::scene(input, trace).world.is_duplicate()).count();
+    let duplicated = runs.traces().filter(|trace| comparison::scene(input, trace).snapshot.is_duplicate()).count();
     let total = runs.traces().count();
     match duplicated {
         0 => "No run has a duplicate so far.".to_owned(),
@@ -105,7 +105,7 @@ impl<'a> Outcomes<'a> {
             return format!("{}.", capital(&self.which_go_wrong()));
         }
         let faults: Vec<String> = wrong.into_iter().map(fault_name).collect();
-        format!("This strategy goes wrong under {}.", listed(&faults))
+        format!("This strategy goes wrong under {}.", join_with_and(&faults))
     }
 
     fn which_are_right(&self) -> String {
@@ -156,9 +156,9 @@ impl<'a> Outcomes<'a> {
         if failures == runs.len() {
             format!("all {counted_runs} fail to do the task, and report that")
         } else if failures > 0 {
-            format!("no run has a duplicate, but {}", listed(&honest_reports))
+            format!("no run has a duplicate, but {}", join_with_and(&honest_reports))
         } else {
-            format!("none of the {counted_runs} goes wrong, but {}", listed(&honest_reports))
+            format!("none of the {counted_runs} goes wrong, but {}", join_with_and(&honest_reports))
         }
     }
 
@@ -173,5 +173,5 @@ fn fault_name(run: &JudgedRun<'_>) -> String {
 }
 
 fn listed_numbers(runs: &[&JudgedRun<'_>]) -> String {
-    listed(&runs.iter().map(|run| run.number.to_string()).collect::<Vec<_>>())
+    join_with_and(&runs.iter().map(|run| run.number.to_string()).collect::<Vec<_>>())
 }

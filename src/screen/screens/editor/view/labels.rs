@@ -10,7 +10,7 @@ pub(super) fn row_label(row: &Row) -> String {
         RowKind::Required | RowKind::Optional => {
             field_label(&row.label).map_or_else(|| capital(&row.label), str::to_owned)
         }
-        RowKind::Item | RowKind::Member(_) => capital(&in_text(&row.label)),
+        RowKind::Item | RowKind::Member(_) => capital(&replace_field_names(&row.label)),
         RowKind::Addition => format!("Add {}", added_item(row)),
     }
 }
@@ -37,12 +37,12 @@ pub(super) fn help(row: &Row) -> String {
         "/strategy" => "How the agent retries. Pick a strategy, or change its settings below.".to_owned(),
         "/fault" => "What goes wrong. Pick a fault, or add your own below.".to_owned(),
         "/contract" => "How the service handles keys. Pick a service, or change its settings below.".to_owned(),
-        _ => in_text(&row.help).replace('`', ""),
+        _ => replace_field_names(&row.help).replace('`', ""),
     }
 }
 
 /// Replaces the names that only a file uses, in a value or a sentence: `maxAttempts is 0` becomes `attempts is 0`.
-pub(crate) fn in_text(text: &str) -> String {
+pub(crate) fn replace_field_names(text: &str) -> String {
     let mut reworded = String::with_capacity(text.len());
     for part in text.split_inclusive(|c: char| !c.is_alphanumeric()) {
         let word = part.trim_end_matches(|c: char| !c.is_alphanumeric());

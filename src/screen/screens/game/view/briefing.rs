@@ -24,7 +24,9 @@ use crate::explain::code::CodeView;
 use crate::frame::chrome::{self, SIDE_BY_SIDE};
 use crate::screens::game::words;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, flow, paragraph, skip_rows, wrapped, write_all};
+use crate::widgets::lines::{
+    LineBuilder, capped_u16, columns_in, flow, skip_rows, wrapped, write_all, write_paragraph,
+};
 use crate::widgets::{code, list, pane};
 
 struct Briefing<'a> {
@@ -63,8 +65,8 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     // Asking for every row leaves the headline without blank rows around it.
     let rows_needed = usize::from(area.height);
     let below_goal = chrome::headline(frame, area, appearance, &goal, rows_needed);
-    let Some(target) = &input.target else { return below_goal };
-    paragraph(frame, below_goal, &wrapped(appearance, StyleRole::Title, target, columns_in(area)))
+    let Some(target) = &input.result_to_reproduce else { return below_goal };
+    write_paragraph(frame, below_goal, &wrapped(appearance, StyleRole::Title, target, columns_in(area)))
 }
 
 /// Shortens long code for a small screen, by dropping the lines that are marked as details, topmost first.
@@ -105,7 +107,7 @@ impl Briefing<'_> {
 
         self.draw_code(frame, code);
         pane::fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
-        paragraph(frame, side, &lines);
+        write_paragraph(frame, side, &lines);
     }
 
     /// Returns the remaining area.
@@ -140,9 +142,9 @@ impl Briefing<'_> {
         ])
         .areas(area);
 
-        paragraph(frame, notes_area, &notes);
+        write_paragraph(frame, notes_area, &notes);
         self.draw_code(frame, code);
-        paragraph(frame, deadlines_area, &deadlines);
+        write_paragraph(frame, deadlines_area, &deadlines);
         below_briefing
     }
 
@@ -153,8 +155,8 @@ impl Briefing<'_> {
         if current.is_none() && area.height <= 1 {
             return;
         }
-        let shown = &lines[list::window(current.unwrap_or(0), lines.len(), area.height)];
-        let styled = |line| code::with_text(code::line_start(self.appearance, &self.code, line), line, area.width);
+        let shown = &lines[list::visible_range(current.unwrap_or(0), lines.len(), area.height)];
+        let styled = |line| code::with_text(code::line_markers(self.appearance, &self.code, line), line, area.width);
         write_all(frame, area, shown.iter().map(styled).map(LineBuilder::line));
     }
 

@@ -1,18 +1,24 @@
 //! What a solved game says: the verdict, the moves, the cause and the fix.
 //!
-//! A note's `Weight` decides how soon it is dropped on a small screen. `grade.told` is the grader's feedback.
+//! A note's priority decides how soon it is dropped on a small screen. `grade.told` is the grader's feedback.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::number::counted;
 
 use super::GameInput;
-use super::win::{Note, Weight, Win};
+use super::win::{Note, NotePriority, Win};
 use crate::screens::game::state::Phase;
 use crate::screens::game::{buttons, words};
 
 pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> Win<'a> {
     let moral = input.state.game().challenge().moral();
-    Win { is_flawed: false, verdict: verdict(input), moral, notes: notes(input), buttons: buttons::of(input.state) }
+    Win {
+        is_flawed: false,
+        verdict: verdict(input),
+        moral,
+        notes: notes(input),
+        buttons: buttons::available(input.state),
+    }
 }
 
 fn verdict(input: &GameInput<'_>) -> String {
@@ -24,31 +30,31 @@ fn verdict(input: &GameInput<'_>) -> String {
 }
 
 fn notes(input: &GameInput<'_>) -> Vec<Note> {
-    let note = |heading, weight, text| Note { heading, text, weight };
+    let note = |heading, priority, text| Note { heading, text, priority };
     let game = input.state.game();
     if input.state.phase() == Phase::Proved {
         let Some(grade) = input.grade else { return Vec::new() };
-        return vec![note("Proof", Weight::Evidence, grade.told.clone())];
+        return vec![note("Proof", NotePriority::Evidence, grade.told.clone())];
     }
 
-    let mut notes = vec![note("Moves", Weight::Aside, words::result::moves(game))];
+    let mut notes = vec![note("Moves", NotePriority::Aside, words::result::moves(game))];
     if let Some(grade) = input.grade
         && !grade.at_par
         && input.par.is_some()
     {
-        notes.push(note("Par", Weight::Shortfall, grade.told.clone()));
+        notes.push(note("Par", NotePriority::Shortfall, grade.told.clone()));
     }
 
     // The *moral* is the level's one-sentence lesson, in the banner. It sums up the cause, so with a moral, the full
-    // cause gets a lower weight, and is dropped sooner on a small screen.
-    let weight = if game.challenge().moral().is_some() { Weight::Explanation } else { Weight::Main };
-    notes.push(note("Cause", weight, words::result::cause(game.trace())));
+    // cause gets a lower priority, and is dropped sooner on a small screen.
+    let priority = if game.challenge().moral().is_some() { NotePriority::Explanation } else { NotePriority::Main };
+    notes.push(note("Cause", priority, words::result::cause(game.trace())));
 
     if let Some(fix) = input.state.fix() {
-        notes.push(note("Fix", Weight::Main, words::result::remedy(game.trace().spec(), fix)));
+        notes.push(note("Fix", NotePriority::Main, words::result::remedy(game.trace().spec(), fix)));
         // The agent can correct this run alone, but other faults would need these changes to the service.
         if !fix.later.is_empty() {
-            notes.push(note("Later", Weight::Aside, fix.later.join(" ")));
+            notes.push(note("Later", NotePriority::Aside, fix.later.join(" ")));
         }
     }
     notes

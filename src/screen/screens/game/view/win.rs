@@ -15,7 +15,7 @@ use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use ratatui::text::Line;
 use retryscope_core::model::Text;
 
-use super::ROOMY_FROM;
+use super::HEIGHT_FOR_BLANK_ROWS;
 use super::button_rows::ButtonRows;
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
@@ -24,7 +24,9 @@ use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::Heights;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, beside, capped_u16, columns_in, paragraph, wrap_to_rows, write_all};
+use crate::widgets::lines::{
+    LineBuilder, capped_u16, columns_in, wrap_beside_heading, wrap_to_rows, write_all, write_paragraph,
+};
 use crate::widgets::pane;
 
 /// The width of the longest heading, and a space.
@@ -48,12 +50,12 @@ pub(crate) struct Win<'a> {
 pub(crate) struct Note {
     pub(crate) heading: &'static str,
     pub(crate) text: String,
-    pub(crate) weight: Weight,
+    pub(crate) priority: NotePriority,
 }
 
 /// A note's priority on a small screen, highest first. A screen reader hears every note.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Weight {
+pub(crate) enum NotePriority {
     /// Why the solution is not the best. It is always shown.
     Shortfall,
     /// What a search has tried, which no single run can show. It is always shown.
@@ -80,7 +82,7 @@ impl Win<'_> {
 
         let banner = self.banner(appearance, columns_in(area));
         let buttons = ButtonRows::new(self.buttons, view, area.width);
-        let stage_heights = preview::heights(&Scene::whole(appearance, scene.trace));
+        let stage_heights = preview::heights(&Scene::finished(appearance, scene.trace));
         let notes_and_stage_rows = area.height.saturating_sub(capped_u16(banner.len()) + buttons.height());
         let notes =
             fitting_notes(appearance, &self.notes, Rect { height: notes_and_stage_rows, ..area }, stage_heights);
@@ -104,7 +106,7 @@ impl Win<'_> {
         pane::fill(frame, banner_area, " ", style);
         let inside_banner = banner_area.inner(Margin::new(1, padding / 2));
         write_all(frame, inside_banner, banner.into_iter().map(|line| Line::styled(line, style)));
-        paragraph(frame, notes_area, &notes);
+        write_paragraph(frame, notes_area, &notes);
         buttons.draw(frame, button_area, view);
         preview::draw_current(frame, stage_area, scene);
     }
@@ -127,22 +129,24 @@ impl Win<'_> {
 /// The lines of the notes that can share `area` with the stage, in their original order. Notes get their rows by
 /// priority. Once a note does not fit, the remaining notes are dropped too, even if they are shorter.
 fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage_heights: Heights) -> Vec<Line<'static>> {
-    let Heights { point: rows_for_outcome, whole: rows_for_whole_run } = stage_heights;
+    let Heights { up_to_outcome: rows_for_outcome, whole: rows_for_whole_run } = stage_heights;
     let mut by_weight: Vec<(usize, &Note)> = notes.iter().enumerate().collect();
-    by_weight.sort_by_key(|(_, note)| note.weight);
+    by_weight.sort_by_key(|(_, note)| note.priority);
 
     let mut shown = vec![Vec::new(); notes.len()];
     let mut stage_rows = area.height;
     for (index, note) in by_weight {
-        let role = if note.weight == Weight::Shortfall { StyleRole::Late } else { StyleRole::Text };
+        let role = if note.priority == NotePriority::Shortfall { StyleRole::Late } else { StyleRole::Text };
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, note.heading);
-        let lines = beside(heading, TEXT_COLUMN, role, &note.text, columns_in(area));
+        let lines = wrap_beside_heading(heading, TEXT_COLUMN, role, &note.text, columns_in(area));
         stage_rows = stage_rows.saturating_sub(capped_u16(lines.len()));
-        let fits = match note.weight {
-            Weight::Shortfall | Weight::Evidence => true,
-            Weight::Main => stage_rows >= rows_for_outcome,
-            Weight::Explanation => stage_rows >= rows_for_whole_run + GAP_ROWS,
-            Weight::Aside => area.height >= ROOMY_FROM && stage_rows >= rows_for_whole_run + GAP_ROWS + PADDING_ROWS,
+        let fits = match note.priority {
+            NotePriority::Shortfall | NotePriority::Evidence => true,
+            NotePriority::Main => stage_rows >= rows_for_outcome,
+            NotePriority::Explanation => stage_rows >= rows_for_whole_run + GAP_ROWS,
+            NotePriority::Aside => {
+                area.height >= HEIGHT_FOR_BLANK_ROWS && stage_rows >= rows_for_whole_run + GAP_ROWS + PADDING_ROWS
+            }
         };
         if !fits {
             break;

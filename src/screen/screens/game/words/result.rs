@@ -10,7 +10,7 @@ use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::event::any_event;
 use retryscope_core::trace::{Event, EventKind, MessageId, Refusal, Snapshot, Trace};
 
-use crate::explain::causes::{History, Place};
+use crate::explain::causes::{History, StageAnchor};
 use crate::explain::wording::{agent_name, message_name};
 use crate::screens::game::buttons::{switch_clause, trick_label};
 
@@ -34,24 +34,24 @@ fn describe_move(game: &Game, played: &Played) -> String {
 
 /// Why the run ended as it did: the usual explanation of a run, plus any crash or slow request that it leaves out.
 pub(crate) fn cause(trace: &Trace) -> String {
-    let world = Snapshot::at(trace, trace.end());
-    let explanation = History { trace, world: &world }.explain();
+    let snapshot = Snapshot::at(trace, trace.end());
+    let explanation = History { trace, snapshot: &snapshot }.explain();
     let mut sentences = vec![explanation.headline.clone()];
 
     // Each cause points at a place on the stage: an event in the agent's column, or a message's arrow, for example.
     let mentions_crash = explanation.causes.iter().any(|cause| {
-        matches!(cause.place, Place::Agent(Event { what: any_event!(HarnessCrashed | HarnessResumed), .. }))
+        matches!(cause.place, StageAnchor::Agent(Event { what: any_event!(HarnessCrashed | HarnessResumed), .. }))
     });
     if !mentions_crash {
         sentences.extend(describe_first_crash(trace));
     }
 
     // If a slow request made the last duplicate, say how slow, unless the explanation already points at that request.
-    let last_duplicate = world.ledger.iter().rfind(|charge| charge.nth > 1);
+    let last_duplicate = snapshot.ledger.iter().rfind(|charge| charge.nth > 1);
     if let Some(request) = last_duplicate.and_then(|charge| charge.request).map(|id| trace.message(id))
         && let Some(arrival) = request.arrives_at()
         && !trace.is_on_time(request)
-        && !explanation.causes.iter().any(|cause| cause.place == Place::Arrow(request.id))
+        && !explanation.causes.iter().any(|cause| cause.place == StageAnchor::Arrow(request.id))
     {
         let took = arrival.since(request.sent_at).human();
         sentences.push(format!("{} took {took} to arrive.", capital(&message_name(trace, request))));

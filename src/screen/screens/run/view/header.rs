@@ -16,7 +16,7 @@ use crate::frame::annotations::Topic;
 use crate::frame::input::Playback;
 use crate::frame::{chrome, titles};
 use crate::lesson::input::StopProgress;
-use crate::widgets::geometry::{NARROW, split};
+use crate::widgets::geometry::{SHORT_TITLES_BELOW, split_at_column};
 use crate::widgets::lines::{capped_u16, skip_rows, write};
 
 /// The columns of the line and the spaces around a title.
@@ -64,7 +64,7 @@ fn title(input: &RunInput<'_>, columns: u16) -> Option<String> {
 
     let run_name = titles::run_name(input.view.appearance, input.view.trace());
     Some(match scenario_name.as_str() {
-        "" if columns < NARROW => run_name,
+        "" if columns < SHORT_TITLES_BELOW => run_name,
         "" => format!("retryscope  {run_name}"),
         name => format!("{name}  {run_name}"),
     })
@@ -76,10 +76,10 @@ fn draw_title_bar(frame: &mut Frame<'_>, row: Rect, input: &RunInput<'_>, title:
     chrome::title_bar(frame, row, input.view, title, &label);
 
     // Kiosk mode, in which the pages turn by themselves, never shows the fixes.
-    let is_corner_free = label.is_empty() && !input.page.is_kiosk;
+    let is_corner_free = label.is_empty() && !input.page.is_autoplay;
     let corner_columns = usize::from(row.width).saturating_sub(width(title) + TITLE_MARGINS);
     if is_corner_free && let Some(fixes) = input.state.earlier_fixes.line(input.page, corner_columns) {
-        let [_, corner] = split(row, row.width - capped_u16(fixes.width() + 1));
+        let [_, corner] = split_at_column(row, row.width - capped_u16(fixes.width() + 1));
         write(frame, corner, &fixes.line());
     }
 }

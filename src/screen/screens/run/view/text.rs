@@ -19,8 +19,8 @@ use crate::frame::annotations::Topic;
 use crate::lesson::page;
 use crate::stage::scene::Scene;
 use crate::widgets::code;
-use crate::widgets::geometry::{content, split};
-use crate::widgets::lines::{capped_u16, columns_in, paragraph, skip_rows, write_all};
+use crate::widgets::geometry::{content_area, split_at_column};
+use crate::widgets::lines::{capped_u16, columns_in, skip_rows, write_all, write_paragraph};
 use crate::widgets::text_block::TextBlock;
 
 /// The columns that the text keeps if code stands beside it.
@@ -55,7 +55,7 @@ enum Placement {
 impl TextBand {
     /// `usual_rows` is the height of the band if the text does not exceed it.
     pub(super) fn new(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>, usual_rows: u16) -> Self {
-        let band_columns = content(screen).width;
+        let band_columns = content_area(screen).width;
         let listing = code_to_show(screen, input, scene).map(|code| Listing::new(code, input, band_columns));
 
         let beside_text = match listing {
@@ -105,12 +105,12 @@ impl TextBand {
         let blank_rows = u16::from(bands.area(Band::BelowText).is_empty() && code_rows_below == 0);
         self.block.fit(band.height.saturating_sub(code_rows_below + blank_rows));
 
-        let [text_area, beside_text] = split(band, capped_u16(self.text_columns) + 2 * TEXT_MARGIN);
+        let [text_area, beside_text] = split_at_column(band, capped_u16(self.text_columns) + 2 * TEXT_MARGIN);
         let text_area = text_area.inner(Margin::new(TEXT_MARGIN, 0));
         write_all(frame, text_area, self.block.lines());
         input.view.add_buttons(text_area, &self.block);
         input.view.announce_lines(Topic::Prompt, self.block.lines().chain(&self.voting_line));
-        paragraph(frame, bands.area(Band::AboveText), self.voting_line.as_slice());
+        write_paragraph(frame, bands.area(Band::AboveText), self.voting_line.as_slice());
 
         if let Some(Listing { code, size, placement }) = &self.listing {
             let area = match placement {
@@ -147,10 +147,10 @@ fn code_to_show(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>) -> Option
         return None;
     }
 
-    let mut code = input.state.code(input.page.open_lesson(), input.view.grid, &scene.world)?;
+    let mut code = input.state.code(input.page.open_lesson(), input.view.grid, &scene.snapshot)?;
     if input.view.is_lesson_page() && code.lines.len() <= FOLDED_LINES_MAX {
-        let columns = columns_in(content(screen)).saturating_sub(code::MARKER_COLUMNS);
-        code.lines = code.lines.iter().flat_map(|line| code::fold(line, columns)).collect();
+        let columns = columns_in(content_area(screen)).saturating_sub(code::MARKER_COLUMNS);
+        code.lines = code.lines.iter().flat_map(|line| code::break_wide_line(line, columns)).collect();
     }
     Some(code)
 }

@@ -19,7 +19,7 @@ const LIVE_BAR_MIN_MS: u64 = 5_000;
 /// Usually the end of the longest run on the same scale. `scene.until` is the end of the current run.
 pub(super) fn progress_bar_end(input: &RunInput<'_>, scene: &Scene<'_>) -> Time {
     if input.view.is_lesson_page() {
-        end_on_lesson_page(input.page.page_time(), scene)
+        end_on_lesson_page(input.page.page_end_time(), scene)
     } else if input.live.is_some() && !scene.trace.has_ended() {
         // A live run keeps getting longer. Round its end up, so that the bar's marks do not move in every frame.
         let needed_ms = scene.until.as_ms().max(LIVE_BAR_MIN_MS);
@@ -42,7 +42,7 @@ fn end_on_lesson_page(page_end: Time, scene: &Scene<'_>) -> Time {
         }
         _ => page_end,
     };
-    let now = scene.world.at;
+    let now = scene.snapshot.at;
     if now <= planned_end {
         return planned_end;
     }

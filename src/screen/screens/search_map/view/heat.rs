@@ -31,13 +31,13 @@ use crate::screens::search_map::state::Evidence;
 use crate::screens::search_map::state::heat::{HeatMap, current_cell};
 use crate::screens::search_map::state::heat_layout::MapAreas;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{self, LineBuilder, columns_in, flow, join_values, paragraph, percent, wrapped};
-use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, charged, filled, outcome_label, outcome_style};
+use crate::widgets::lines::{self, LineBuilder, columns_in, flow, join_values, percent, wrapped, write_paragraph};
+use crate::widgets::outcome::{
+    OutcomeStyle, WITH_CAVEAT, effect_count_text, map_cell_style, outcome_label, outcome_style,
+};
 
 /// Where the shares start in the legend.
 const SHARE_COLUMN: usize = 32;
-/// A space on each side of the headline.
-const HEADLINE_PADDING: usize = 2;
 /// An outcome's glyph and a space.
 const GLYPH_COLUMNS: usize = 2;
 
@@ -66,21 +66,25 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
     plot::draw(frame, &areas, appearance, heat, map);
 
     let selected = state.selected_trace(input.spec());
-    paragraph(frame, areas.description, &describe_cell(appearance, heat, map, selected.as_ref(), columns));
+    write_paragraph(frame, areas.description, &describe_cell(appearance, heat, map, selected.as_ref(), columns));
     let place = if areas.legend.y < areas.description.y { LegendPlace::BesideMap } else { LegendPlace::BelowMap };
-    paragraph(frame, areas.legend, &legend(appearance, map, place, columns_in(areas.legend)));
+    write_paragraph(frame, areas.legend, &legend(appearance, map, place, columns_in(areas.legend)));
     Rect::ZERO
 }
 
 /// Draws two rows: the headline, and the names of the axes. If there is a spare row, it goes above them.
 fn draw_heading(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: &Map, columns: usize) {
     let area = if area.height > 2 { lines::skip_rows(area, 1) } else { area };
-    let headline = lines::best_fit(appearance, &headlines(map), columns - HEADLINE_PADDING);
+    let headline = lines::best_fit(appearance, &headlines(map), chrome::headline_columns(area));
     let below_headline = chrome::headline(frame, area, appearance, &headline, area.height.into());
 
     let axes = format!("Up: {}. Across: {}.", map.y.parameter.title, map.x.parameter.title);
     let axes = lines::best_fit(appearance, &[format!("Each cell is one run. {axes}"), axes], columns);
-    paragraph(frame, Rect { height: 1, ..below_headline }, &[Line::styled(axes, appearance.style(StyleRole::Text))]);
+    write_paragraph(
+        frame,
+        Rect { height: 1, ..below_headline },
+        &[Line::styled(axes, appearance.style(StyleRole::Text))],
+    );
 }
 
 /// Says which of the two settings change the outcome, in a long and a short form.
@@ -128,7 +132,7 @@ fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: 
     );
     let advice = wrapped(appearance, StyleRole::Text, &advice, columns_in(area));
     let below_headline = chrome::headline(frame, area, appearance, &result, advice.len());
-    lines::skip_rows(paragraph(frame, below_headline, &advice), 1)
+    lines::skip_rows(write_paragraph(frame, below_headline, &advice), 1)
 }
 
 /// For example, "client timeout (5 s to 60 s)".
@@ -144,7 +148,7 @@ fn legend(appearance: Appearance, map: &Map, place: LegendPlace, columns: usize)
     for kind in OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0) {
         let OutcomeStyle { glyph, role } = outcome_style(kind);
         let mut entry = LineBuilder::new(appearance)
-            .styled_text(appearance.glyph(glyph), filled(appearance, role))
+            .styled_text(appearance.glyph(glyph), map_cell_style(appearance, role))
             .text(StyleRole::Text, format!(" {}", wording::outcome(kind)));
         if place == LegendPlace::BesideMap {
             entry = entry.pad_to(SHARE_COLUMN).text(StyleRole::Text, percent(map.counts.of(kind), cell_count));
@@ -188,11 +192,11 @@ fn describe_cell(
     let (column, row) = heat.cursor;
     let settings = format!("Selected: {}, {}", title_with_value(&map.x, column), title_with_value(&map.y, row));
 
-    let short_result = format!("{}: {}.", charged(run), wording::outcome_of(run));
+    let short_result = format!("{}: {}.", effect_count_text(run), wording::outcome_of(run));
     // A *caveat* is a problem that the number of charges does not show, such as a request that is still in flight.
     let result = if caveat::of_run(run).is_some() {
         let symbol = LineBuilder::new(appearance).glyph(WITH_CAVEAT.role, WITH_CAVEAT.glyph);
-        symbol.cut(StyleRole::Text, &format!(" {short_result}"), columns)
+        symbol.truncated_text(StyleRole::Text, &format!(" {short_result}"), columns)
     } else {
         let sentence = lines::best_fit(appearance, &[long_result(run), short_result], columns - GLYPH_COLUMNS);
         outcome_label(appearance, run.worst(), "").text(StyleRole::Text, sentence)
@@ -208,7 +212,7 @@ fn title_with_value(axis: &map::Axis, index: usize) -> String {
 /// For example, `2 charges, 1 timeout; the agent reports "completed" at 00:39.`
 fn long_result(run: &Trace) -> String {
     let tally = run.tally();
-    let mut counts = vec![charged(run)];
+    let mut counts = vec![effect_count_text(run)];
     if tally.timeouts > 0 {
         counts.push(counted(tally.timeouts, "timeout"));
     }

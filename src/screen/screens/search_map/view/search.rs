@@ -36,7 +36,7 @@ use crate::frame::input::ViewInput;
 use crate::runs::task::AnyTask;
 use crate::screens::search_map::state::search::{Conclusion, Search, Setting};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, columns_in, paragraph, skip_rows, wrapped, write_all};
+use crate::widgets::lines::{LineBuilder, columns_in, skip_rows, wrapped, write_all, write_paragraph};
 use crate::widgets::outcome::{OutcomeStyle, outcome_label, outcome_style};
 
 /// The column at which a setting's value starts.
@@ -45,8 +45,6 @@ const VALUE_COLUMN: usize = 17;
 const GLYPH_COLUMNS: usize = 2;
 const OUTCOME_COLUMNS: usize = 29;
 const COUNT_COLUMNS: usize = 10;
-/// A space on each side of the headline.
-const HEADLINE_PADDING: usize = 2;
 /// The height from which there is a blank row above the settings.
 const TOP_MARGIN_FROM: u16 = 20;
 
@@ -97,7 +95,7 @@ fn draw_results(
     // The status and the notes are always shown.
     let SearchStatus { headline, mut details } = status(appearance, search, forbidden_label, columns);
     let notes = notes(search, input, columns);
-    let headline_rows = wrap(&headline, columns - HEADLINE_PADDING).len();
+    let headline_rows = wrap(&headline, chrome::headline_columns(area)).len();
     let spare_rows = usize::from(area.height).saturating_sub(headline_rows + details.len() + notes.len());
 
     // Spare rows go to the chart first, and then to one more detail.
@@ -115,7 +113,7 @@ fn draw_results(
     let gaps = sections.len().saturating_sub(1);
     let has_room_for_gaps = text_rows + gaps <= usize::from(below_headline.height);
     let text = if has_room_for_gaps { sections.join(&Line::default()) } else { sections.concat() };
-    let below_text = paragraph(frame, below_headline, &text);
+    let below_text = write_paragraph(frame, below_headline, &text);
     skip_rows(below_text, 1)
 }
 

@@ -26,8 +26,8 @@ use retryscope_core::trace::{OutcomeKind, Tally, Trace};
 use crate::lesson::input::PageInput;
 use crate::runs::grid::Cell;
 use crate::theme::{Appearance, StyleRole, Theme};
-use crate::widgets::letters::{self, QUARTER};
-use crate::widgets::lines::{best_fit, capped_u16, centered, join_values, skip_rows};
+use crate::widgets::letters::{self, QUARTER_FONT};
+use crate::widgets::lines::{best_fit, capped_u16, join_values, skip_rows, write_centered};
 use crate::widgets::outcome::{WITH_CAVEAT, is_wrong, outcome_style};
 use crate::widgets::{geometry, pane};
 
@@ -37,10 +37,10 @@ const TEXT_COLUMNS_MIN: u16 = 9;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cell: Cell) {
     let grid = input.view.grid;
     let (Some((tally, kind)), Some(run)) = (grid.outcome(cell), grid.run(cell)) else {
-        return centered(frame, area, "too long", input.view.appearance.style(StyleRole::Bad));
+        return write_centered(frame, area, "too long", input.view.appearance.style(StyleRole::Bad));
     };
 
-    let playback_time = input.view.clock.summary;
+    let playback_time = input.view.clock.summary_playback_time;
     if let Some(now) = playback_time
         && now < run.end()
     {
@@ -49,7 +49,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cel
     }
 
     let caveat = caveat::of_run(run);
-    if is_count_enough(kind, caveat) && super::states_report(input) {
+    if is_count_enough(kind, caveat) && super::states_common_report(input) {
         count::draw(frame, area, input, run, run.end());
     } else {
         draw_with_verdict(frame, area, input, run, &tally, kind, caveat);
@@ -112,18 +112,18 @@ fn draw_with_verdict(
     let top_margin = text_area.height.saturating_sub(2) / 2;
     let mut row = skip_rows(text_area, top_margin.into());
     if has_verdict_row {
-        centered(frame, row, &best_fit(appearance, &verdict_labels, columns), verdict_style);
+        write_centered(frame, row, &best_fit(appearance, &verdict_labels, columns), verdict_style);
         row = skip_rows(row, 1);
     }
-    centered(frame, row, &best_fit(appearance, &count_labels, columns), count_style);
-    centered(frame, skip_rows(row, 1), &best_fit(appearance, &report_labels(run, tally), columns), report_style);
+    write_centered(frame, row, &best_fit(appearance, &count_labels, columns), count_style);
+    write_centered(frame, skip_rows(row, 1), &best_fit(appearance, &report_labels(run, tally), columns), report_style);
 }
 
 /// Draws a number in small block letters at the left of a cell, if it fits. Returns the area that remains for text.
 fn draw_large_number(frame: &mut Frame<'_>, cell: Rect, appearance: Appearance, number: &str, style: Style) -> Rect {
     const MARGIN: u16 = 1;
-    let font = QUARTER;
-    let [number_area, text_area] = geometry::split(cell, font.width * capped_u16(number.len()) + 2 * MARGIN);
+    let font = QUARTER_FONT;
+    let [number_area, text_area] = geometry::split_at_column(cell, font.width * capped_u16(number.len()) + 2 * MARGIN);
     if cell.height < font.height || text_area.width < TEXT_COLUMNS_MIN {
         return cell;
     }

@@ -24,7 +24,7 @@ use crate::lesson::page;
 use crate::lesson::state::LessonState;
 use crate::runs::grid::{Cell, Grid};
 use crate::theme::StyleRole;
-use crate::widgets::lines::{best_fit, cut, flow, styled, wrap_to_rows, wrapped};
+use crate::widgets::lines::{best_fit, flow, styled, truncate, wrap_to_rows, wrapped};
 use crate::widgets::outcome::outcome_label;
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 
@@ -54,9 +54,9 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     }
 
     // A lesson can show the summary several times. It draws conclusions only on the last of them, its *final pane*.
-    if !input.view.is_lesson_page() || input.is_final_pane() {
+    if !input.view.is_lesson_page() || input.is_selectable_summary() {
         text.add(Priority::High, other_outcomes(input, columns));
-        let score = page::score(appearance, input.lesson, columns);
+        let score = page::score_lines(appearance, input.lesson, columns);
         text.add(if input.view.is_lesson_page() { Priority::Required } else { Priority::Low }, score);
         add_advice(&mut text, input, columns, screen_rows);
         add_note_on_server_errors(&mut text, input, columns);
@@ -73,7 +73,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
         }
     }
 
-    text.add(Priority::Required, page::notes(input, columns, page::NOTE_ROWS));
+    text.add(Priority::Required, page::note_lines(input, columns, page::NOTE_ROWS));
 
     // The text starts with a blank row. It also ends with one, unless nothing was added in between.
     if text.rows() > 1 {
@@ -152,7 +152,7 @@ fn service_description(input: &PageInput<'_>, columns: usize, rows: usize) -> Ve
         "Service {} of {}: {}. {}",
         grid.contract_index() + 1,
         grid.contracts().len(),
-        cut(appearance, &wording::service(contract), CONTRACT_NAME_MAX),
+        truncate(appearance, &wording::service(contract), CONTRACT_NAME_MAX),
         grid.base.task.effect().reword(&contract.brief()),
     );
 

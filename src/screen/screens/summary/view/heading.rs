@@ -47,7 +47,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
 
 /// Adds the circumstances to a lesson page, and the totals if it has a headline and no sentences.
 pub(super) fn add_to_page(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
-    if super::states_report(input) && input.lesson.staging().headline.is_some() {
+    if super::states_common_report(input) && input.lesson.staging().headline.is_some() {
         add_totals(text, input, columns);
     }
     text.add(Priority::Required, circumstances::line(input.view, "In each run,", columns));
@@ -102,7 +102,7 @@ pub(super) fn totals_sentence(input: &PageInput<'_>, columns: usize) -> String {
     let duplicates = grid.cells().filter(|cell| has_duplicate(grid, *cell)).count() as u64;
 
     if let Some(report) = grid.common_report()
-        && super::states_report(input)
+        && super::states_common_report(input)
     {
         let duplicates = match duplicates {
             0 if has_late_request(grid) => "none has a duplicate so far".to_owned(),

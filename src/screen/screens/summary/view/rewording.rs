@@ -41,10 +41,10 @@ fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> 
     }
 
     // A lesson saves the line for its last summary.
-    if input.view.is_lesson_page() && !input.is_final_pane() {
+    if input.view.is_lesson_page() && !input.is_selectable_summary() {
         return None;
     }
-    grid.reworded_retry()
+    grid.hashed_and_pinned_outcomes()
 }
 
 /// The number of charges, or other effects, of the scenario's main task.

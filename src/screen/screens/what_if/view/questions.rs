@@ -27,9 +27,10 @@ use crate::stage::{circumstances, comparison};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry::PHONE_BELOW;
 use crate::widgets::lines::{
-    LineBuilder, best_fit, capped_u16, columns_in, paragraph, sentences, skip_rows, wrap, wrap_to_rows, write,
+    LineBuilder, best_fit, capped_u16, columns_in, fitting_sentences, skip_rows, wrap, wrap_to_rows, write,
+    write_paragraph,
 };
-use crate::widgets::outcome::{beside_report, label_with_caveat};
+use crate::widgets::outcome::{label_with_caveat, merge_duplicate_kinds};
 use crate::widgets::text_block::{Priority, TextBlock};
 use crate::widgets::{headline, list};
 
@@ -105,7 +106,7 @@ fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &
     // `fit` always keeps the required lines, so a budget of 0 drops only the blank rows.
     let row_budget = if is_phone { 0 } else { area.height.saturating_sub(PICTURE_ROWS) };
     text.fit(row_budget);
-    paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
+    write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
 /// The longest form of the selected question's answer that fits in `rows`.
@@ -128,7 +129,7 @@ fn reason_lines(appearance: Appearance, reason: &str, area: Rect) -> impl Iterat
     };
     let columns = columns_in(area).saturating_sub(1);
 
-    let whole_sentences = sentences(reason, |text| wrap(text, columns).len() <= rows);
+    let whole_sentences = fitting_sentences(reason, |text| wrap(text, columns).len() <= rows);
     let text = if whole_sentences.is_empty() { reason } else { whole_sentences };
     let mut lines = wrap_to_rows(appearance, text, columns, rows);
     lines.resize(rows, String::new());
@@ -161,7 +162,7 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, list:
     let visible = if is_paged {
         draw_next_page_link(frame, area, input, list.selected)
     } else {
-        list::window(list.selected, count, area.height / rows_per_question)
+        list::visible_range(list.selected, count, area.height / rows_per_question)
     };
 
     for (index, row) in visible.zip(from_first_question.rows().step_by(rows_per_question.into())) {
@@ -180,14 +181,14 @@ fn draw_next_page_link(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>,
 
     let row = skip_rows(area, page_size);
     let indent = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
-    write(frame, row, &indent.text(StyleRole::Dim, list::beyond(start, count - end)).line());
+    write(frame, row, &indent.text(StyleRole::Dim, list::hidden_items_label(start, count - end)).line());
     input.add_target(row, Action::Nth(next_page_start));
     start..end
 }
 
 fn question_line(input: &ViewInput<'_>, list: &QuestionList, index: usize, columns: Columns) -> Line<'static> {
     let appearance = input.appearance;
-    let shortcut = format!("{} ", keys::of_question(index));
+    let shortcut = format!("{} ", keys::digit_for_index(index));
     // One column stays blank before the outcome.
     let text_columns = columns.question - 1;
     let question = best_fit(appearance, &Question::ALL[index].clauses(&input.trace().scenario().task), text_columns);
@@ -211,7 +212,7 @@ fn outcome(input: &ViewInput<'_>, answer: Result<&Ending, Obstacle>, columns: us
     match answer {
         Ok(ending) => {
             let phrase = best_fit(appearance, &phrases, columns.saturating_sub(GLYPH_COLUMNS));
-            label_with_caveat(appearance, beside_report(ending.kind), ending.caveat, phrase)
+            label_with_caveat(appearance, merge_duplicate_kinds(ending.kind), ending.caveat, phrase)
         }
         Err(_) => LineBuilder::new(appearance).text(StyleRole::Dim, best_fit(appearance, &phrases, columns)),
     }

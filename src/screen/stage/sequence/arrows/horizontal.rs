@@ -4,10 +4,10 @@
 //! *lane* joins:
 //!
 //! ```text
-//! ┝━━┓ req 1 no key   │   `Wire::Departure`: from the sender to the lane, with the label beside the line
-//! ├──┃─ req 2 no key ▶│   `Wire::Whole`: a quick message, with the label inside the line
-//! │  ┃ × response lost┤   `Wire::Whole`: a lost message stops short of its receiver
-//! │  ┗━━ request 1 ━━▶│   `Wire::Landing`: from the lane to the receiver
+//! ┝━━┓ req 1 no key   │   `Arrow::Departure`: from the sender to the lane, with the label beside the line
+//! ├──┃─ req 2 no key ▶│   `Arrow::Whole`: a quick message, with the label inside the line
+//! │  ┃ × response lost┤   `Arrow::Whole`: a lost message stops short of its receiver
+//! │  ┗━━ request 1 ━━▶│   `Arrow::Landing`: from the lane to the receiver
 //!  └───── span ──────┘
 //!      └ label_area ─┘    the part of the row to the right of the lanes
 //! ```
@@ -21,11 +21,11 @@ use retryscope_core::lesson::Pane;
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{Message, MessageId, Payload};
 
-use super::turns_at;
+use super::starts_crossing_at;
 use crate::stage::sequence::Stage;
-use crate::stage::sequence::diagram::{Row, RowKind, Wire};
-use crate::stage::sequence::messages::is_connection_refusal;
-use crate::stage::sequence::numbers::NUMBER_COLUMNS;
+use crate::stage::sequence::diagram::{Arrow, Row, RowKind};
+use crate::stage::sequence::messages::{is_connection_refusal, is_network_copy};
+use crate::stage::sequence::numbers::CAUSE_NUMBER_COLUMNS;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, capped_u16, put, write};
@@ -72,16 +72,16 @@ impl Stage<'_> {
         index: usize,
         row: &Row,
     ) -> bool {
-        let (Some(wire), Some(id)) = (row.wire, self.diagram.message_in(row)) else { return false };
+        let (Some(arrow), Some(id)) = (row.arrow, self.diagram.message_in(row)) else { return false };
         let message = self.scene.trace.message(id);
-        if !self.is_arrow_visible(message, wire, index, row) {
+        if !self.is_arrow_visible(message, arrow, index, row) {
             return false;
         }
 
-        let segment = match wire {
-            Wire::Whole(_) => self.whole_segment(span, label_area, message),
-            Wire::Departure(lane) => self.departure_segment(span, message, lane),
-            Wire::Landing(lane) => self.landing_segment(span, message, lane),
+        let segment = match arrow {
+            Arrow::Whole(_) => self.whole_segment(span, label_area, message),
+            Arrow::Departure(lane) => self.departure_segment(span, message, lane),
+            Arrow::Landing(lane) => self.landing_segment(span, message, lane),
         };
 
         // A request's departure ends at its lane, so its label is beside the line: `┝━━┓ req 1`.
@@ -89,17 +89,17 @@ impl Stage<'_> {
         let mut reserved_columns =
             if is_label_beside_line { 0 } else { self.columns_around_label(message, &segment, label_area) };
         let row_shows_agent = row.agent.is_some_and(|cell| cell.agent == message.agent);
-        let mut label = self.message_label(message, wire, segment.role, row_shows_agent).whole_or_nothing();
+        let mut label = self.message_label(message, arrow, segment.role, row_shows_agent).whole_or_nothing();
 
         // The causes of the outcome are numbered on the stage. The number is usually part of the label. For a lost
         // message, it goes in the gap between the end of the line and the receiver.
         if message.arrives_at().is_some() {
-            label = self.numbered(label, index, Pane::Wire);
-        } else if let Some(number) = self.number_in(index, Pane::Wire) {
-            let x = if message.is_outbound() { span.right() - NUMBER_COLUMNS } else { span.x };
+            label = self.with_cause_numbers(label, index, Pane::Wire);
+        } else if let Some(number) = self.cause_number_in(index, Pane::Wire) {
+            let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
             let style = self.scene.appearance.filled(StyleRole::Late);
-            put(frame, (x, span.y), &format!(" {number} "), NUMBER_COLUMNS.into(), style);
-            reserved_columns += NUMBER_COLUMNS;
+            put(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
+            reserved_columns += CAUSE_NUMBER_COLUMNS;
         }
 
         let label = label.fit(label_area.width.saturating_sub(reserved_columns));
@@ -109,23 +109,23 @@ impl Stage<'_> {
         } else {
             self.draw_labelled(frame, label_area, &segment, label);
         }
-        if let (Wire::Whole(_), Payload::Request { copy_of: Some(original), .. }) = (wire, message.payload) {
+        if let (Arrow::Whole(_), Payload::Request { copy_of: Some(original), .. }) = (arrow, message.payload) {
             self.join_copy_to_original(frame, index, original, &segment);
         }
         true
     }
 
-    fn is_arrow_visible(&self, message: &Message, wire: Wire, index: usize, row: &Row) -> bool {
-        let has_started = match wire {
-            Wire::Departure(_) => true,
-            Wire::Landing(_) => self.has_turned(message, index),
-            Wire::Whole(_) => {
-                let has_moved = turns_at(self.scene.trace, message) < self.scene.revealed_smoothly();
-                has_moved || row.at <= self.scene.revealed()
+    fn is_arrow_visible(&self, message: &Message, arrow: Arrow, index: usize, row: &Row) -> bool {
+        let has_started = match arrow {
+            Arrow::Departure(_) => true,
+            Arrow::Landing(_) => self.has_turned(message, index),
+            Arrow::Whole(_) => {
+                let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.revealed_smoothly();
+                has_moved || row.at <= self.scene.revealed_until()
             }
         };
         // A request is withheld if its key would give away the answer to a lesson's question.
-        has_started && self.scene.shows_departure(message) && !self.is_withheld(message)
+        has_started && self.scene.shows_departure(message) && !self.is_key_withheld(message)
     }
 
     /// The columns of `label_area` that a label inside its line has to leave free.
@@ -183,14 +183,14 @@ impl Stage<'_> {
             (beside_sender, appearance.glyph(Glyph::Unsure))
         } else if is_connection_refusal(message) {
             // The error does not come from the service.
-            (span.right() - 1, appearance.stroke_of(stroke, LEFT | RIGHT))
-        } else if is_copy(message) {
+            (span.right() - 1, appearance.line_symbol(stroke, LEFT | RIGHT))
+        } else if is_network_copy(message) {
             // A copy starts in the network: to the right of the lanes, and at least an eighth of the way across.
             ((label_area.x - 1).max(span.x + span.width / 8), appearance.glyph(Glyph::More))
         } else {
             (self.sender_x(message), tail_on_border)
         };
-        let progress = self.progress(turns_at(trace, message), arrival);
+        let progress = self.progress(starts_crossing_at(trace, message), arrival);
         Segment { from, to: receiver_x, tail, head: self.head_symbol(message), is_lost: false, progress, role, stroke }
     }
 
@@ -199,7 +199,7 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let rows_above = &self.diagram.rows[..index];
         let Some(original_row) = rows_above.iter().rposition(|row| row.kind != RowKind::Filler) else { return };
-        if rows_above[original_row].wire != Some(Wire::Whole(original)) {
+        if rows_above[original_row].arrow != Some(Arrow::Whole(original)) {
             return;
         }
 
@@ -224,12 +224,12 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let lane = &self.diagram.lanes[lane];
         let (role, stroke) = self.lane_style(lane);
-        let is_copy = is_copy(message);
+        let is_copy = is_network_copy(message);
         Segment {
             from: if is_copy { span.x } else { self.sender_x(message) },
             to: self.track_x(lane),
             tail: if is_copy { appearance.glyph(Glyph::More) } else { appearance.tee(stroke, direction(message)) },
-            head: appearance.stroke_of(stroke, DOWN | if message.is_outbound() { LEFT } else { RIGHT }),
+            head: appearance.line_symbol(stroke, DOWN | if message.is_outbound() { LEFT } else { RIGHT }),
             is_lost: false,
             progress: COMPLETE,
             role,
@@ -243,12 +243,12 @@ impl Stage<'_> {
         Segment {
             from: self.track_x(lane),
             to: receiver_x(span, message),
-            tail: self.scene.appearance.stroke_of(stroke, UP | direction(message)),
+            tail: self.scene.appearance.line_symbol(stroke, UP | direction(message)),
             head: self.head_symbol(message),
             is_lost: false,
             progress: message
                 .arrives_at()
-                .map_or(0, |arrival| self.progress(turns_at(self.scene.trace, message), arrival)),
+                .map_or(0, |arrival| self.progress(starts_crossing_at(self.scene.trace, message), arrival)),
             role,
             stroke,
         }
@@ -304,16 +304,12 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let style = appearance.line_style(segment.role);
         let body = Rect::new(segment.from.min(tip), y, segment.from.abs_diff(tip), 1);
-        fill(frame, body, appearance.stroke_of(segment.stroke, LEFT | RIGHT), style);
+        fill(frame, body, appearance.line_symbol(segment.stroke, LEFT | RIGHT), style);
         put(frame, (segment.from, y), segment.tail, 1, style);
         let moving = appearance.arrowhead(if segment.from < segment.to { RIGHT } else { LEFT });
         let is_under_way = segment.progress < COMPLETE && !segment.is_lost;
         put(frame, (tip, y), if is_under_way { moving } else { segment.head }, 1, style);
     }
-}
-
-const fn is_copy(message: &Message) -> bool {
-    matches!(message.payload, Payload::Request { copy_of: Some(_), .. })
 }
 
 const fn direction(message: &Message) -> u8 {

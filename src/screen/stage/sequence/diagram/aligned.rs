@@ -21,8 +21,8 @@ use retryscope_core::trace::{Payload, Trace};
 use super::builder::Builder;
 use super::fit::events_around;
 use super::spacing::{Spacing, longest_pause};
-use super::{AgentActivities, AgentEntry, Diagram, LayoutInput, Row, RowKind, RowOptions, Wire};
-use crate::runs::clock::events_until;
+use super::{AgentActivities, AgentEntry, Arrow, Diagram, LayoutInput, Row, RowKind, RowOptions};
+use crate::runs::clock::event_count_until;
 
 /// Side by side, most events get a row of their own, so this many events per row are enough to fill the height.
 const EVENTS_PER_ROW: usize = 2;
@@ -104,7 +104,7 @@ fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -
     // Nothing after the clock is drawn, so a few later events are enough to place the next rows.
     let events_ahead = events_per_stage / 8 + 1;
     let around = events_around(trace, event_count, events_per_stage, now);
-    Builder::build(input, around.start..around.end.min(events_until(trace, now) + events_ahead))
+    Builder::build(input, around.start..around.end.min(event_count_until(trace, now) + events_ahead))
 }
 
 /// The period that the diagram of every run covers.
@@ -131,13 +131,13 @@ fn shown_rows(
 }
 
 fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool {
-    match (row.agent_entry(), row.wire) {
+    match (row.agent_entry(), row.arrow) {
         (Some(AgentEntry::Call { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
         // The arrival of a lookup's result needs no row, because the service's entry has already shown that result.
-        (Some(AgentEntry::Received(id)), Some(Wire::Whole(_))) => {
+        (Some(AgentEntry::Received(id)), Some(Arrow::Whole(_))) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }
-        (None, Some(Wire::Whole(id))) if diagram.ignored.contains(&id) => detail == Detail::All,
+        (None, Some(Arrow::Whole(id))) if diagram.unread_messages.contains(&id) => detail == Detail::All,
         _ => true,
     }
 }
@@ -177,7 +177,7 @@ fn axis_rows(heights: &RowsPerInstant, spacing: Spacing, longest_pause: SimDurat
 /// What the agents of a run do after its events at this time.
 fn agents_after(diagram: &Diagram, at: Time) -> AgentActivities {
     let next = diagram.rows.get(diagram.rows.partition_point(|row| row.at <= at));
-    next.map_or(diagram.agents_at_end, |row| row.agents)
+    next.map_or(diagram.agents_at_end, |row| row.activities)
 }
 
 /// Moves the `shown` rows of a diagram to their places on the axis.
@@ -198,17 +198,20 @@ fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period:
 
     // The rows of the axis do not say whether this run's agents are waiting, so fill that in.
     for row in rows.iter_mut().filter(|row| row.agent.is_none()) {
-        row.agents = agents_after(&diagram, row.at);
+        row.activities = agents_after(&diagram, row.at);
     }
 
-    // A lane is the vertical line of a slow message. It leaves in row `top`, and lands in row `bottom`.
+    // A lane is the vertical line of a slow message.
     for lane in &mut diagram.lanes {
-        let has_landed = lane.bottom.is_some_and(|bottom| diagram.rows[bottom].at < *period.start());
-        let has_not_left = lane.top.is_some_and(|top| diagram.rows[top].at > *period.end());
+        let has_landed = lane.landing_row.is_some_and(|bottom| diagram.rows[bottom].at < *period.start());
+        let has_not_left = lane.departure_row.is_some_and(|top| diagram.rows[top].at > *period.end());
         // A lane outside the period starts below the last row, and so is never drawn.
-        lane.top =
-            if has_landed || has_not_left { Some(rows.len()) } else { lane.top.and_then(|top| new_indices[top]) };
-        lane.bottom = lane.bottom.and_then(|bottom| new_indices[bottom]);
+        lane.departure_row = if has_landed || has_not_left {
+            Some(rows.len())
+        } else {
+            lane.departure_row.and_then(|top| new_indices[top])
+        };
+        lane.landing_row = lane.landing_row.and_then(|bottom| new_indices[bottom]);
     }
 
     let earlier = diagram.earlier_than(diagram.rows.partition_point(|row| row.at < *period.start()));

@@ -22,7 +22,9 @@ use calls::CallState;
 use retryscope_core::internal::steps;
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::event::any_event;
-use retryscope_core::trace::{Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
+use retryscope_core::trace::{
+    Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, snapshot,
+};
 use rows::Rows;
 
 use super::{Activity, AgentEntry, Cell, Diagram, Earlier, Highlight, LayoutInput, LedgerEntry};
@@ -78,7 +80,7 @@ impl<'a> Builder<'a> {
         }
         builder.add_service_changes(end);
 
-        Diagram { earlier, continues, ignored: builder.ignored, ..builder.rows.finish(end) }
+        Diagram { earlier, continues, unread_messages: builder.ignored, ..builder.rows.finish(end) }
             .without_panes(input.hidden_panes)
     }
 
@@ -95,11 +97,11 @@ impl<'a> Builder<'a> {
             call_state.attempt = attempt.map_or(0, |attempt| attempt.number);
             call_state.last_args = attempt.and_then(|attempt| attempt.args);
             let activity = match (before.doing_of(agent), attempt) {
-                (world::Activity::Attempting(_), Some(attempt)) => Activity::Waiting { since: attempt.started_at },
-                (world::Activity::LookingUp(id), _) => Activity::Waiting { since: self.trace.message(id).sent_at },
+                (snapshot::Activity::Attempting(_), Some(attempt)) => Activity::Waiting { since: attempt.started_at },
+                (snapshot::Activity::LookingUp(id), _) => Activity::Waiting { since: self.trace.message(id).sent_at },
                 // These began at some time before the first row.
-                (world::Activity::Pausing { .. }, _) => Activity::BackingOff { since: Time::ZERO },
-                (world::Activity::Down { .. }, _) => Activity::Down { since: Time::ZERO },
+                (snapshot::Activity::Pausing { .. }, _) => Activity::BackingOff { since: Time::ZERO },
+                (snapshot::Activity::Down { .. }, _) => Activity::Down { since: Time::ZERO },
                 _ => Activity::Idle,
             };
             self.rows.set_activity(agent, activity);

@@ -15,7 +15,7 @@ use crate::stage::scene::Scene;
 impl Diagram {
     pub(in crate::stage::sequence) fn cut_at_stop(&mut self, scene: &Scene<'_>) {
         let Some(event_limit) = scene.event_limit else { return };
-        let now = scene.world.at;
+        let now = scene.snapshot.at;
 
         let mut is_past_cut = false;
         for index in 0..self.rows.len() {
@@ -27,7 +27,7 @@ impl Diagram {
 
             // The cut can divide a row: its request has arrived, but the resulting charge is pending. Such a row keeps
             // its time, and only its pending entry is postponed.
-            let has_visible_message = row.wire.is_some() && !is_message_pending;
+            let has_visible_message = row.arrow.is_some() && !is_message_pending;
             let has_visible_agent_entry = row.agent.is_some() && !is_agent_pending;
             let is_row_pending = has_pending_part && !has_visible_message && !has_visible_agent_entry;
 
@@ -62,7 +62,7 @@ fn postpone_if_now(at: &mut Time, now: Time) {
 }
 
 fn is_pending_in_agent(scene: &Scene<'_>, cell: Cell<AgentEntry>, event_limit: usize) -> bool {
-    if cell.at != scene.world.at {
+    if cell.at != scene.snapshot.at {
         return false;
     }
     // A step of the harness is not an event of the trace. `after_events` is the number of events before the step.

@@ -80,10 +80,10 @@ pub(in crate::stage::sequence) enum Origin {
     SavedCall,
     /// The attempt sends `args` from a record that the stage draws. If the record `is_new`, it is just above, and the
     /// row reads `harness then sends it`. Otherwise it reads `harness resends the saved call`, with `args` below.
-    Record { args: ArgsId, is_new: bool },
+    DrawnRecord { args: ArgsId, is_new: bool },
     /// The attempt sends a record that the stage does not draw: `harness saves and sends` if the record `is_new`, and
     /// otherwise `harness finds it, resends`.
-    Pinned { is_new: bool },
+    UndrawnRecord { is_new: bool },
 }
 
 /// The rows around an attempt that sends the record of a pinned key, from the top.

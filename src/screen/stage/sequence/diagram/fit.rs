@@ -11,7 +11,7 @@ use retryscope_core::trace::Trace;
 
 use super::builder::Builder;
 use super::{Diagram, LayoutInput, Row, Spacing, Wait};
-use crate::runs::clock::events_until;
+use crate::runs::clock::event_count_until;
 
 /// No row holds more events than this, so `EVENTS_PER_ROW * height` events always fill the stage.
 const EVENTS_PER_ROW: usize = 6;
@@ -33,7 +33,7 @@ impl Diagram {
     /// Of a long run, only the events around `now` are laid out, so the cost does not grow with the run.
     pub(in crate::stage::sequence) fn fitted(input: LayoutInput<'_>, fit: Fit<'_>, height: usize, now: Time) -> Self {
         let Some(unspread) = Self::with_event_rows_only(input, height) else {
-            let events = events_until(input.trace, input.until);
+            let events = event_count_until(input.trace, input.until);
             let range = events_around(input.trace, events, EVENTS_PER_ROW * height.max(1), now);
             return Builder::build(input, range).spread(input, Spacing::COMPACT);
         };
@@ -86,7 +86,7 @@ impl Diagram {
 
     /// The rows of the events alone. `None` if there are far too many for `height` rows.
     fn with_event_rows_only(input: LayoutInput<'_>, height: usize) -> Option<Self> {
-        let events = events_until(input.trace, input.until);
+        let events = event_count_until(input.trace, input.until);
         let events_per_stage = EVENTS_PER_ROW * height.max(1);
         if events > 2 * events_per_stage {
             return None;
@@ -106,11 +106,12 @@ impl Diagram {
 /// The start moves in steps of `each_side`, so that the vertical lines of slow messages keep their positions from one
 /// tick to the next. With 100 on each side, the range is 100..350 at event 250, and 100..399 at event 299.
 pub(super) fn events_around(trace: &Trace, event_count: usize, each_side: usize, now: Time) -> Range<usize> {
-    let current = events_until(trace, now).min(event_count);
+    let current = event_count_until(trace, now).min(event_count);
     let rounded_start = (current / each_side).saturating_sub(1) * each_side;
 
     // The range has to start with the first of the events that share a time.
     let start_time = trace.event(rounded_start).map_or(Time::ZERO, |event| event.at);
-    let start = if start_time == Time::ZERO { 0 } else { events_until(trace, start_time.back(SimDuration::ms(1))) };
+    let start =
+        if start_time == Time::ZERO { 0 } else { event_count_until(trace, start_time.back(SimDuration::ms(1))) };
     start..event_count.min(current + each_side)
 }

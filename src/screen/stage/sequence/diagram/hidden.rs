@@ -3,7 +3,7 @@
 //! A lesson page can hide a pane, such as the Ledger. A blank row in place of a charge would still give it away: the
 //! axis would show its time, and the highlight of the current row would pause on it.
 //!
-//! A row's *wire* is its arrow in the In flight column, and a *lane* is the vertical line of a slow message.
+//! A row's arrow is in the In flight column, and a *lane* is the vertical line of a slow message.
 
 use retryscope_core::lesson::Pane;
 
@@ -18,14 +18,14 @@ impl Diagram {
         for row in &mut self.rows {
             if hidden_panes.contains(&Pane::Agent) {
                 row.agent = None;
-                row.agents = AgentActivities::default();
+                row.activities = AgentActivities::default();
             }
             if hidden_panes.contains(&Pane::Ledger) {
                 row.ledger = None;
-                row.has_long_entry = false;
+                row.has_second_ledger_line = false;
             }
             if hidden_panes.contains(&Pane::Wire) {
-                row.wire = None;
+                row.arrow = None;
                 // The row's times may be those of its message, so take them from the entries that remain.
                 row.at = row.agent.map(|cell| cell.at).or(row.ledger.map(|cell| cell.at)).unwrap_or(row.at);
                 row.until = row.ledger.map_or(row.at, |cell| cell.at);
@@ -39,11 +39,11 @@ impl Diagram {
         }
 
         // Drop the rows that are now empty. Lanes refer to their first and last rows by index, so they have to follow.
-        // Those two rows are never dropped, because each has a wire.
+        // Those two rows are never dropped, because each has an arrow.
         let mut new_indices = Vec::new();
         let mut kept = 0;
         self.rows.retain(|row| {
-            let is_kept = row.agent.is_some() || row.wire.is_some() || row.ledger.is_some();
+            let is_kept = row.agent.is_some() || row.arrow.is_some() || row.ledger.is_some();
             new_indices.push(kept);
             if is_kept {
                 kept += 1;

@@ -61,7 +61,8 @@ impl Diagram {
         let rows = spreader.finish(self.end, self.agents_at_end);
 
         let new_indices: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_event()).collect();
-        let mut diagram = Self { rows, lanes: self.lanes.clone(), spacing, ignored: self.ignored.clone(), ..*self };
+        let mut diagram =
+            Self { rows, lanes: self.lanes.clone(), spacing, unread_messages: self.unread_messages.clone(), ..*self };
         diagram.move_lanes(&new_indices);
         diagram
     }
@@ -69,8 +70,8 @@ impl Diagram {
     /// Moves the ends of the lanes along with their rows. `new_indices` has the new index of each old row.
     pub(super) fn move_lanes(&mut self, new_indices: &[usize]) {
         for lane in &mut self.lanes {
-            lane.top = lane.top.map(|row| new_indices[row]);
-            lane.bottom = lane.bottom.map(|row| new_indices[row]);
+            lane.departure_row = lane.departure_row.map(|row| new_indices[row]);
+            lane.landing_row = lane.landing_row.map(|row| new_indices[row]);
         }
     }
 }
@@ -79,7 +80,7 @@ impl Spreader {
     /// Adds an event's row, after the wait or the blank rows that lead up to it.
     fn add_event_row(&mut self, row: &Row) {
         let is_first = self.rows.len() == self.spacing.margin;
-        let follows_wait = self.add_wait_if_long(row.at, row.agents);
+        let follows_wait = self.add_wait_if_long(row.at, row.activities);
         if !follows_wait && !is_first {
             let blank_rows = match row.gap {
                 Gap::None => 0,
@@ -87,12 +88,12 @@ impl Spreader {
                 Gap::BeforeExchange => self.spacing.before_exchange,
             };
             for _ in 0..blank_rows {
-                self.add_filler(row.agents);
+                self.add_filler(row.activities);
             }
         }
         // An arrow must not cross a card.
-        if row.wire.is_some() {
-            self.fill_to_below_card(row.agents);
+        if row.arrow.is_some() {
+            self.fill_to_below_card(row.activities);
         }
 
         self.push_below_second_line(row);
@@ -102,43 +103,43 @@ impl Spreader {
         self.latest = row.until;
     }
 
-    fn finish(mut self, end: Time, agents: AgentActivities) -> Vec<Row> {
-        self.add_wait_if_long(end, agents);
-        self.fill_to_below_card(agents);
+    fn finish(mut self, end: Time, activities: AgentActivities) -> Vec<Row> {
+        self.add_wait_if_long(end, activities);
+        self.fill_to_below_card(activities);
         let needs_second_line =
-            self.rows.last().is_some_and(|last| last.has_long_entry || last.resent_arguments().is_some());
+            self.rows.last().is_some_and(|last| last.has_second_ledger_line || last.resent_arguments().is_some());
         if needs_second_line {
-            self.add_filler(agents);
+            self.add_filler(activities);
         }
         self.rows
     }
 
     /// Adds the rows of a wait, and returns whether there is one.
-    fn add_wait_if_long(&mut self, until: Time, agents: AgentActivities) -> bool {
+    fn add_wait_if_long(&mut self, until: Time, activities: AgentActivities) -> bool {
         if until.since(self.latest) <= self.longest_pause {
             return false;
         }
         for row in self.spacing.wait(self.latest, until) {
-            self.push_below_second_line(&Row { agents, ..row });
+            self.push_below_second_line(&Row { activities, ..row });
         }
         self.latest = until;
         true
     }
 
-    fn add_filler(&mut self, agents: AgentActivities) {
-        self.rows.push(Row { agents, ..Row::empty(self.latest, RowKind::Filler) });
+    fn add_filler(&mut self, activities: AgentActivities) {
+        self.rows.push(Row { activities, ..Row::empty(self.latest, RowKind::Filler) });
     }
 
     /// Adds a row. It goes one further down if the second line of an entry above needs its place.
     fn push_below_second_line(&mut self, row: &Row) {
         let has_agent_text = row.agent.is_some() || row.has_wait_label();
         let is_taken = self.rows.last().is_some_and(|last| {
-            let collides_in_ledger = last.has_long_entry && row.ledger.is_some();
+            let collides_in_ledger = last.has_second_ledger_line && row.ledger.is_some();
             let collides_in_agent = last.resent_arguments().is_some() && has_agent_text;
             collides_in_ledger || collides_in_agent
         });
         if is_taken {
-            self.add_filler(row.agents);
+            self.add_filler(row.activities);
         }
         self.rows.push(*row);
     }
@@ -148,7 +149,7 @@ impl Spreader {
     fn make_room_for_card(&mut self) {
         let request_row = self.rows.len() - 1;
         let below_arrow =
-            self.rows[..request_row].iter().rposition(|row| row.wire.is_some()).map_or(0, |index| index + 1);
+            self.rows[..request_row].iter().rposition(|row| row.arrow.is_some()).map_or(0, |index| index + 1);
         let earliest_card_top = match self.below_card {
             Some(below_card) => below_card.max(below_arrow) + SIGN_ROWS,
             None => below_arrow,
@@ -157,15 +158,15 @@ impl Spreader {
 
         let start = self.exchange_start;
         let at = if start == 0 { self.rows[0].at } else { self.rows[start - 1].until };
-        let filler = Row { agents: self.rows[start].agents, ..Row::empty(at, RowKind::Filler) };
+        let filler = Row { activities: self.rows[start].activities, ..Row::empty(at, RowKind::Filler) };
         self.rows.splice(start..start, vec![filler; missing_rows]);
         self.below_card = Some(self.rows.len() + CARD_MARGIN);
     }
 
     /// Adds the blank rows that the latest card still covers.
-    fn fill_to_below_card(&mut self, agents: AgentActivities) {
+    fn fill_to_below_card(&mut self, activities: AgentActivities) {
         while self.below_card.is_some_and(|below_card| self.rows.len() < below_card) {
-            self.add_filler(agents);
+            self.add_filler(activities);
         }
     }
 }

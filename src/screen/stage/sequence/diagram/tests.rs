@@ -90,9 +90,9 @@ proptest! {
             let started = trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));
             prop_assert_eq!(diagram.earlier_than(diagram.rows.len()).unwrap_or_default().attempts, started.count());
 
-            let whole = diagram.rows.iter().filter_map(|row| match row.wire? {
-                Wire::Whole(id) => Some(id),
-                Wire::Departure(_) | Wire::Landing(_) => None,
+            let whole = diagram.rows.iter().filter_map(|row| match row.arrow? {
+                Arrow::Whole(id) => Some(id),
+                Arrow::Departure(_) | Arrow::Landing(_) => None,
             });
             let mut drawn: Vec<MessageId> = whole.chain(diagram.lanes.iter().map(|lane| lane.message)).collect();
             drawn.sort_unstable();
@@ -103,11 +103,11 @@ proptest! {
     #[test]
     fn lanes_join_their_rows_and_never_share_a_cell(trace in trace()) {
         for diagram in diagrams(&trace) {
-            let rows_of = |lane: &Lane| lane.top.unwrap()..=lane.bottom.unwrap_or(usize::MAX);
+            let rows_of = |lane: &Lane| lane.departure_row.unwrap()..=lane.landing_row.unwrap_or(usize::MAX);
             for (index, lane) in diagram.lanes.iter().enumerate() {
-                prop_assert!(diagram.rows[lane.top.unwrap()].wire.is_some());
-                if let Some(bottom) = lane.bottom {
-                    prop_assert_eq!(diagram.rows[bottom].wire, Some(Wire::Landing(index)));
+                prop_assert!(diagram.rows[lane.departure_row.unwrap()].arrow.is_some());
+                if let Some(bottom) = lane.landing_row {
+                    prop_assert_eq!(diagram.rows[bottom].arrow, Some(Arrow::Landing(index)));
                     prop_assert_eq!(Some(diagram.rows[bottom].at), trace.message(lane.message).arrives_at());
                 }
                 for other in diagram.lanes[..index].iter().filter(|other| other.track == lane.track) {
@@ -139,7 +139,8 @@ proptest! {
         for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
             let entry = |index: usize| diagram.rows[index].agent.map(|cell| cell.entry);
             for index in 0..diagram.rows.len() {
-                let Some(AgentEntry::Attempt { origin: Origin::Record { args, is_new }, key, .. }) = entry(index) else {
+                let Some(AgentEntry::Attempt { origin: Origin::DrawnRecord { args, is_new }, key, .. }) = entry(index)
+                else {
                     continue;
                 };
                 if is_new {
@@ -157,7 +158,7 @@ proptest! {
     #[test]
     fn a_second_line_is_never_taken_by_another_entry(trace in trace()) {
         for diagram in diagrams(&trace) {
-            for index in (0..diagram.rows.len()).filter(|index| diagram.rows[*index].has_long_entry) {
+            for index in (0..diagram.rows.len()).filter(|index| diagram.rows[*index].has_second_ledger_line) {
                 prop_assert_eq!(diagram.rows[index + 1].ledger, None);
             }
         }
@@ -182,14 +183,15 @@ fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
         let part = Diagram::fitted(input(&trace), Fit::SharedWith(&[]), height, now);
         assert!(part.rows.len() < whole.rows.len() / 3);
         let view = |diagram: &Diagram| {
-            let front = diagram.front(now);
-            let top = front.saturating_sub(height);
-            let rows: Vec<_> = diagram.rows[top..front].iter().map(|row| (row.at, row.agent, row.ledger)).collect();
+            let first_unfinished_row = diagram.first_unfinished_row(now);
+            let top = first_unfinished_row.saturating_sub(height);
+            let rows: Vec<_> =
+                diagram.rows[top..first_unfinished_row].iter().map(|row| (row.at, row.agent, row.ledger)).collect();
             (rows, diagram.earlier_than(top))
         };
         assert_eq!(view(&part), view(&whole), "at {now}");
         let is_in_flight =
-            |lane: &Lane| lane.message.index() == 0 && lane.bottom.is_none_or(|row| part.rows[row].at > now);
+            |lane: &Lane| lane.message.index() == 0 && lane.landing_row.is_none_or(|row| part.rows[row].at > now);
         assert_eq!(part.lanes.iter().any(is_in_flight), now.as_ms() < 700_000, "at {now}");
     }
 }

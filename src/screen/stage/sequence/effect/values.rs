@@ -11,7 +11,7 @@ use retryscope_core::model::text::width;
 
 use crate::stage::sequence::label::{Label, Rank, argument_forms};
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::cut;
+use crate::widgets::lines::truncate;
 
 /// Only the amount has this rank. Every other value is less important.
 const AMOUNT_RANK: Rank = Rank::High;
@@ -124,7 +124,7 @@ impl Values {
     fn cut_name(&self, columns: usize) -> Option<Value> {
         let name = self.name()?;
         let whole = name.longest_form();
-        let short = cut(self.appearance, whole, columns);
+        let short = truncate(self.appearance, whole, columns);
         let is_readable = width(&short) >= CUT_NAME_COLUMNS_MIN || width(&short) == width(whole);
         if is_readable { Some(Value { rank: name.rank, forms: vec![short] }) } else { None }
     }

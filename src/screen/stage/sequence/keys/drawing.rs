@@ -21,14 +21,14 @@ use retryscope_core::trace::Message;
 use super::{KeyRow, middle};
 use crate::explain::wording::key_name;
 use crate::stage::sequence::Stage;
-use crate::stage::sequence::columns::CARD_LANE_COLUMNS;
+use crate::stage::sequence::columns::LARGE_KEY_IN_FLIGHT_WIDTH;
 use crate::stage::sequence::diagram::{CARD_MARGIN, SIGN_ROWS};
 use crate::stage::sequence::messages::is_network_copy;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
-use crate::widgets::geometry::{centered_columns, split};
-use crate::widgets::key_type::{self, NOT_EQUAL};
-use crate::widgets::lines::{best_fit, capped_u16, centered, first_fitting, put, replacing, skip_rows};
+use crate::widgets::geometry::{centered_columns, split_at_column};
+use crate::widgets::key_font::{self, NOT_EQUAL};
+use crate::widgets::lines::{best_fit, capped_u16, first_fitting, put, replacing_modifiers, skip_rows, write_centered};
 use crate::widgets::pane::{Border, fill};
 
 /// The width of a card: four large characters and their padding.
@@ -65,8 +65,8 @@ const DIFFERENT: Comparison = Comparison {
 impl Stage<'_> {
     pub(in crate::stage::sequence) fn draw_keys(&self, frame: &mut Frame<'_>) {
         let mut previous: Option<KeyRow<'_>> = None;
-        for row in self.key_rows().filter(|row| self.diagram.rows[row.index].at <= self.scene.revealed()) {
-            let is_withheld = self.is_withheld(row.message);
+        for row in self.key_rows().filter(|row| self.diagram.rows[row.index].at <= self.scene.revealed_until()) {
+            let is_withheld = self.is_key_withheld(row.message);
             if self.has_large_keys() && is_withheld {
                 self.draw_withheld_card(frame, row);
             } else if self.has_large_keys() {
@@ -90,8 +90,8 @@ impl Stage<'_> {
 
     /// Whether the page has several keys to compare, and its whole picture is in view.
     pub(in crate::stage::sequence) fn has_room_for_cards(&self) -> bool {
-        let is_wide = self.columns.in_flight.width >= CARD_LANE_COLUMNS;
-        let is_scrolled = self.top > 0;
+        let is_wide = self.columns.in_flight.width >= LARGE_KEY_IN_FLIGHT_WIDTH;
+        let is_scrolled = self.first_row_in_view > 0;
         is_wide && !is_scrolled && self.rows_with_cards().is_some_and(|rows| rows <= self.in_view().len())
     }
 
@@ -121,7 +121,7 @@ impl Stage<'_> {
 
     fn draw_card(&self, frame: &mut Frame<'_>, KeyRow { index, message, key }: KeyRow<'_>) {
         let card = self.card_area(index);
-        let style = replacing(self.chip_style(key).remove_modifier(Modifier::UNDERLINED));
+        let style = replacing_modifiers(self.chip_style(key).remove_modifier(Modifier::UNDERLINED));
         fill(frame, card, " ", style);
         self.draw_card_text(frame, card, message, &key_name(self.scene.trace, key), style);
     }
@@ -136,7 +136,7 @@ impl Stage<'_> {
 
         self.draw_stub(frame, self.line_of(column, index), card.x);
         Border { role: StyleRole::Request, ..Border::new(appearance, "") }.draw(frame, outline);
-        centered(frame, bottom_border, &format!(" {WITHHELD_NOTE} "), appearance.style(StyleRole::Text));
+        write_centered(frame, bottom_border, &format!(" {WITHHELD_NOTE} "), appearance.style(StyleRole::Text));
         self.draw_card_text(frame, card, message, "?", appearance.style(StyleRole::Title));
     }
 
@@ -145,10 +145,10 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let captions: Vec<String> = self.message_words(request).iter().map(|name| format!("key of {name}")).collect();
         let caption = best_fit(appearance, &captions, CAPTION_COLUMNS.into());
-        centered(frame, card, &format!(" {caption} "), style);
+        write_centered(frame, card, &format!(" {caption} "), style);
 
-        let margin = card.width.saturating_sub(key_type::columns(text)) / 2;
-        key_type::draw(frame, skip_rows(card, 1).inner(Margin::new(margin, 0)), appearance, text, style);
+        let margin = card.width.saturating_sub(key_font::columns(text)) / 2;
+        key_font::draw(frame, skip_rows(card, 1).inner(Margin::new(margin, 0)), appearance, text, style);
     }
 
     /// Draws `[ key ? ]` in place of the arrow in row `index`.
@@ -159,9 +159,9 @@ impl Stage<'_> {
         let mark = best_fit(appearance, &["[ key ? ]", "[?]"], line.width.saturating_sub(2).into());
 
         self.draw_stub(frame, line, centered_columns(line, capped_u16(width(&mark))).x);
-        centered(frame, line, &mark, appearance.style(StyleRole::Title));
+        write_centered(frame, line, &mark, appearance.style(StyleRole::Title));
         if width(WITHHELD_NOTE) <= line.width.into() {
-            centered(frame, self.line_of(column, index + 1), WITHHELD_NOTE, appearance.style(StyleRole::Text));
+            write_centered(frame, self.line_of(column, index + 1), WITHHELD_NOTE, appearance.style(StyleRole::Text));
         }
     }
 
@@ -169,8 +169,8 @@ impl Stage<'_> {
     fn draw_stub(&self, frame: &mut Frame<'_>, line: Rect, x: u16) {
         let appearance = self.scene.appearance;
         let style = appearance.line_style(StyleRole::Request);
-        let [stub, _] = split(line, x - line.x);
-        fill(frame, stub, appearance.stroke_of(Stroke::Dashed, LEFT | RIGHT), style);
+        let [stub, _] = split_at_column(line, x - line.x);
+        fill(frame, stub, appearance.line_symbol(Stroke::Dashed, LEFT | RIGHT), style);
         put(frame, (line.x - 1, line.y), appearance.tee(Stroke::Dashed, RIGHT), 1, style);
     }
 
@@ -182,7 +182,7 @@ impl Stage<'_> {
 
         let margin = if self.has_large_keys() { CARD_MARGIN } else { 0 };
         let between = first.index + margin + 1..second.index - margin;
-        let free_lines: Vec<Rect> = between.filter_map(|index| self.free_part(index)).collect();
+        let free_lines: Vec<Rect> = between.filter_map(|index| self.free_in_flight_line(index)).collect();
         if self.has_large_keys()
             && let Some([top, ..]) = middle(free_lines.windows(SIGN_ROWS).filter(|lines| are_adjacent(lines)))
         {
@@ -193,10 +193,10 @@ impl Stage<'_> {
         // If the network copies a request, the copy's arrow branches off about an eighth of the way across. An indent
         // of a sixth keeps the words clear of that branch. A resend by the SDK is a repeat too, with the same indent.
         let indent = if names::is_repeat(trace, second.message.id) { line.width / 6 + 1 } else { 0 };
-        let [_, line] = split(line, indent);
+        let [_, line] = split_at_column(line, indent);
         let clear_of_border = Rect { width: line.width.saturating_sub(1), ..line };
         if let Some(text) = first_fitting(comparison.one_line, clear_of_border.width.into()) {
-            centered(frame, clear_of_border, text, style);
+            write_centered(frame, clear_of_border, text, style);
         }
     }
 
@@ -204,11 +204,11 @@ impl Stage<'_> {
     fn draw_large_comparison(&self, frame: &mut Frame<'_>, y: u16, comparison: &Comparison, style: Style) {
         // A stage with cards does not scroll, so its first row is in view.
         let first_line = self.line_of(self.columns.in_flight_rows(), 0);
-        let area = Rect { x: card_x(first_line), y, width: first_line.width, height: key_type::ROWS };
+        let area = Rect { x: card_x(first_line), y, width: first_line.width, height: key_font::ROWS };
         let sign = comparison.large_sign.to_string();
-        let [sign_area, words_area] = split(area, key_type::columns(&sign) + SIGN_GAP);
+        let [sign_area, words_area] = split_at_column(area, key_font::columns(&sign) + SIGN_GAP);
 
-        key_type::draw(frame, sign_area, self.scene.appearance, &sign, style);
+        key_font::draw(frame, sign_area, self.scene.appearance, &sign, style);
         let columns = usize::from(self.columns.in_flight.right() - words_area.x);
         put(frame, (words_area.x, words_area.y + 1), comparison.beside_large_sign, columns, style);
     }

@@ -11,7 +11,7 @@ use retryscope_core::trace::{ChargeId, EventKind, Expiry, MessageId, Payload};
 
 use super::SEEN_BEFORE_COLUMNS;
 use crate::stage::sequence::Stage;
-use crate::stage::sequence::diagram::{Cell, LedgerEntry, Row, Wire};
+use crate::stage::sequence::diagram::{Arrow, Cell, LedgerEntry, Row};
 use crate::stage::sequence::label::{Label, Rank};
 use crate::theme::{Glyph, StyleRole};
 
@@ -19,10 +19,10 @@ impl Stage<'_> {
     /// The words of an entry that is not an effect.
     pub(in crate::stage::sequence) fn non_effect_label(&self, row: &Row) -> Option<Label> {
         let Some(Cell { at, agent, entry }) = row.ledger else { return self.unobserved_label(row) };
-        if at > self.scene.revealed() {
+        if at > self.scene.revealed_until() {
             return None;
         }
-        let label = self.label();
+        let label = self.empty_label();
         Some(match entry {
             LedgerEntry::Event(event) => self.decision_label(event),
             // `Seen` is a person's look at the ledger, with the effect that they found, if any.
@@ -35,7 +35,7 @@ impl Stage<'_> {
                 label.with(StyleRole::Text, [&*format!("no {noun} yet"), "nothing yet", "nothing", "none"])
             }
             LedgerEntry::Expired(Expiry::Key(key)) => {
-                self.with_chip(label, Rank::High, key).with(StyleRole::Title, ["expires"])
+                self.with_key_chip(label, Rank::High, key).with(StyleRole::Title, ["expires"])
             }
             LedgerEntry::Expired(Expiry::Lock(_)) => label.with(StyleRole::Title, ["the lock expires", "unlocks"]),
             LedgerEntry::OutageStarts => label.with(StyleRole::Lost, self.with_glyph(Glyph::Down, ["goes down"])),
@@ -49,7 +49,7 @@ impl Stage<'_> {
     pub(super) fn decision_label(&self, event: EventKind) -> Label {
         let trace = self.scene.trace;
         let contract = &trace.scenario().contract;
-        let label = self.label();
+        let label = self.empty_label();
 
         match event {
             EventKind::Replayed { charge: Some(charge), request } => {
@@ -68,10 +68,10 @@ impl Stage<'_> {
             }
             EventKind::Began { request, .. } => match self.key_of(request) {
                 Some(key) if trace.knows_contract() && contract.locks_keys() => self
-                    .with_chip(label.with(StyleRole::Text, ["claims"]), Rank::High, key)
+                    .with_key_chip(label.with(StyleRole::Text, ["claims"]), Rank::High, key)
                     .with_optional(Rank::Medium, StyleRole::Text, ["and starts", "starts"]),
                 Some(key) if trace.knows_contract() && contract.stores_keys() => {
-                    self.with_chip(label, Rank::High, key).with(StyleRole::Text, ["not found: starts", "starts"])
+                    self.with_key_chip(label, Rank::High, key).with(StyleRole::Text, ["not found: starts", "starts"])
                 }
                 _ => label.with(StyleRole::Text, ["starts processing", "starts"]),
             },
@@ -131,7 +131,7 @@ impl Stage<'_> {
             }
             None => &[&format!("no match in data {} old", lag.human()), "no match (stale)", "no match", "stale"],
         };
-        self.label().with(StyleRole::Text, forms.iter().copied())
+        self.empty_label().with(StyleRole::Text, forms.iter().copied())
     }
 
     /// `no new charge`, the line below `seen before`.
@@ -142,7 +142,7 @@ impl Stage<'_> {
         if role == StyleRole::Bad {
             forms.insert(0, format!("{} no new {noun}", self.scene.appearance.glyph(Glyph::Failed)));
         }
-        self.label().with(role, forms)
+        self.empty_label().with(role, forms)
     }
 
     /// The colour of `seen before`. It is bad if, say, invoice-8 gets back the charge of invoice-7, and so is not
@@ -161,25 +161,26 @@ impl Stage<'_> {
     pub(super) fn unobserved_label(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
         // A slow request has two rows, and is marked only in the one where it lands.
-        if matches!(row.wire?, Wire::Departure(_)) {
+        if matches!(row.arrow?, Arrow::Departure(_)) {
             return None;
         }
         let id = self.diagram.message_in(row)?;
         let message = trace.message(id);
         // Either the log has only one end of the message, or the message arrived and the log has no ledger.
         let is_unobserved = trace.is_unseen(id) || (message.arrives_at().is_some() && !trace.knows_ledger());
-        let is_shown_request = row.at <= self.scene.revealed() && matches!(message.payload, Payload::Request { .. });
+        let is_shown_request =
+            row.at <= self.scene.revealed_until() && matches!(message.payload, Payload::Request { .. });
         if !is_unobserved || !is_shown_request {
             return None;
         }
-        Some(self.label().with(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"])))
+        Some(self.empty_label().with(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"])))
     }
 
     /// Starts a label with the key of a request, if it has one.
     fn label_with_key(&self, request: MessageId) -> Label {
         match self.key_of(request) {
-            Some(key) => self.with_chip(self.label(), Rank::High, key),
-            None => self.label(),
+            Some(key) => self.with_key_chip(self.empty_label(), Rank::High, key),
+            None => self.empty_label(),
         }
     }
 

@@ -9,7 +9,7 @@ use retryscope_core::model::{AgentId, ArgsId, Text};
 use retryscope_core::trace::Trace;
 use serde_json::{Map, Value};
 
-use crate::stage::sequence::calls::quoted;
+use crate::stage::sequence::calls::value_text;
 
 pub(super) struct ChangeableArgument {
     pub(super) name: Text,
@@ -32,8 +32,8 @@ pub(super) fn changeable(trace: &Trace, agent: AgentId, args: ArgsId) -> impl It
         ChangeableArgument {
             // An amount is shown as money, and no longer in cents.
             name: Text::new(if is_amount { "amount" } else { name }),
-            value: value.map(|value| quoted(name, &near_difference(value, other), args)),
-            other_value: other.map(|other| quoted(name, &near_difference(other, value), original)),
+            value: value.map(|value| value_text(name, &near_difference(value, other), args)),
+            other_value: other.map(|other| value_text(name, &near_difference(other, value), original)),
             needs_name: !changed.is_string() && !is_amount,
         }
     })

@@ -7,8 +7,8 @@
 //! │   ┃ ╰───▶ ch_1▌│   an arrival: an arrow from its lane to the ledger's entry at the right edge
 //! ```
 //!
-//! A *lane* is the vertical path of a message in flight. Its [`Track`] is the part that is drawn so far, with its `x`.
-//! An *outbound* message goes from the agent to the service.
+//! A *lane* is the vertical path of a message in flight. Its [`VisibleLane`] is the part that is drawn so far, with its
+//! `x`. An *outbound* message goes from the agent to the service.
 
 use std::ops::Range;
 
@@ -20,12 +20,12 @@ use retryscope_core::trace::Message;
 use super::words::AgentSide;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
-use crate::stage::sequence::arrows::Track;
-use crate::stage::sequence::diagram::{Lane, Row, Wire};
+use crate::stage::sequence::arrows::VisibleLane;
+use crate::stage::sequence::diagram::{Arrow, Lane, Row};
 use crate::stage::sequence::messages::is_network_copy;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, capped_u16, put, replacing, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, put, replacing_modifiers, write};
 use crate::widgets::pane::fill;
 
 /// The width inside the borders from which text keeps a distance from them, and lanes from each other.
@@ -59,15 +59,15 @@ struct RowAreas {
 impl Stage<'_> {
     pub(super) fn draw_narrow_rows(&self, frame: &mut Frame<'_>) {
         let inside = self.columns.rows();
-        let now = self.scene.revealed();
-        let tracks = self.tracks(|lane| self.narrow_track_x(lane));
+        let now = self.scene.revealed_until();
+        let visible_lanes = self.visible_lanes(|lane| self.narrow_track_x(lane));
         // The bar of the effects goes into the right padding.
         if padding(inside) > 0 {
             self.draw_effect_bars(frame, Rect { x: inside.right() - 1, width: 1, ..inside });
         }
 
         for index in self.in_view() {
-            let passing: Vec<&Track<'_>> = tracks.iter().filter(|track| track.passes(index)).collect();
+            let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
             let areas = self.narrow_row_areas(index, &passing);
             let past_event = self.diagram.rows.get(index).filter(|row| row.is_event() && row.at <= now);
             let is_used = match past_event {
@@ -76,21 +76,21 @@ impl Stage<'_> {
             };
 
             // A copy that the network made can leave in its original's row, so it is named in the row below.
-            if !is_used && passing.iter().any(|track| self.is_below_start_of_late_copy(index, track.lane)) {
-                let label = self.label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
+            if !is_used && passing.iter().any(|visible| self.is_below_start_of_late_copy(index, visible.lane)) {
+                let label = self.empty_label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
                 write(frame, areas.words, &label.fit(areas.words.width).line());
             }
             self.draw_narrow_wait(frame, areas.text, index);
             self.draw_narrow_lanes(frame, &areas, past_event, &passing);
         }
-        self.draw_note_on_end(frame, &tracks);
+        self.draw_note_on_end(frame, &visible_lanes);
     }
 
-    fn narrow_row_areas(&self, index: usize, passing: &[&Track<'_>]) -> RowAreas {
+    fn narrow_row_areas(&self, index: usize, passing: &[&VisibleLane<'_>]) -> RowAreas {
         let inside = self.columns.rows();
         let line = self.line_of(inside, index);
         let text = line.inner(Margin::new(padding(inside), 0));
-        let words_x = passing.iter().map(|track| track.x).fold(text.x, u16::max) + WORDS_OFFSET;
+        let words_x = passing.iter().map(|visible| visible.x).fold(text.x, u16::max) + WORDS_OFFSET;
         let words_right = if text.width >= WIDE_FROM { text.right() } else { line.right() };
         RowAreas { text, words: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..line }, index }
     }
@@ -98,11 +98,11 @@ impl Stage<'_> {
     /// Draws a row's arrow and words, and returns whether it has any.
     fn draw_narrow_event(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row) -> bool {
         let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
-        let lane = match row.wire {
-            Some(Wire::Departure(lane) | Wire::Landing(lane)) => Some(&self.diagram.lanes[lane]),
-            Some(Wire::Whole(_)) | None => None,
+        let lane = match row.arrow {
+            Some(Arrow::Departure(lane) | Arrow::Landing(lane)) => Some(&self.diagram.lanes[lane]),
+            Some(Arrow::Whole(_)) | None => None,
         };
-        let is_departure = matches!(row.wire, Some(Wire::Departure(_)));
+        let is_departure = matches!(row.arrow, Some(Arrow::Departure(_)));
 
         match (message, lane) {
             // A message reaches the service.
@@ -149,7 +149,7 @@ impl Stage<'_> {
 
     /// The `x` of the rightmost lane that starts in the same row as `lane`, as a copy does with its original.
     fn last_x_leaving_with(&self, lane: &Lane) -> u16 {
-        let together = self.diagram.lanes.iter().filter(|other| other.top == lane.top);
+        let together = self.diagram.lanes.iter().filter(|other| other.departure_row == lane.departure_row);
         together.map(|other| self.narrow_track_x(other)).fold(0, u16::max)
     }
 
@@ -188,7 +188,7 @@ impl Stage<'_> {
         let leftmost_x = after_lanes_x + 1;
         let name_columns = tip_x.saturating_sub(leftmost_x + 2);
         let name = self.scene.trace.message_label(message.id);
-        let name = self.label_of(message.agent).with(role, [name]).longest_line();
+        let name = self.label_with_agent_name(message.agent).with(role, [name]).longest_line();
         if name.width() <= name_columns.into() {
             let x = leftmost_x + (name_columns - capped_u16(name.width())) / 2;
             let padded = LineBuilder::new(appearance).text(role, " ").append(name).text(role, " ");
@@ -202,15 +202,17 @@ impl Stage<'_> {
     fn draw_narrow_entry(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row, leftmost: u16) -> u16 {
         let right = areas.text.right();
         let room = right.saturating_sub(leftmost + 1);
-        let is_beside_arrow = row.wire.is_some();
-        let Some(label) = self.narrow_entry(row).map(|label| self.toned(label, areas.index)) else { return right };
+        let is_beside_arrow = row.arrow.is_some();
+        let Some(label) = self.narrow_entry(row).map(|label| self.faded_unless_lit(label, areas.index)) else {
+            return right;
+        };
 
         let words = label.fit(if is_beside_arrow { room.min(ENTRY_COLUMNS) } else { room }).line();
         let start = right - capped_u16(words.width()).min(room);
         write(frame, Rect { x: start, width: right - start, ..areas.text }, &words);
         if self.is_duplicate(row) {
             let area = Rect { x: start - 1, width: right + 1 - start, ..areas.text };
-            frame.buffer_mut().set_style(area, replacing(self.scene.appearance.style(StyleRole::Alarm)));
+            frame.buffer_mut().set_style(area, replacing_modifiers(self.scene.appearance.style(StyleRole::Alarm)));
         }
         start - 1
     }
@@ -221,34 +223,35 @@ impl Stage<'_> {
         frame: &mut Frame<'_>,
         areas: &RowAreas,
         past_event: Option<&Row>,
-        passing: &[&Track<'_>],
+        passing: &[&VisibleLane<'_>],
     ) {
         let appearance = self.scene.appearance;
         let index = areas.index;
-        let last_to_leave = passing.iter().filter(|track| track.lane.top == Some(index)).map(|track| track.x).max();
-        for track in passing {
-            let (role, stroke) = self.lane_style(track.lane);
-            let is_outbound = self.scene.trace.message(track.lane.message).is_outbound();
+        let last_to_leave =
+            passing.iter().filter(|visible| visible.lane.departure_row == Some(index)).map(|visible| visible.x).max();
+        for visible in passing {
+            let (role, stroke) = self.lane_style(visible.lane);
+            let is_outbound = self.scene.trace.message(visible.lane.message).is_outbound();
             let (sender, receiver) = if is_outbound { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
-            let symbol = if track.lane.top == Some(index) {
+            let symbol = if visible.lane.departure_row == Some(index) {
                 // If several lanes start in one row, the rightmost has the corner, and the others branch off the line.
-                let is_branch = Some(track.x) != last_to_leave;
-                if is_branch { appearance.branch(stroke) } else { appearance.stroke_of(stroke, DOWN | sender) }
-            } else if track.lane.bottom == Some(index) && past_event.is_some() {
+                let is_branch = Some(visible.x) != last_to_leave;
+                if is_branch { appearance.branch(stroke) } else { appearance.line_symbol(stroke, DOWN | sender) }
+            } else if visible.lane.landing_row == Some(index) && past_event.is_some() {
                 // The lane turns towards its receiver only once the clock has reached this row.
-                appearance.stroke_of(stroke, UP | receiver)
-            } else if index == track.end {
+                appearance.line_symbol(stroke, UP | receiver)
+            } else if index == visible.end {
                 appearance.arrowhead(DOWN)
             } else {
-                appearance.stroke_of(stroke, UP | DOWN)
+                appearance.line_symbol(stroke, UP | DOWN)
             };
-            put(frame, (track.x, areas.text.y), symbol, 1, appearance.line_style(role));
+            put(frame, (visible.x, areas.text.y), symbol, 1, appearance.line_style(role));
         }
     }
 
     fn is_below_start_of_late_copy(&self, index: usize, lane: &Lane) -> bool {
         // Both sides are `None` in the first row, for a lane that starts above the diagram.
-        let starts_just_above = lane.top == index.checked_sub(1);
+        let starts_just_above = lane.departure_row == index.checked_sub(1);
         is_network_copy(self.scene.trace.message(lane.message)) && lane.is_delayed && starts_just_above
     }
 
@@ -265,24 +268,26 @@ impl Stage<'_> {
     /// Draws the bar of a wait below the agent's symbols.
     fn draw_narrow_wait(&self, frame: &mut Frame<'_>, line: Rect, index: usize) {
         let appearance = self.scene.appearance;
-        let Some(row) = self.diagram.rows.get(index).filter(|row| row.wait().is_some() && index <= self.reach()) else {
+        let Some(row) =
+            self.diagram.rows.get(index).filter(|row| row.wait().is_some() && index <= self.last_reached_row())
+        else {
             return;
         };
-        if self.scene.trace.agents().any(|agent| row.agents.is_waiting(agent)) {
-            let bar = appearance.stroke_of(Stroke::Heavy, UP | DOWN);
+        if self.scene.trace.agents().any(|agent| row.activities.is_waiting(agent)) {
+            let bar = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
             put(frame, (line.x, line.y), bar, 1, appearance.line_style(StyleRole::Unknown));
         }
     }
 
     /// Says when the run ended, if its attempts and effects have all scrolled out of view.
-    fn draw_note_on_end(&self, frame: &mut Frame<'_>, tracks: &[Track<'_>]) {
-        let Scene { trace, world, appearance, .. } = self.scene;
-        if !world.ended || self.rows().any(|(_, row)| row.agent.is_some() || row.effect().is_some()) {
+    fn draw_note_on_end(&self, frame: &mut Frame<'_>, visible_lanes: &[VisibleLane<'_>]) {
+        let Scene { trace, snapshot, appearance, .. } = self.scene;
+        if !snapshot.ended || self.rows_in_view().any(|(_, row)| row.agent.is_some() || row.effect().is_some()) {
             return;
         }
-        let last_used = self.rows().filter(|(_, row)| row.wire.is_some() || row.ledger.is_some()).last();
-        let first_free = last_used.map_or(self.top, |(index, _)| index + 1);
-        if tracks.iter().any(|track| track.passes(first_free)) {
+        let last_used = self.rows_in_view().filter(|(_, row)| row.arrow.is_some() || row.ledger.is_some()).last();
+        let first_free = last_used.map_or(self.first_row_in_view, |(index, _)| index + 1);
+        if visible_lanes.iter().any(|visible| visible.passes(first_free)) {
             return;
         }
 
@@ -290,7 +295,7 @@ impl Stage<'_> {
         let text = inside.inner(Margin::new(padding(inside), 0));
         let lines = [format!("{} ended at", appearance.arrowhead(UP)), trace.end().to_string()];
         for (index, words) in (first_free..).zip(lines) {
-            let label = self.label().with(StyleRole::Text, [words]);
+            let label = self.empty_label().with(StyleRole::Text, [words]);
             write(frame, self.line_of(text, index), &label.fit(text.width).line());
         }
     }
@@ -298,6 +303,6 @@ impl Stage<'_> {
     fn draw_arrow_shaft(&self, frame: &mut Frame<'_>, row: Rect, columns: Range<u16>, role: StyleRole, stroke: Stroke) {
         let appearance = self.scene.appearance;
         let area = Rect { x: columns.start, width: columns.end.saturating_sub(columns.start), ..row };
-        fill(frame, area, appearance.stroke_of(stroke, LEFT | RIGHT), appearance.line_style(role));
+        fill(frame, area, appearance.line_symbol(stroke, LEFT | RIGHT), appearance.line_style(role));
     }
 }

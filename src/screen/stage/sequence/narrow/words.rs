@@ -13,7 +13,7 @@ use retryscope_core::trace::event::any_event;
 use retryscope_core::trace::{EventKind, Key, Message, Payload, Report, Response};
 
 use crate::stage::sequence::Stage;
-use crate::stage::sequence::agent::turn_words;
+use crate::stage::sequence::agent::repeated_turn_words;
 use crate::stage::sequence::diagram::{AgentEntry, LedgerEntry, ModelCall, Row};
 use crate::stage::sequence::harness::step_words;
 use crate::stage::sequence::label::{Label, Rank};
@@ -21,7 +21,7 @@ use crate::stage::sequence::messages::is_lost;
 use crate::stage::sequence::person;
 use crate::theme::symbols::LEFT;
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::outcome::reported;
+use crate::widgets::outcome::{OutcomeStyle, report_style};
 
 /// The width inside the borders from which a request's name fits beside its key.
 const NAMED_FROM: u16 = 28;
@@ -46,7 +46,7 @@ impl Stage<'_> {
     /// The agent's side of a row, if it has one. `message` is the one that leaves or arrives in this row.
     pub(super) fn agent_side(&self, row: &Row, message: Option<&Message>) -> Option<AgentSide> {
         let agent = row.agent.map(|cell| cell.agent).or(message.map(|message| message.agent))?;
-        let label = self.label_of(agent);
+        let label = self.label_with_agent_name(agent);
         if let Some(lost) = message.filter(|sent| is_lost(self.scene.trace, sent)) {
             let label = label.with(StyleRole::Lost, names::lost(self.scene.trace, lost));
             return Some(AgentSide { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
@@ -86,7 +86,8 @@ impl Stage<'_> {
                 // If an agent runs its whole turn again, the trace records a crash, but `crashes` would mislead.
                 let is_repeated_turn = matches!(event, any_event!(HarnessCrashed | HarnessResumed))
                     && steps::repeats_turn(self.scene.trace, agent, row.at);
-                let (glyph, role, forms) = if is_repeated_turn { turn_words(event) } else { event_words(event)? };
+                let (glyph, role, forms) =
+                    if is_repeated_turn { repeated_turn_words(event) } else { event_words(event)? };
                 self.side_with(label, glyph, role, forms)
             }
             (None, Some(response)) if self.is_unread(response) => {
@@ -131,7 +132,9 @@ impl Stage<'_> {
             .map(|request| trace.message_label(request.id));
 
         let label = match key {
-            Some(key) => self.with_chip(label.with_optional(Rank::Medium, StyleRole::Request, name), Rank::High, key),
+            Some(key) => {
+                self.with_key_chip(label.with_optional(Rank::Medium, StyleRole::Request, name), Rank::High, key)
+            }
             None if self.scene.mentions_keys => {
                 label.with_optional(Rank::Medium, StyleRole::Request, name).with(StyleRole::Text, ["no key"])
             }
@@ -155,7 +158,7 @@ impl Stage<'_> {
     /// The ledger's side of a row.
     pub(super) fn narrow_entry(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
-        let label = self.label();
+        let label = self.empty_label();
         Some(match row.ledger_entry() {
             // The effect was in the ledger before the run.
             Some(LedgerEntry::Event(EventKind::Stood { charge })) => label
@@ -184,7 +187,7 @@ impl Stage<'_> {
 const fn event_words(event: EventKind) -> Option<(Glyph, StyleRole, &'static [&'static str])> {
     Some(match event {
         EventKind::Reported(report) => {
-            let (role, glyph) = reported(report);
+            let OutcomeStyle { role, glyph } = report_style(report);
             let forms: &[&str] = match report {
                 Report::Completed => &["reports completed", "completed", "done"],
                 Report::Failed | Report::FailedBecause(_) => &["reports failed", "failed"],

@@ -13,7 +13,7 @@ use retryscope_core::model::SimDuration;
 
 use super::intervals::{Interval, Intervals};
 use super::scale::{Scale, UNITS_PER_COLUMN, mul_div};
-use crate::widgets::lines::approximately;
+use crate::widgets::lines::short_duration;
 
 /// The width that lets a typical message carry its label.
 pub(super) const MESSAGE_COLUMNS: u64 = 12;
@@ -59,7 +59,7 @@ pub(super) fn fit(intervals: &Intervals, columns: u64) -> Option<(Scale, Vec<Fol
     let min_widths: Vec<u64> = intervals
         .foldable
         .iter()
-        .map(|gap| (approximately(gap.duration()).len() as u64 + PADDING_COLUMNS) * UNITS_PER_COLUMN)
+        .map(|gap| (short_duration(gap.duration()).len() as u64 + PADDING_COLUMNS) * UNITS_PER_COLUMN)
         .collect();
 
     // Folding is worthwhile only at a scale at which the unfolded run is over 1.5 times as wide as the axis.

@@ -18,7 +18,7 @@ use retryscope_core::trace::{Action, ActionSubject, Belief, EventKind, Report, R
 use super::axis::Axis;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::capped_u16;
-use crate::widgets::outcome::reported;
+use crate::widgets::outcome::{OutcomeStyle, report_style};
 
 /// A period that is filled with one glyph, such as an attempt or an outage.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -143,7 +143,7 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     }
 
     if let Some((at, report)) = snapshot.report_of(agent) {
-        let (role, glyph) = reported(report);
+        let OutcomeStyle { role, glyph } = report_style(report);
         let status = match report {
             Report::Completed => " completed",
             Report::Failed | Report::FailedBecause(_) => " failed",

@@ -19,8 +19,8 @@ use retryscope_core::trace::OutcomeKind;
 use crate::screens::search_map::state::heat::{HeatMap, current_cell};
 use crate::screens::search_map::state::heat_layout::MapAreas;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{self, capped_u16, diff_option, put, replacing};
-use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, filled, outcome_style};
+use crate::widgets::lines::{self, capped_u16, diff_option, put, replacing_modifiers};
+use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, map_cell_style, outcome_style};
 
 const COLUMNS_PER_LABEL: usize = 10;
 /// A y axis with more terminal rows than this has its labels further apart.
@@ -52,12 +52,13 @@ fn symbols() -> impl Iterator<Item = (Glyph, StyleRole)> {
 /// Renders each cell as a glyph on its outcome's colour.
 fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     // Looked up once, and not for each of ten thousand cells.
-    let symbols: Vec<_> = symbols().map(|(glyph, role)| (appearance.glyph(glyph), filled(appearance, role))).collect();
+    let symbols: Vec<_> =
+        symbols().map(|(glyph, role)| (appearance.glyph(glyph), map_cell_style(appearance, role))).collect();
     let current = current_cell(map);
     let (cursor_column, cursor_row) = heat.cursor;
 
     for ((runs, row), row_area) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
-        let screen_cells = lines::cells(frame.buffer_mut(), row_area);
+        let screen_cells = lines::row_cells(frame.buffer_mut(), row_area);
         let screen_cells = &mut screen_cells[..runs.len().min(usize::from(area.width))];
         for (cell, run) in screen_cells.iter_mut().zip(runs) {
             let (symbol, style) = symbols[outcome_index(*run)];
@@ -68,7 +69,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
         let crosshair = if row == cursor_row { 0..screen_cells.len() } else { cursor_column..cursor_column + 1 };
         for (column, cell) in screen_cells.iter_mut().enumerate().skip(crosshair.start).take(crosshair.len()) {
             if (column, row) == heat.cursor {
-                cell.set_style(replacing(appearance.selection()));
+                cell.set_style(replacing_modifiers(appearance.selection()));
             } else if current != Some((column, row)) {
                 cell.modifier.toggle(Modifier::REVERSED);
             }
@@ -87,7 +88,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
 fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     let colours: Vec<_> = symbols()
         .map(|(_, role)| {
-            let style = filled(appearance, role);
+            let style = map_cell_style(appearance, role);
             if role == StyleRole::Good { None } else { style.bg.or(style.fg) }
         })
         .collect();
@@ -99,7 +100,7 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
     let current = current_cell(map).map(|(column, row)| (column, row / 2));
 
     for (row, (runs, row_area)) in map.cells.chunks(2 * columns).zip(area.rows()).enumerate() {
-        for (column, cell) in lines::cells(frame.buffer_mut(), row_area).iter_mut().enumerate().take(columns) {
+        for (column, cell) in lines::row_cells(frame.buffer_mut(), row_area).iter_mut().enumerate().take(columns) {
             let Some(&run_above) = runs.get(column) else { return };
             let run_below = runs.get(column + columns).copied().flatten();
             let above = colours[outcome_index(run_above)];

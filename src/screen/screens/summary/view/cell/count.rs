@@ -21,8 +21,10 @@ use crate::lesson::input::PageInput;
 use crate::screens::summary::view::is_large_type;
 use crate::stage::pending::Pending;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::letters::{self, FULL, QUARTER};
-use crate::widgets::lines::{best_fit, capped_u16, centered, columns_in, first_fitting, join_values, skip_rows, write};
+use crate::widgets::letters::{self, FULL_FONT, QUARTER_FONT};
+use crate::widgets::lines::{
+    best_fit, capped_u16, columns_in, first_fitting, join_values, skip_rows, write, write_centered,
+};
 use crate::widgets::outcome::outcome_style;
 use crate::widgets::{geometry, pane};
 
@@ -34,13 +36,13 @@ const TICK_COLUMNS: usize = 2;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run: &Trace, now: Time) {
     let appearance = input.view.appearance;
     let effect = run.scenario().task.effect();
-    let world = Snapshot::at(run, now);
-    let Count { number, noun, labels, role } = Count::of(appearance, run, &world);
-    let status_labels = agent_status_labels(run, &world);
+    let snapshot = Snapshot::at(run, now);
+    let Count { number, noun, labels, role } = Count::of(appearance, run, &snapshot);
+    let status_labels = agent_status_labels(run, &snapshot);
 
     let is_alarm = role == StyleRole::Alarm;
     let count_style = appearance.line_style(role);
-    let status_style = if is_alarm { appearance.quiet(role) } else { appearance.style(StyleRole::Dim) };
+    let status_style = if is_alarm { appearance.without_emphasis(role) } else { appearance.style(StyleRole::Dim) };
     if is_alarm {
         pane::fill(frame, area, " ", count_style);
     }
@@ -61,18 +63,18 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     let columns = usize::from(area.width);
     let first_row = skip_rows(area, usize::from(area.height.saturating_sub(1) / 2));
     let second_row = skip_rows(first_row, 1);
-    centered(frame, first_row, &best_fit(appearance, &labels, columns), count_style);
+    write_centered(frame, first_row, &best_fit(appearance, &labels, columns), count_style);
 
     // On a phone, the noun may not fit beside the number. It then takes the place of the agent's status.
     let [label_with_noun, _] = &labels;
     let needs_row_for_noun = area.width <= TEXT_COLUMNS_MIN && width(label_with_noun) > columns;
     // The first row has the tick already (`✓ 1`), so `charge ✓` becomes `charge`.
-    let short_noun = if role == StyleRole::Good && world.charged() == 1 { effect.noun.as_str() } else { &noun };
+    let short_noun = if role == StyleRole::Good && snapshot.charged() == 1 { effect.noun.as_str() } else { &noun };
     if needs_row_for_noun && width(short_noun) <= columns {
-        centered(frame, second_row, short_noun, count_style);
+        write_centered(frame, second_row, short_noun, count_style);
     } else {
         let status = first_fitting(&status_labels, columns_in(area)).map_or("", String::as_str);
-        centered(frame, second_row, status, status_style);
+        write_centered(frame, second_row, status, status_style);
     }
 }
 
@@ -89,14 +91,14 @@ impl LargeLayout {
     fn fit(cell: Rect, number: &str, noun_columns: u16) -> Option<Self> {
         const GAP: u16 = 1;
         let digits = capped_u16(number.len());
-        let font = [FULL, QUARTER]
+        let font = [FULL_FONT, QUARTER_FONT]
             .into_iter()
             .find(|font| font.height <= cell.height && font.width * digits + GAP + noun_columns <= cell.width)?;
 
         let number_columns = font.width * digits + GAP;
         let content = geometry::centered_columns(cell, number_columns + noun_columns.max(REPORT_COLUMNS));
         let top_margin = (cell.height - font.height).div_ceil(2);
-        let [number, text] = geometry::split(skip_rows(content, top_margin.into()), number_columns);
+        let [number, text] = geometry::split_at_column(skip_rows(content, top_margin.into()), number_columns);
 
         // The text is level with the middle of the number, and may extend to the edge of the cell.
         let text = skip_rows(Rect { width: cell.right() - text.x, ..text }, usize::from(font.height / 2 - 1));
@@ -115,23 +117,23 @@ struct Count {
 }
 
 impl Count {
-    fn of(appearance: Appearance, run: &Trace, world: &Snapshot<'_>) -> Self {
+    fn of(appearance: Appearance, run: &Trace, snapshot: &Snapshot<'_>) -> Self {
         let effect = run.scenario().task.effect();
-        let counts = world.charged_each();
+        let counts = snapshot.charged_each();
         let number = joined_counts(&counts);
         let noun = if counts == [1] { &effect.noun } else { &effect.plural };
         let neutral_labels = [effect.counted_each(&counts), number.clone()];
         let labels_for_outcome = |kind| neutral_labels.each_ref().map(|count| count_label(appearance, kind, count));
-        let is_completed = run.agents().all(|agent| matches!(world.report_of(agent), Some((_, Report::Completed))));
+        let is_completed = run.agents().all(|agent| matches!(snapshot.report_of(agent), Some((_, Report::Completed))));
 
-        let (role, noun, labels) = if world.is_duplicate() {
+        let (role, noun, labels) = if snapshot.is_duplicate() {
             (StyleRole::Alarm, noun.to_uppercase(), labels_for_outcome(OutcomeKind::QuietDuplicate))
-        } else if world.charged() == 0 {
+        } else if snapshot.charged() == 0 {
             (StyleRole::Dim, noun.to_string(), neutral_labels)
         } else if !is_completed || counts.contains(&0) {
             // It is too early for a tick: an agent has not reported "completed", or a task has no charge.
             (StyleRole::Title, noun.to_string(), neutral_labels)
-        } else if Pending::in_run(run, world).is_some() {
+        } else if Pending::in_run(run, snapshot).is_some() {
             // The count can still grow, for example because a request is in flight.
             (StyleRole::Late, "so far".to_owned(), [format!("{number} so far"), number.clone()])
         } else {
@@ -143,9 +145,9 @@ impl Count {
 }
 
 /// The report or, until there is one, what the agent is doing. Longest first.
-fn agent_status_labels(run: &Trace, world: &Snapshot<'_>) -> [String; 2] {
-    if let Some(agent) = run.agents().find(|agent| world.report_of(*agent).is_none()) {
-        let verb = match world.doing_of(agent) {
+fn agent_status_labels(run: &Trace, snapshot: &Snapshot<'_>) -> [String; 2] {
+    if let Some(agent) = run.agents().find(|agent| snapshot.report_of(*agent).is_none()) {
+        let verb = match snapshot.doing_of(agent) {
             Activity::Attempting(2..) => "retries",
             Activity::LookingUp(_) => "checks",
             Activity::Down { .. } => "crashed",
@@ -153,7 +155,7 @@ fn agent_status_labels(run: &Trace, world: &Snapshot<'_>) -> [String; 2] {
         };
         return [format!("agent {verb}"), verb.to_owned()];
     }
-    let reports = run.agents().filter_map(|agent| world.report_of(agent));
+    let reports = run.agents().filter_map(|agent| snapshot.report_of(agent));
     let status = join_values(reports.map(|(_, report)| names::of_report(report).to_owned()));
     [format!("\"{status}\""), status]
 }

@@ -16,15 +16,15 @@ use crate::screens::summary::view::cell;
 use crate::screens::summary::view::heading::sole_survivor;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{LineBuilder, best_fit, centered, cut, skip_rows, wrap_to_rows, write};
+use crate::widgets::lines::{LineBuilder, best_fit, skip_rows, truncate, wrap_to_rows, write, write_centered};
 use crate::widgets::pane::{Border, fill};
 
 impl Table {
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, input: &PageInput<'_>) {
         let appearance = input.view.appearance;
         // While the runs play, marks would give the end away. Of a lesson's summaries, only the last has a cursor.
-        let is_playing = input.view.clock.summary.is_some();
-        let has_cursor = !input.view.is_lesson_page() || input.is_final_pane();
+        let is_playing = input.view.clock.summary_playback_time.is_some();
+        let has_cursor = !input.view.is_lesson_page() || input.is_selectable_summary();
         let cursor = if has_cursor && !is_playing { Some(input.view.grid.choice) } else { None };
         let marked = if is_playing { Vec::new() } else { self.marked_cells(input) };
 
@@ -126,7 +126,7 @@ impl Table {
 
             // A name ends in the row just above its column.
             for (line, row) in lines.iter().rev().zip(header.intersection(self.area).rows().rev()) {
-                centered(frame, row, line, style);
+                write_centered(frame, row, line, style);
             }
         }
     }
@@ -141,12 +141,12 @@ impl Table {
             let margin = u16::from(self.names_width >= FAULT_NAMES_MIN);
             let row = Rect { x: self.area.x + margin, width: self.names_width - margin, ..middle };
 
-            let name = cut(appearance, &grid.faults[fault].name, row.width.into());
+            let name = truncate(appearance, &grid.faults[fault].name, row.width.into());
             let is_selected = cursor.is_some_and(|cell| cell.fault == fault);
             let style = appearance.style(if is_selected { StyleRole::Key } else { StyleRole::Title });
             write(frame, row, &LineBuilder::new(appearance).styled_text(name, style).line());
 
-            if let Some(descriptions) = wording::main_fault(&grid.faults[fault]) {
+            if let Some(descriptions) = wording::summary_fault_descriptions(&grid.faults[fault]) {
                 let description = best_fit(appearance, &descriptions, row.width.into());
                 write(
                     frame,

@@ -195,7 +195,7 @@ impl Builder<'_> {
                     if is_new { &[RecordRow::Top(key), RecordRow::Saved(sent), RecordRow::Bottom] } else { &[] };
                 let rows = quoted_call.map(RecordRow::Call).into_iter().chain(record_box.iter().copied());
                 self.rows.push_exchange(rows.map(|row| cell_of(AgentEntry::Record(row))));
-                return Origin::Record { args: sent, is_new };
+                return Origin::DrawnRecord { args: sent, is_new };
             }
 
             // A harness that sends only once blocks a repeat, whose row reads `model asks again`. The first call gets
@@ -214,7 +214,7 @@ impl Builder<'_> {
         }
 
         if attempts_mention_record(trace, agent) {
-            Origin::Pinned { is_new }
+            Origin::UndrawnRecord { is_new }
         } else if shown_call.is_none() {
             Origin::Unstated
         } else if previous == Some(sent) && !is_side_by_side {

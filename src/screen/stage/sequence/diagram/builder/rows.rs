@@ -17,7 +17,7 @@ use retryscope_core::trace::{Message, MessageId, Trace};
 
 use crate::stage::sequence::diagram::spacing::longest_pause;
 use crate::stage::sequence::diagram::{
-    Activity, AgentActivities, AgentEntry, Cell, Diagram, Gap, Lane, LayoutInput, LedgerEntry, Row, RowKind, Wire,
+    Activity, AgentActivities, AgentEntry, Arrow, Cell, Diagram, Gap, Lane, LayoutInput, LedgerEntry, Row, RowKind,
 };
 use crate::stage::sequence::messages::is_connection_refusal;
 
@@ -69,7 +69,7 @@ impl<'a> Rows<'a> {
             approaching.filter_map(|id| Some((self.trace.message(id).arrives_at()?, id))).collect();
         arrivals.sort_unstable();
         for (at, id) in arrivals {
-            let row = Row { wire: Some(Wire::Whole(id)), ..Row::empty(at.max(self.latest), RowKind::Event) };
+            let row = Row { arrow: Some(Arrow::Whole(id)), ..Row::empty(at.max(self.latest), RowKind::Event) };
             self.push(&row, Gap::BeforeEvent);
         }
         Diagram { end, agents_at_end: self.agents, ..self.diagram }
@@ -127,7 +127,7 @@ impl<'a> Rows<'a> {
     /// Gives the ledger's latest entry a second line. Runs side by side have no room for one.
     pub(super) fn add_second_ledger_line(&mut self) {
         if let Some(row) = self.diagram.rows.last_mut() {
-            row.has_long_entry = !self.is_side_by_side;
+            row.has_second_ledger_line = !self.is_side_by_side;
         }
     }
 
@@ -159,12 +159,12 @@ impl<'a> Rows<'a> {
             Some(travel) if travel > self.longest_pause || self.is_side_by_side => self.depart_from_last_row(message),
             Some(_) => {
                 self.crossing = Some(message.id);
-                self.set_last_wire(Wire::Whole(message.id));
+                self.set_last_arrow(Arrow::Whole(message.id));
             }
             // A lost message has no arrival to wait for.
             None => {
                 self.crossing = None;
-                self.set_last_wire(Wire::Whole(message.id));
+                self.set_last_arrow(Arrow::Whole(message.id));
             }
         }
     }
@@ -216,11 +216,11 @@ impl<'a> Rows<'a> {
 
         self.approaching.remove(&message.id);
         let lane = self.open_lanes.get(&message.id).copied();
-        let wire = lane.map_or(Wire::Whole(message.id), Wire::Landing);
-        self.push(&Row { agent: received, wire: Some(wire), ..Row::empty(at, RowKind::Event) }, Gap::BeforeEvent);
+        let arrow = lane.map_or(Arrow::Whole(message.id), Arrow::Landing);
+        self.push(&Row { agent: received, arrow: Some(arrow), ..Row::empty(at, RowKind::Event) }, Gap::BeforeEvent);
         if let Some(lane) = lane {
             self.open_lanes.remove(&message.id);
-            self.diagram.lanes[lane].bottom = self.last_index();
+            self.diagram.lanes[lane].landing_row = self.last_index();
             self.free_tracks.insert(self.diagram.lanes[lane].track);
         }
     }
@@ -232,37 +232,37 @@ impl<'a> Rows<'a> {
 
     fn depart_from_last_row(&mut self, message: &Message) {
         let lane = self.open_lane(message, self.last_index());
-        self.set_last_wire(Wire::Departure(lane));
+        self.set_last_arrow(Arrow::Departure(lane));
     }
 
     fn push_lost(&mut self, message: &Message) {
-        let row = Row { wire: Some(Wire::Whole(message.id)), ..Row::empty(message.sent_at, RowKind::Event) };
+        let row = Row { arrow: Some(Arrow::Whole(message.id)), ..Row::empty(message.sent_at, RowKind::Event) };
         self.push(&row, Gap::BeforeEvent);
     }
 
-    fn set_last_wire(&mut self, wire: Wire) {
+    fn set_last_arrow(&mut self, arrow: Arrow) {
         if let Some(row) = self.diagram.rows.last_mut() {
-            row.wire = Some(wire);
+            row.arrow = Some(arrow);
         }
     }
 
-    /// Returns the index of the new lane. `top` is its first row, or `None` if the message left before the diagram
-    /// starts.
-    fn open_lane(&mut self, message: &Message, top: Option<usize>) -> usize {
+    /// Returns the index of the new lane. `departure_row` is its first row, or `None` if the message left before the
+    /// diagram starts.
+    fn open_lane(&mut self, message: &Message, departure_row: Option<usize>) -> usize {
         // If no track is free, the open lanes use tracks 0 to n - 1, so the next one is n.
         let track = self.free_tracks.pop_first().unwrap_or(self.open_lanes.len());
         let is_delayed = travel_time(message).is_some_and(|travel| travel > self.longest_pause);
         self.open_lanes.insert(message.id, self.diagram.lanes.len());
-        self.diagram.lanes.push(Lane { message: message.id, track, top, bottom: None, is_delayed });
+        self.diagram.lanes.push(Lane { message: message.id, track, departure_row, landing_row: None, is_delayed });
         self.diagram.lanes.len() - 1
     }
 
     /// The message that reaches its receiver in the last row.
     fn last_arrival(&self) -> Option<MessageId> {
-        match self.diagram.rows.last()?.wire? {
-            Wire::Whole(id) if self.crossing.is_none() => Some(id),
-            Wire::Landing(lane) => Some(self.diagram.lanes[lane].message),
-            Wire::Whole(_) | Wire::Departure(_) => None,
+        match self.diagram.rows.last()?.arrow? {
+            Arrow::Whole(id) if self.crossing.is_none() => Some(id),
+            Arrow::Landing(lane) => Some(self.diagram.lanes[lane].message),
+            Arrow::Whole(_) | Arrow::Departure(_) => None,
         }
     }
 
@@ -281,7 +281,7 @@ impl<'a> Rows<'a> {
         if let Some(id) = self.crossing.take() {
             self.depart_from_last_row(self.trace.message(id));
         }
-        self.diagram.rows.push(Row { gap, agents: self.agents, ..*row });
+        self.diagram.rows.push(Row { gap, activities: self.agents, ..*row });
         self.latest = row.at;
     }
 

@@ -3,7 +3,7 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use super::{NOTE_ROWS, notes_below, question, score};
+use super::{NOTE_ROWS, draw_notes_below, question, score};
 use crate::frame::chrome;
 use crate::lesson::input::PageInput;
 use crate::lesson::state::PageKind;
@@ -21,13 +21,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, screen: Rect, input: &PageInput<'_>) {
     write_all(frame, area, text.lines());
     input.view.add_buttons(area, &text);
     let quiz_name = input.lesson.workshop_quiz.map_or("", WorkshopQuiz::name);
-    let body = chrome::page(frame, screen, input.view, &input.lesson.title(), quiz_name);
-    notes_below(frame, body, input, NOTE_ROWS);
+    let body = chrome::draw_title_and_footer(frame, screen, input.view, &input.lesson.title(), quiz_name);
+    draw_notes_below(frame, body, input, NOTE_ROWS);
 }
 
 /// The text and its area.
 fn lay_out_text(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
-    let [_, body, _] = chrome::parts(screen, input.view);
+    let body = chrome::body_area(screen, input.view);
     let body = geometry::centered_columns(body, COLUMNS_MAX);
     let columns = columns_in(body);
     let mut text = TextBlock::for_screen(screen.height);
