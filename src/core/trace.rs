@@ -1,10 +1,13 @@
-//! The record of a run. A [`Trace`] holds its events in time order, a [`Snapshot`] is its state at one instant, and a
+//! The history of a run. A [`Trace`] holds its events in time order, a [`Snapshot`] is its state at one instant, and a
 //! [`Tally`] counts its results.
 //!
 //! Every view is a pure function of a trace and a time. A live trace can grow between views.
 //!
 //! A run is either simulated, or *observed*: recorded from a real client or imported from a log. An observed run may
 //! lack its ledger or its report. A *charge* is any effect in the ledger, even an e-mail.
+//!
+//! Events stay small by referring to keys, arguments and messages by id, and the trace resolves those ids. For example,
+//! [`Trace::key_text`] turns the [`Key`] of the first agent's second attempt into `task-42-retry2`.
 #![warn(missing_docs)]
 
 pub mod cause;
@@ -65,26 +68,31 @@ use world::Charge;
 /// if it does not belong to this trace.
 #[derive(Clone, Debug)]
 pub struct Trace {
+    /// The inputs of the run: its scenario, its circumstances and how each agent makes its key.
     spec: RunSpec,
-    keys: Vec<Text>,
+    /// The text of each [`Key::Given`], indexed by [`KeyId`]. The text of any other key is computed when needed.
+    given_keys: Vec<Text>,
     log: Log,
     steps: Vec<HarnessStep>,
     /// Present if the run was observed on real systems rather than simulated.
     observed: Option<Arc<Observed>>,
-    names: OnceLock<Names>,
+    id_tables: OnceLock<IdTables>,
+    /// The data derived from `log`. It depends on `observed` too, so it is discarded when that field changes.
     timeline: OnceLock<Box<Timeline>>,
 }
 
-/// The arguments behind each `ArgsId`, and the task of each agent.
 #[derive(Clone, Debug)]
-struct Names {
+struct IdTables {
+    /// Indexed by [`ArgsId`].
     args: Vec<NamedArgs>,
-    tasks: Vec<TaskId>,
+    task_by_agent: Vec<TaskId>,
 }
 
 impl PartialEq for Trace {
     fn eq(&self, other: &Self) -> bool {
-        (self.scenario(), &self.keys, &self.observed) == (other.scenario(), &other.keys, &other.observed)
+        self.scenario() == other.scenario()
+            && self.given_keys == other.given_keys
+            && self.observed == other.observed
             && self.log == other.log
     }
 }
@@ -95,17 +103,8 @@ impl HasSpec for Trace {
     }
 }
 
-/// The hashed key of every set of arguments, if any agent needs one.
-#[cold]
-fn hashes(spec: &RunSpec) -> Vec<Text> {
-    if spec.agents().all(|agent| *spec.key_of(agent) != KeySource::Hashed) {
-        return Vec::new();
-    }
-    spec.arguments().iter().map(|args| Text::new(&args.hash())).collect()
-}
-
 /// An observed message is on time if it takes at most twice the latency plus this margin.
-const JITTER: SimDuration = SimDuration::ms(50);
+const ON_TIME_MARGIN: SimDuration = SimDuration::ms(50);
 
 impl Trace {
     /// An empty trace. Add events through [`Recorder`].
@@ -116,22 +115,301 @@ impl Trace {
     #[inline]
     pub(crate) fn of_spec(spec: RunSpec) -> Self {
         // A plain spec is only a `Scenario`, which cannot ask for hashed keys.
-        let keys = if spec.is_plain() { Vec::new() } else { hashes(&spec) };
-        let names = OnceLock::new();
-        let timeline = OnceLock::new();
-        let log = Log::of_attempts(spec.settings().strategy.max_attempts.get() as usize);
-        Self { spec, keys, log, steps: Vec::new(), observed: None, names, timeline }
+        let given_keys = if spec.is_plain() { Vec::new() } else { hashed_keys(&spec) };
+        let log = Log::with_capacity_for_attempts(spec.settings().strategy.max_attempts.get() as usize);
+        Self {
+            spec,
+            given_keys,
+            log,
+            steps: Vec::new(),
+            observed: None,
+            id_tables: OnceLock::new(),
+            timeline: OnceLock::new(),
+        }
     }
 
     pub(crate) fn set_steps(&mut self, steps: Vec<HarnessStep>) {
         self.steps = steps;
     }
 
-    /// The scenario of this run. That type cannot hold a file's `whatIf`, or the key `pinned` or `hashed`. It has only
-    /// the settings that follow from them, such as a crash time, so simulating it again can give another run.
+    /// The scenario of this run.
+    ///
+    /// Simulating it again can give a different run, because a [`Scenario`] cannot hold circumstances (a file's
+    /// `whatIf`) or the keys `pinned` and `hashed`. It holds only the settings that they imply, such as a crash time.
     pub fn scenario(&self) -> &Scenario {
         self.spec.settings()
     }
+
+    // ── Events and messages ──────────────────────────────────────────────────────────────────────
+
+    /// All events, in time order.
+    pub fn events(&self) -> &[Event] {
+        count_work(self.log.events.len());
+        &self.log.events
+    }
+
+    /// The number of events.
+    pub const fn event_count(&self) -> usize {
+        self.log.events.len()
+    }
+
+    /// Whether the end of the run has been recorded.
+    pub fn has_ended(&self) -> bool {
+        matches!(self.log.events.last(), Some(Event { what: EventKind::Ended { .. }, .. }))
+    }
+
+    /// The event at an index.
+    pub fn event(&self, index: usize) -> Option<&Event> {
+        self.log.events.get(index)
+    }
+
+    /// All messages, in sending order.
+    pub fn messages(&self) -> impl ExactSizeIterator<Item = &Message> + DoubleEndedIterator {
+        self.log.messages_from(0)
+    }
+
+    /// The messages sent at or after `at`.
+    pub fn sent_since(&self, at: Time) -> impl Iterator<Item = &Message> {
+        self.log.messages_from(self.log.message_count_before(at))
+    }
+
+    /// How many messages were sent up to and including an instant.
+    pub fn sent_until(&self, at: Time) -> usize {
+        self.log.message_count_until(at)
+    }
+
+    /// Whether a message arrives with the normal latency. Observed runs get some tolerance.
+    pub fn is_on_time(&self, message: &Message) -> bool {
+        let latency = self.scenario().network.latency;
+        let Some(arrival) = message.arrives_at() else { return false };
+        let took = arrival - message.sent_at;
+        if self.observed().is_some() { took <= latency + latency + ON_TIME_MARGIN } else { took == latency }
+    }
+
+    /// The request's lease, if the fault plan delivers it through a queue. The lease is how long the queue waits for a
+    /// response before it delivers the request again.
+    pub fn lease_of(&self, request: &Message) -> Option<SimDuration> {
+        let Payload::Request { call, .. } = request.payload else { return None };
+        match self.scenario().fault.plan.call(call)?.request {
+            RequestDelivery::Leased { lease, .. } => Some(lease),
+            _ => None,
+        }
+    }
+
+    /// The message with this id.
+    pub fn message(&self, id: MessageId) -> &Message {
+        self.log.message(id)
+    }
+
+    /// The time of the last event, or zero.
+    pub fn end(&self) -> Time {
+        self.log.events.last().map_or(Time::ZERO, |event| event.at)
+    }
+
+    /// The events at exactly `at`.
+    pub fn events_at(&self, at: Time) -> &[Event] {
+        self.during(at, at)
+    }
+
+    /// The events from one instant up to and including another.
+    pub fn during(&self, from: Time, until: Time) -> &[Event] {
+        let first = self.log.event_count_before(from);
+        let events = &self.log.events[first..self.log.event_count_until(until).max(first)];
+        count_work(events.len());
+        events
+    }
+
+    /// The time of the first event after `at`.
+    pub fn next_event(&self, at: Time) -> Option<Time> {
+        self.log.events.get(self.log.event_count_until(at)).map(|event| event.at)
+    }
+
+    /// The time of the last event before `at`.
+    pub fn event_before(&self, at: Time) -> Option<Time> {
+        let index = self.log.event_count_before(at).checked_sub(1)?;
+        Some(self.log.events[index].at)
+    }
+
+    // ── Derived data ─────────────────────────────────────────────────────────────────────────────
+
+    fn timeline(&self) -> &Timeline {
+        self.timeline.get_or_init(|| {
+            let mut timeline = Timeline::new(&self.id_tables().task_by_agent, self.knows_ledger());
+            timeline.catch_up(&self.log, &self.scenario().contract, self.scenario().network.latency);
+            Box::new(timeline)
+        })
+    }
+
+    /// All charges in commit order, including pre-existing ones.
+    pub fn ledger(&self) -> &[Charge] {
+        &self.timeline().ledger
+    }
+
+    /// An agent's actions up to and including `until`.
+    pub fn agent_actions(&self, agent: AgentId, until: Time) -> &[Action] {
+        timeline::up_to(&self.timeline().agent_actions[agent.index()], until, |action| action.at)
+    }
+
+    /// Whether any request of an agent carries a key.
+    pub fn has_keys(&self, agent: AgentId) -> bool {
+        // `with_more` is a running count of the actions that show a key, so the last action has the total.
+        self.agent_actions(agent, self.end()).last().is_some_and(|last| last.with_more > 0)
+    }
+
+    /// The service's actions up to and including `until`.
+    pub fn service_actions(&self, until: Time) -> &[Action] {
+        timeline::up_to(&self.timeline().service_actions, until, |action| action.at)
+    }
+
+    /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`.
+    pub fn beliefs(&self, agent: AgentId, until: Time) -> &[(Time, (Belief, bool))] {
+        timeline::up_to(&self.timeline().beliefs[agent.index()], until, |(since, _)| *since)
+    }
+
+    /// Each change of the ledger's status up to `until`.
+    pub fn ledger_statuses(&self, until: Time) -> &[(Time, LedgerStatus)] {
+        timeline::up_to(&self.timeline().ledger_statuses, until, |(since, _)| *since)
+    }
+
+    /// The keys and locks that expire up to `until` or the end of the run, whichever is earlier.
+    pub fn expiries(&self, until: Time) -> &[(Time, Expiry)] {
+        timeline::up_to(&self.timeline().expiries.in_order, until.min(self.end()), |(at, _)| *at)
+    }
+
+    /// Messages that were lost or did not take exactly the network latency, in sending order.
+    pub fn irregular_messages(&self) -> &[MessageId] {
+        &self.timeline().irregular_messages
+    }
+
+    /// The longest periods without events.
+    pub fn idle(&self) -> &IdlePeriods {
+        &self.timeline().idle
+    }
+
+    /// The run's counts. In an observed run, a missing task takes precedence over tasks that took effect once.
+    pub fn tally(&self) -> Tally {
+        let mut tally = self.timeline().tally;
+        // An observed run stores only the count of its worst task, in entry 0. A task without a charge has no commit
+        // event. So for three tasks with 1, 1 and 0 charges, the events give a count of 1, although 0 is worse.
+        let worst_task_charges = &mut tally.by_task[0];
+        if *worst_task_charges == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
+            *worst_task_charges = 0;
+        }
+        tally
+    }
+
+    // ── Resolving ids ────────────────────────────────────────────────────────────────────────────
+
+    fn id_tables(&self) -> &IdTables {
+        self.id_tables.get_or_init(|| IdTables {
+            args: self.spec.arguments(),
+            task_by_agent: self.spec.participants().agents().map(|agent| agent.task).collect(),
+        })
+    }
+
+    /// The idempotency key as it is sent to the service.
+    pub fn key_text(&self, key: Key) -> String {
+        match key {
+            Key::Intent(args) => self.id_tables().args[args.index()].key().to_owned(),
+            Key::Attempt(agent, n) => format!("{}-retry{n}", self.generated_key_prefix(agent)),
+            Key::Run(agent, n) => format!("{}-run{n}", self.generated_key_prefix(agent)),
+            Key::Given(id) => self.given_keys[id.index()].to_string(),
+        }
+    }
+
+    /// The prefix of generated keys: the task id and, except for the first agent, the agent's number.
+    fn generated_key_prefix(&self, agent: AgentId) -> String {
+        let id = &self.task_of(agent).id;
+        match agent.index() {
+            0 => id.to_string(),
+            n => format!("{id}-agent{}", n + 1),
+        }
+    }
+
+    /// The ids of all agents.
+    pub fn agents(&self) -> impl ExactSizeIterator<Item = AgentId> {
+        let agents = (1 + self.scenario().others.len()).min(Scenario::AGENTS_MAX);
+        (0..u8::try_from(agents).unwrap_or(u8::MAX)).map(AgentId)
+    }
+
+    /// The id of an agent's task.
+    pub fn task_id_of(&self, agent: AgentId) -> TaskId {
+        self.id_tables().task_by_agent[agent.index()]
+    }
+
+    /// An agent's task.
+    pub fn task_of(&self, agent: AgentId) -> &Task {
+        let (task, ..) = self.scenario().agent_settings(agent.index());
+        task
+    }
+
+    /// Whether a real client was charged for more tasks than the scenario lists.
+    pub fn has_more_tasks(&self) -> bool {
+        let tally = self.tally();
+        let charges_of_listed_tasks: u32 = tally.by_task.iter().map(|charges| u32::from(*charges)).sum();
+        tally.charges > charges_of_listed_tasks
+    }
+
+    /// Describes the belief of an agent that has succeeded: `one charge`, `one charge each` or `more than one charge`.
+    pub fn believed_done(&self, agent: AgentId, belief: Belief) -> String {
+        let each = if self.has_more_tasks() { " each" } else { "" };
+        let more = if belief == Belief::Several { "more than " } else { "" };
+        format!("{more}one {}{each}", self.task_of(agent).effect().noun)
+    }
+
+    /// The first agent's strategy name, or the source of an observed run.
+    pub fn client_name(&self) -> String {
+        self.observed().map_or_else(|| self.scenario().strategy.title(), |observed| observed.source.to_string())
+    }
+
+    /// The tool and arguments of an agent's task or, in an observed run, of its first request.
+    pub fn tool_call_of(&self, agent: AgentId) -> (String, &Args) {
+        let task = self.task_of(agent);
+        if self.observed().is_some()
+            && let Some(first) = self.timeline().attempts.iter().find(|attempt| attempt.agent == agent)
+            && let Some(id) = first.args
+        {
+            // Observed runs store the tool's name among the arguments.
+            let args = self.args(id);
+            return match args.map().get("tool") {
+                Some(tool) => (Effect::whole("tool", tool), args),
+                None => (task.tool.to_string(), args),
+            };
+        }
+        (task.tool.to_string(), &task.args)
+    }
+
+    /// An agent's retry strategy.
+    pub fn strategy_of(&self, agent: AgentId) -> &Strategy {
+        let (_, strategy, _) = self.scenario().agent_settings(agent.index());
+        strategy
+    }
+
+    /// The arguments with this id.
+    pub fn args(&self, args: ArgsId) -> &Args {
+        &self.id_tables().args[args.index()].args
+    }
+
+    /// The arguments of a charge. Those of a pre-existing charge come from the contract.
+    pub fn args_of(&self, charge: &Charge) -> &Args {
+        let is_pre_existing = charge.task.is_none();
+        match self.scenario().contract.ledger.get(charge.id.index()) {
+            Some(prior) if is_pre_existing => &prior.0,
+            _ => self.args(charge.args),
+        }
+    }
+
+    /// The number of registered argument sets.
+    pub fn args_known(&self) -> u32 {
+        u32::try_from(self.id_tables().args.len()).unwrap_or(u32::MAX)
+    }
+
+    /// The idempotency keys sent by real clients, or the hashed keys of a simulated run, indexed by [`KeyId`].
+    pub fn given_keys(&self) -> &[Text] {
+        &self.given_keys
+    }
+
+    // ── What is known about an observed run ──────────────────────────────────────────────────────
 
     /// The limits of the evidence for an observed run. `None` for a simulated run.
     pub fn observed(&self) -> Option<&Observed> {
@@ -181,264 +459,7 @@ impl Trace {
         self.observed().is_some_and(|observed| observed.unseen.binary_search(&id).is_ok())
     }
 
-    /// All events, in time order.
-    pub fn events(&self) -> &[Event] {
-        count_work(self.log.events.len());
-        &self.log.events
-    }
-
-    /// The number of events.
-    pub const fn event_count(&self) -> usize {
-        self.log.events.len()
-    }
-
-    /// Whether the end of the run has been recorded.
-    pub fn has_ended(&self) -> bool {
-        matches!(self.log.events.last(), Some(Event { what: EventKind::Ended { .. }, .. }))
-    }
-
-    /// The event at an index.
-    pub fn event(&self, place: usize) -> Option<&Event> {
-        self.log.events.get(place)
-    }
-
-    /// All messages, in sending order.
-    pub fn messages(&self) -> impl ExactSizeIterator<Item = &Message> + DoubleEndedIterator {
-        self.log.messages_from(0)
-    }
-
-    /// The messages sent at or after `at`.
-    pub fn sent_since(&self, at: Time) -> impl Iterator<Item = &Message> {
-        let before = at.as_ms().checked_sub(1).map_or(0, |before| self.log.sent_until(Time::from_ms(before)));
-        self.log.messages_from(before)
-    }
-
-    /// How many messages were sent up to and including an instant.
-    pub fn sent_until(&self, at: Time) -> usize {
-        self.log.sent_until(at)
-    }
-
-    /// Whether a message arrives with the normal latency. Observed runs get some tolerance.
-    pub fn is_on_time(&self, message: &Message) -> bool {
-        let usual = self.scenario().network.latency;
-        let Some(arrival) = message.arrives_at() else { return false };
-        let took = arrival - message.sent_at;
-        if self.observed().is_some() { took <= usual + usual + JITTER } else { took == usual }
-    }
-
-    /// The request's lease, if the fault plan delivers it through a queue.
-    pub fn lease_of(&self, request: &Message) -> Option<SimDuration> {
-        let Payload::Request { call, .. } = request.payload else { return None };
-        match self.scenario().fault.plan.call(call)?.request {
-            RequestDelivery::Leased { lease, .. } => Some(lease),
-            _ => None,
-        }
-    }
-
-    /// The message with this id.
-    pub fn message(&self, id: MessageId) -> &Message {
-        self.log.message(id)
-    }
-
-    /// The time of the last event, or zero.
-    pub fn end(&self) -> Time {
-        self.log.events.last().map_or(Time::ZERO, |event| event.at)
-    }
-
-    /// The events at exactly `at`.
-    pub fn events_at(&self, at: Time) -> &[Event] {
-        self.during(at, at)
-    }
-
-    /// The events from one instant up to and including another.
-    pub fn during(&self, from: Time, until: Time) -> &[Event] {
-        let first = self.log.events.partition_point(|event| event.at < from);
-        let events = &self.log.events[first..self.log.until(until).max(first)];
-        count_work(events.len());
-        events
-    }
-
-    /// The time of the first event after `at`.
-    pub fn next_event(&self, at: Time) -> Option<Time> {
-        self.log.events.get(self.log.until(at)).map(|event| event.at)
-    }
-
-    /// The time of the last event before `at`.
-    pub fn event_before(&self, at: Time) -> Option<Time> {
-        let before = self.log.events.partition_point(|event| event.at < at);
-        before.checked_sub(1).map(|place| self.log.events[place].at)
-    }
-
-    // ── Derived data ─────────────────────────────────────────────────────────────────────────────
-
-    fn timeline(&self) -> &Timeline {
-        self.timeline.get_or_init(|| {
-            let mut timeline = Timeline::new(&self.names().tasks, self.knows_ledger());
-            timeline.catch_up(&self.log, &self.scenario().contract, self.scenario().network.latency);
-            Box::new(timeline)
-        })
-    }
-
-    /// All charges in commit order, including pre-existing ones.
-    pub fn ledger(&self) -> &[Charge] {
-        &self.timeline().ledger
-    }
-
-    /// An agent's actions up to and including `until`.
-    pub fn agent_actions(&self, agent: AgentId, until: Time) -> &[Action] {
-        timeline::up_to(&self.timeline().agent_actions[agent.index()], until, |action| action.at)
-    }
-
-    /// Whether any request of an agent carries a key.
-    pub fn has_keys(&self, agent: AgentId) -> bool {
-        // `with_more` is a running count of the actions that show a key, so the last action has the total.
-        self.agent_actions(agent, self.end()).last().is_some_and(|last| last.with_more > 0)
-    }
-
-    /// The service's actions up to and including `until`.
-    pub fn service_actions(&self, until: Time) -> &[Action] {
-        timeline::up_to(&self.timeline().service_actions, until, |action| action.at)
-    }
-
-    /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`.
-    pub fn beliefs(&self, agent: AgentId, until: Time) -> &[(Time, (Belief, bool))] {
-        timeline::up_to(&self.timeline().beliefs[agent.index()], until, |belief| belief.0)
-    }
-
-    /// Each change of the ledger's status up to `until`.
-    pub fn ledger_statuses(&self, until: Time) -> &[(Time, LedgerStatus)] {
-        timeline::up_to(&self.timeline().ledger_statuses, until, |ledger_statuses| ledger_statuses.0)
-    }
-
-    /// The keys and locks that expire up to `until` or the end of the run, whichever is earlier.
-    pub fn expiries(&self, until: Time) -> &[(Time, Expiry)] {
-        timeline::up_to(&self.timeline().expiries, until.min(self.end()), |expiry| expiry.0)
-    }
-
-    /// Messages that were lost or did not take exactly the network latency, in sending order.
-    pub fn irregular_messages(&self) -> &[MessageId] {
-        &self.timeline().irregular
-    }
-
-    /// The longest periods without events.
-    pub fn idle(&self) -> &IdlePeriods {
-        &self.timeline().idle
-    }
-
-    /// The run's counts. In an observed run, a missing task takes precedence over tasks that took effect once.
-    pub fn tally(&self) -> Tally {
-        let mut tally = self.timeline().tally;
-        // In an observed run, entry 0 is the count of the worst task. Of three tasks with 1, 1 and 0 charges, the
-        // events show only the first two, so the 0 has to be put in here.
-        if tally.by_task[0] == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
-            tally.by_task[0] = 0;
-        }
-        tally
-    }
-
-    // ── Resolving ids ────────────────────────────────────────────────────────────────────────────
-
-    fn names(&self) -> &Names {
-        self.names.get_or_init(|| Names {
-            args: self.spec.arguments(),
-            tasks: self.spec.participants().agents().map(|agent| agent.task).collect(),
-        })
-    }
-
-    /// The idempotency key as it is sent to the service.
-    pub fn key_text(&self, key: Key) -> String {
-        match key {
-            Key::Intent(args) => self.names().args[args.index()].key().to_owned(),
-            Key::Attempt(agent, n) => format!("{}-retry{n}", self.generated_key_prefix(agent)),
-            Key::Run(agent, n) => format!("{}-run{n}", self.generated_key_prefix(agent)),
-            Key::Given(id) => self.keys[id.index()].to_string(),
-        }
-    }
-
-    /// The prefix of generated keys: the task id and, except for the first agent, the agent's number.
-    fn generated_key_prefix(&self, agent: AgentId) -> String {
-        let id = &self.task_of(agent).id;
-        match agent.index() {
-            0 => id.to_string(),
-            n => format!("{id}-agent{}", n + 1),
-        }
-    }
-
-    /// The ids of all agents.
-    pub fn agents(&self) -> impl ExactSizeIterator<Item = AgentId> {
-        let agents = (1 + self.scenario().others.len()).min(Scenario::AGENTS_MAX);
-        (0..u8::try_from(agents).unwrap_or(u8::MAX)).map(AgentId)
-    }
-
-    /// The id of an agent's task.
-    pub fn task_id_of(&self, agent: AgentId) -> TaskId {
-        self.names().tasks[agent.index()]
-    }
-
-    /// An agent's task.
-    pub fn task_of(&self, agent: AgentId) -> &Task {
-        let (task, ..) = self.scenario().agent_settings(agent.index());
-        task
-    }
-
-    /// Whether a real client was charged for more tasks than the scenario lists.
-    pub fn has_more_tasks(&self) -> bool {
-        let tally = self.tally();
-        tally.charges > tally.by_task.iter().map(|charges| u32::from(*charges)).sum()
-    }
-
-    /// Describes the belief of an agent that has succeeded: `one charge`, `one charge each` or `more than one charge`.
-    pub fn believed_done(&self, agent: AgentId, belief: Belief) -> String {
-        let each = if self.has_more_tasks() { " each" } else { "" };
-        let more = if belief == Belief::Several { "more than " } else { "" };
-        format!("{more}one {}{each}", self.task_of(agent).effect().noun)
-    }
-
-    /// The first agent's strategy name, or the source of an observed run.
-    pub fn client_name(&self) -> String {
-        self.observed().map_or_else(|| self.scenario().strategy.title(), |observed| observed.source.to_string())
-    }
-
-    /// The tool and arguments of an agent's task or, in an observed run, of its first request.
-    pub fn tool_call_of(&self, agent: AgentId) -> (String, &Args) {
-        let task = self.task_of(agent);
-        if self.observed().is_some()
-            && let Some(first) = self.timeline().attempts.iter().find(|attempt| attempt.agent == agent)
-            && let Some(id) = first.args
-        {
-            // Observed runs store the tool's name among the arguments.
-            let args = self.args(id);
-            return match args.map().get("tool") {
-                Some(tool) => (Effect::whole("tool", tool), args),
-                None => (task.tool.to_string(), args),
-            };
-        }
-        (task.tool.to_string(), &task.args)
-    }
-
-    /// An agent's retry strategy.
-    pub fn strategy_of(&self, agent: AgentId) -> &Strategy {
-        let (_, strategy, _) = self.scenario().agent_settings(agent.index());
-        strategy
-    }
-
-    /// The arguments with this id.
-    pub fn args(&self, args: ArgsId) -> &Args {
-        &self.names().args[args.index()].args
-    }
-
-    /// The arguments of a charge. Those of a pre-existing charge come from the contract.
-    pub fn args_of(&self, charge: &Charge) -> &Args {
-        match self.scenario().contract.ledger.get(charge.id.index()) {
-            Some(prior) if charge.task.is_none() => &prior.0,
-            _ => self.args(charge.args),
-        }
-    }
-
-    /// The number of registered argument sets.
-    pub fn args_known(&self) -> u32 {
-        u32::try_from(self.names().args.len()).unwrap_or(u32::MAX)
-    }
+    // ── Updating a live or imported run ──────────────────────────────────────────────────────────
 
     /// Replaces the scenario's fault without changing any event.
     pub fn set_fault(&mut self, fault: Fault) {
@@ -450,26 +471,21 @@ impl Trace {
         self.spec.change_scenario(|scenario| scenario.strategy = strategy);
     }
 
-    /// The idempotency keys sent by real clients, or the hashed keys of a simulated run, indexed by [`KeyId`].
-    pub fn given_keys(&self) -> &[Text] {
-        &self.keys
-    }
-
     /// Registers a real client's arguments under the next id.
     pub fn learn_args(&mut self, args: Args) -> ArgsId {
         let id = ArgsId(self.args_known());
-        let task = (self.scenario().task.id.clone(), self.scenario().task.tool.clone());
-        // This is always `Some`, because `args_known` has just filled it.
-        if let Some(names) = self.names.get_mut() {
-            names.args.push(NamedArgs::new(args, task));
+        let task_and_tool = (self.scenario().task.id.clone(), self.scenario().task.tool.clone());
+        // The tables always exist here, because `args_known` has just built them.
+        if let Some(tables) = self.id_tables.get_mut() {
+            tables.args.push(NamedArgs::new(args, task_and_tool));
         }
         id
     }
 
     /// Registers a real client's idempotency key under the next id.
     pub fn learn_key(&mut self, key: Text) -> KeyId {
-        self.keys.push(key);
-        KeyId(u32::try_from(self.keys.len() - 1).unwrap_or(u32::MAX))
+        self.given_keys.push(key);
+        KeyId(u32::try_from(self.given_keys.len() - 1).unwrap_or(u32::MAX))
     }
 
     /// Appends everything new in `other`, which must be a later state of the same run.
@@ -478,9 +494,9 @@ impl Trace {
             self.observed.clone_from(&other.observed);
             self.timeline = OnceLock::new();
         }
-        self.keys.extend_from_slice(&other.keys[self.keys.len()..]);
-        for args in &other.names().args[self.args_known() as usize..] {
-            self.learn_args(args.args.clone());
+        self.given_keys.extend_from_slice(&other.given_keys[self.given_keys.len()..]);
+        for named in &other.id_tables().args[self.args_known() as usize..] {
+            self.learn_args(named.args.clone());
         }
         for event in &other.log.events[self.log.events.len()..] {
             self.record(*event);
@@ -505,8 +521,17 @@ impl Action {
     /// The underlying event, unless this is an attempt or a lookup.
     pub fn event(self, trace: &Trace) -> Option<&Event> {
         match self.done {
-            ActionSubject::Other(place) => trace.event(place),
+            ActionSubject::Other(index) => trace.event(index),
             ActionSubject::Attempt(_) | ActionSubject::Lookup(_) => None,
         }
     }
+}
+
+/// The hashed key of every set of arguments, if any agent needs one.
+#[cold]
+fn hashed_keys(spec: &RunSpec) -> Vec<Text> {
+    if spec.agents().all(|agent| *spec.key_of(agent) != KeySource::Hashed) {
+        return Vec::new();
+    }
+    spec.arguments().iter().map(|args| Text::new(&args.hash())).collect()
 }

@@ -28,6 +28,7 @@ pub enum Question {
     LostRequest,
 }
 
+/// The change to a run that answers a question.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RunChange {
     /// It is added to the run's circumstances.
@@ -43,8 +44,8 @@ pub enum Obstacle {
     AlreadySo,
     /// A key cannot expire in a service that stores none.
     NoStoredKeys,
-    /// The strategy's key `per-intent` does not say what a rewording does: a pinned key stays, but a hashed one
-    /// changes.
+    /// The strategy's key is `per-intent`, which does not say what the harness sends after a rewording. The harness
+    /// could resend its first key, or compute another from the new words.
     UndecidedKey,
     /// The run would exceed a limit on its agents or events.
     TooLarge,
@@ -56,7 +57,7 @@ impl Question {
     pub const ALL: &[Self] = Self::VARIANTS;
 
     /// The circumstance that it asks about. `None` if it asks about another fault.
-    const fn kind(self) -> Option<CircumstanceKind> {
+    const fn circumstance_kind(self) -> Option<CircumstanceKind> {
         Some(match self {
             Self::Restart => CircumstanceKind::Restart,
             Self::IgnoredKeys => CircumstanceKind::IgnoredKeys,
@@ -75,12 +76,16 @@ impl Question {
 
     /// The words after "What if", in a long form and in one of at most 24 columns.
     pub fn clauses(self, task: &Task) -> [&'static str; 2] {
-        self.kind().map_or(["the request is lost instead", "the request is lost"], |kind| kind.clauses(task))
+        match self.circumstance_kind() {
+            Some(kind) => kind.clauses(task),
+            None => ["the request is lost instead", "the request is lost"],
+        }
     }
 
     /// The change that answers this question about `run`, which is in the circumstances `in_force`.
     ///
-    /// `rewording` has the words of the lesson's model, if they suit the run's task.
+    /// `rewording` is how the model rewords its call in the lesson. Pass `None` if that does not suit the run's task,
+    /// and a default rewording is used.
     pub fn change(
         self,
         run: &Trace,
@@ -88,7 +93,7 @@ impl Question {
         rewording: Option<&Rewording>,
     ) -> Result<RunChange, Obstacle> {
         let scenario = run.scenario();
-        let Some(kind) = self.kind() else { return lost_request(scenario) };
+        let Some(kind) = self.circumstance_kind() else { return change_to_lost_request(scenario) };
         if kind == CircumstanceKind::KeyExpiry && !scenario.contract.stores_keys() {
             return Err(Obstacle::NoStoredKeys);
         }
@@ -96,20 +101,25 @@ impl Question {
             return Err(Obstacle::AlreadySo);
         }
 
-        let circumstance = match (kind, rewording, time_to_retry(run)) {
-            (CircumstanceKind::Rewording, Some(rewording), _) => Circumstance::Rewording(rewording.clone()),
-            // The key has to expire before the retry arrives, so it lasts two thirds of that time at most.
-            (CircumstanceKind::KeyExpiry, _, Some(time)) => {
-                Circumstance::KeyExpiry(time.min(scenario.strategy.timeout).scaled(2, 3))
-            }
-            _ => kind.usual(scenario),
+        let circumstance = if kind == CircumstanceKind::Rewording
+            && let Some(rewording) = rewording
+        {
+            Circumstance::Rewording(rewording.clone())
+        } else if kind == CircumstanceKind::KeyExpiry
+            && let Some(retry_after) = time_to_retry(run)
+        {
+            // The key must expire before the retry arrives. With a retry after 31 s and a 30 s timeout, it lasts 20 s.
+            let key_lifetime = retry_after.min(scenario.strategy.timeout).scaled(2, 3);
+            Circumstance::KeyExpiry(key_lifetime)
+        } else {
+            kind.usual(scenario)
         };
-        check(&circumstance, run)?;
+        check_can_add(&circumstance, run)?;
         Ok(RunChange::Circumstance(circumstance))
     }
 }
 
-/// Whether a circumstance in force leaves nothing to ask about its kind.
+/// Whether `circumstance`, which the run already has, makes it pointless to ask the same question again.
 fn settles_question(circumstance: &Circumstance, run: &Trace) -> bool {
     match circumstance {
         // A speaker may lengthen the timeout again, until it exceeds a delay.
@@ -121,7 +131,7 @@ fn settles_question(circumstance: &Circumstance, run: &Trace) -> bool {
     }
 }
 
-/// Whether an agent crashes in this run. A repeated turn is no crash.
+/// Whether an agent crashes in this run. A repeated turn is also logged as `HarnessCrashed`, but does not count.
 pub fn has_restart(run: &Trace) -> bool {
     let is_crash = |event: &Event| {
         matches!(event.what, EventKind::HarnessCrashed { .. }) && !steps::repeats_turn(run, event.agent, event.at)
@@ -129,7 +139,7 @@ pub fn has_restart(run: &Trace) -> bool {
     run.events().iter().any(is_crash)
 }
 
-fn lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
+fn change_to_lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
     let fault = Fault::preset("lost-request").expect("a preset");
     let (lost, _) = fault.of_call(1);
     let (first_request, _) = scenario.fault.of_call(1);
@@ -137,7 +147,7 @@ fn lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
 }
 
 /// Refuses a circumstance that adds nothing to the run, or that cannot be simulated truthfully.
-fn check(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
+fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
     let changed = run.spec().with(|parts| {
         // The file's expected outcome describes the run before the change.
         parts.plain.expect = None;
@@ -159,10 +169,12 @@ fn check(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
     changed.check().map_err(|_| Obstacle::Contradiction)
 }
 
-/// Whether a circumstance adds nothing to the run. `changed` is the run's spec with it, and without an expectation.
+/// Whether a circumstance adds nothing to the run. `changed` is the run's spec with the circumstance added and
+/// its `expect` removed.
 fn is_already_so(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) -> bool {
     let spec = run.spec();
-    let has_same_settings = changed.settings() == spec.with(|parts| parts.plain.expect = None).settings();
+    let unchanged = spec.with(|parts| parts.plain.expect = None);
+    let has_same_settings = changed.settings() == unchanged.settings();
     let mut other_tasks = run.agents().skip(1).map(|agent| run.task_of(agent));
     let task = &run.scenario().task;
 
@@ -177,9 +189,9 @@ fn is_already_so(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) ->
         }
         Circumstance::SecondWorker(_) => other_tasks.any(|other| other.id == task.id),
         Circumstance::SecondOperation(_) => other_tasks.any(|other| other.is_second_operation_of(task)),
-        // A crash at another time is a different case, to which the restart would be added.
+        // The times must overlap. If the run crashes at 60 s, a restart at 3 s is still a change.
         Circumstance::Restart { crash, .. } => {
-            has_restart(run) && run.scenario().strategy.crash.as_ref().is_some_and(|own| own.overlaps(crash))
+            has_restart(run) && run.scenario().strategy.crash.as_ref().is_some_and(|planned| planned.overlaps(crash))
         }
         Circumstance::LongerTimeout(_)
         | Circumstance::NoRetry
@@ -190,11 +202,13 @@ fn is_already_so(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) ->
 }
 
 fn has_error_after_first_effect(run: &Trace) -> bool {
-    let first = run.ledger().iter().find_map(|effect| effect.request);
-    run.events().iter().any(|event| matches!(event.what, EventKind::Failed { request, .. } if Some(request) == first))
+    let first_committed = run.ledger().iter().find_map(|effect| effect.request);
+    run.events()
+        .iter()
+        .any(|event| matches!(event.what, EventKind::Failed { request, .. } if Some(request) == first_committed))
 }
 
-/// Whether the fault plan has lost each response of a run that has several. A single one is only `lost-ack`.
+/// Whether the run has several responses, and loses them all. A single lost response is just the fault `lost-ack`.
 fn loses_every_response(run: &Trace) -> bool {
     let responses = || run.messages().filter(|message| message.answers().is_some());
     responses().count() > 1 && responses().all(|response| response.arrives_at().is_none())
@@ -202,10 +216,11 @@ fn loses_every_response(run: &Trace) -> bool {
 
 /// The time between the first two of the first agent's requests that reach the service.
 fn time_to_retry(run: &Trace) -> Option<SimDuration> {
-    let is_own_request = |message: &&Message| {
+    let is_sent_by_first_agent = |message: &&Message| {
         message.agent == AgentId::default() && matches!(message.payload, Payload::Request { copy_of: None, .. })
     };
-    let mut arrivals: Vec<Time> = run.messages().filter(is_own_request).filter_map(Message::arrives_at).collect();
+    let mut arrivals: Vec<Time> =
+        run.messages().filter(is_sent_by_first_agent).filter_map(Message::arrives_at).collect();
     arrivals.sort_unstable();
     let [first, second] = arrivals.first_chunk()?;
     Some(second.since(*first))

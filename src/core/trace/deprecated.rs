@@ -115,7 +115,8 @@ impl Trace {
     #[deprecated(note = "use `during`")]
     pub fn between(&self, after: Option<Time>, until: Time) -> &[Event] {
         let events = self.during(Time::ZERO, until);
-        &events[events.partition_point(|event| Some(event.at) <= after)..]
+        let Some(after) = after else { return events };
+        &events[events.partition_point(|event| event.at <= after)..]
     }
 }
 
@@ -131,7 +132,7 @@ impl<'a> Snapshot<'a> {
     /// Advances by `event`, which must be the next event of `trace`.
     #[deprecated(note = "use `Snapshot::at`")]
     pub fn apply(&mut self, trace: &'a Trace, event: &Event) {
-        *self = Self::after(trace, self.events + 1, event.at);
+        *self = Self::after(trace, self.event_count + 1, event.at);
     }
 
     /// The largest gap of any agent.

@@ -1,10 +1,14 @@
 //! Finds the first observable difference between runs.
 //!
 //! For example, `naive-retry` and `verify-then-retry` behave alike under `lost-ack` until 00:31, when one retries and
-//! the other sends a lookup. Events are *normalised* before they are compared, which blanks ids, keys and deadlines.
+//! the other sends a lookup.
+//!
+//! Each event is first reduced to an `Observable`, which leaves out ids, keys and deadlines. Two simulated runs must
+//! then match exactly. If either run was recorded from real systems, the comparison is approximate.
 
-use super::event::{ledger_event, service_event};
-use super::{Delivery, Event, EventKind, Message, MessageId, Payload, Response, Trace};
+mod approximate;
+
+use super::{Delivery, Event, EventKind, Message, MessageId, Payload, Trace};
 use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, SimDuration, Time};
 
@@ -24,16 +28,16 @@ pub struct Divergence {
 /// Only observable behaviour counts. A message that will be lost makes a difference when it fails to arrive, and an
 /// idempotency key when the service acts on it. Message ids are ignored.
 pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
-    if one.observed().or(other.observed()).is_some() {
-        return observed_divergence(one, other);
+    if one.observed().is_some() || other.observed().is_some() {
+        return approximate::divergence(one, other);
     }
     let at = parts_at(one, other)?;
 
     // Cross out the events of that instant that both runs have.
     let mut only_in_one = Vec::new();
-    let mut only_in_other: Vec<_> = normalise_all(other, other.events_at(at), one).collect();
-    for (event, own) in normalise_all(one, one.events_at(at), one) {
-        if let Some(index) = only_in_other.iter().position(|(_, theirs)| *theirs == own) {
+    let mut only_in_other: Vec<_> = with_observables(other, other.events_at(at), one).collect();
+    for (event, form) in with_observables(one, one.events_at(at), one) {
+        if let Some(index) = only_in_other.iter().position(|(_, other_form)| *other_form == form) {
             only_in_other.remove(index);
         } else {
             only_in_one.push(*event);
@@ -42,19 +46,24 @@ pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     Some(Divergence { at, one: only_in_one.first().copied(), other: only_in_other.first().map(|(event, _)| **event) })
 }
 
+/// The earliest divergence between the first run and any other, with the index of that other run.
+pub fn first_divergence<'a>(traces: impl IntoIterator<Item = &'a Trace>) -> Option<(usize, Divergence)> {
+    let mut traces = traces.into_iter();
+    let first = traces.next()?;
+    // Runs that all match the first also match each other.
+    let divergences = traces.zip(1..).filter_map(|(trace, index)| Some((index, divergence(first, trace)?)));
+    divergences.min_by_key(|(_, divergence)| divergence.at)
+}
+
 /// The time at which two simulated runs diverge.
 pub fn parts_at(one: &Trace, other: &Trace) -> Option<Time> {
-    let args = |trace: &Trace| (0..trace.args_known()).map(|n| trace.args(ArgsId(n)).clone()).collect::<Vec<_>>();
+    // As a shortcut, skip the identical events at the start. That is valid only if equal ids mean equal arguments.
+    let identical_prefix = one.events().iter().zip(other.events()).take_while(|(left, right)| left == right);
+    let skipped = if all_args(one).eq(all_args(other)) { identical_prefix.count() } else { 0 };
 
-    // Skip the identical prefix without normalising it. That works only if both runs number their arguments alike.
-    let prefix = one.events().iter().zip(other.events()).take_while(|(own, theirs)| own == theirs);
-    let skipped = if args(one) == args(other) { prefix.count() } else { 0 };
-
-    let own = normalise_all(one, &one.events()[skipped..], one);
-    let theirs = normalise_all(other, &other.events()[skipped..], one);
     first_difference(
-        own.map(|(event, observable)| (event.at, observable)),
-        theirs.map(|(event, observable)| (event.at, observable)),
+        with_observables(one, &one.events()[skipped..], one).map(|(event, form)| (event.at, form)),
+        with_observables(other, &other.events()[skipped..], one).map(|(event, form)| (event.at, form)),
     )
 }
 
@@ -72,178 +81,102 @@ pub(crate) fn first_difference<T: PartialEq>(
     }
 }
 
-/// Normalises `events` for comparison. Two runs can give the same arguments different ids, so each id becomes the one
-/// that run `one` uses, or `u32::MAX` if that run lacks those arguments.
-fn normalise_all<'a>(
+/// Pairs each of `events`, which belong to `trace`, with its observable form. Events without one are left out.
+///
+/// Two runs can give the same arguments different ids, so the forms use the ids of the run `reference`.
+fn with_observables<'a>(
     trace: &'a Trace,
     events: &'a [Event],
-    one: &Trace,
+    reference: &Trace,
 ) -> impl Iterator<Item = (&'a Event, Observable)> + use<'a> {
-    let number = |args: &Args| (0..one.args_known()).map(ArgsId).find(|own| one.args(*own) == args);
-    let numbers: Vec<Option<ArgsId>> = (0..trace.args_known()).map(|n| number(trace.args(ArgsId(n)))).collect();
+    const NOT_IN_REFERENCE: ArgsId = ArgsId(u32::MAX);
 
+    let reference_ids: Vec<Option<ArgsId>> = all_args(trace).map(|args| find_args_id(reference, args)).collect();
     events.iter().filter_map(move |event| {
-        let (agent, mut what, mut carried) = observable(event, |id| trace.message(id).payload)?;
-        let sent = if let EventKind::Sent(message) = &mut what { Some(&mut message.payload) } else { None };
-        for payload in sent.into_iter().chain(&mut carried) {
-            if let Payload::Request { args, .. } = payload {
-                *args = numbers[args.index()].unwrap_or(ArgsId(u32::MAX));
-            }
+        let mut form = observable(event, |id| trace.message(id).payload)?;
+        if let Some(Payload::Request { args, .. }) = form.payload_mut() {
+            *args = reference_ids[args.index()].unwrap_or(NOT_IN_REFERENCE);
         }
-        Some((event, (agent, what, carried)))
+        Some((event, form))
     })
 }
 
-/// [`divergence`] for observed runs. Real timing errors accumulate, so this compares the intervals between events.
-fn observed_divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
-    let mut own_events = comparable_events(one, other);
-    let mut their_events = comparable_events(other, one);
-    let mut own_previous = Time::ZERO;
-    let mut their_previous = Time::ZERO;
-    loop {
-        let next = [own_events.next(), their_events.next()];
-        if let [Some((own, own_form)), Some((theirs, their_form))] = &next
-            && own_form == their_form
-            && is_near(own.at.since(own_previous), theirs.at.since(their_previous))
-        {
-            own_previous = own.at;
-            their_previous = theirs.at;
-            continue;
-        }
+/// Every set of arguments in a run, in the order of their ids.
+fn all_args(trace: &Trace) -> impl Iterator<Item = &Args> {
+    (0..trace.args_known()).map(|id| trace.args(ArgsId(id)))
+}
 
-        // Unless both runs have ended, they diverge at the earlier of the two events.
-        let [own, theirs] = next.map(|pair| pair.map(|(event, _)| event));
-        let at = own.iter().chain(&theirs).map(|event| event.at).min()?;
-        let is_simultaneous = |event: &Event| is_near(event.at.since(at), SimDuration::ZERO);
-        return Some(Divergence { at, one: own.filter(is_simultaneous), other: theirs.filter(is_simultaneous) });
+fn find_args_id(trace: &Trace, args: &Args) -> Option<ArgsId> {
+    (0..trace.args_known()).map(ArgsId).find(|id| trace.args(*id) == args)
+}
+
+/// What can be seen of an event when it happens. Every other detail has a fixed value, so that `==` ignores it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Observable {
+    agent: AgentId,
+    kind: EventKind,
+    /// The contents of the message, if the event is an arrival. The event itself has only the message's id.
+    arriving_payload: Option<Payload>,
+}
+
+impl Observable {
+    /// The contents of the message that is sent or arrives.
+    const fn payload_mut(&mut self) -> Option<&mut Payload> {
+        match &mut self.kind {
+            EventKind::Sent(message) => Some(&mut message.payload),
+            _ => self.arriving_payload.as_mut(),
+        }
     }
 }
 
-/// The events of `trace` whose kind was observed in both runs, each with its normalised form.
-fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Event, Observable)> {
-    let ledger_known = trace.knows_ledger() && other.knows_ledger();
-    let report_known = !trace.misses_report() && !other.misses_report();
-
-    trace.events().iter().filter_map(move |event| {
-        let (agent, what, carried) = as_logged(observable(event, |id| trace.message(id).payload)?)?;
-        let is_known = match (what, carried) {
-            (ledger_event!() | service_event!(), _)
-            | (EventKind::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => ledger_known,
-            (EventKind::Reported(_), _) => report_known,
-            _ => true,
-        };
-        if is_known { Some((*event, (agent, what, carried))) } else { None }
-    })
-}
-
-/// Whether two intervals match, allowing 250 ms for process start-up and 5 % for the importer's rounding.
-const fn is_near(one: SimDuration, other: SimDuration) -> bool {
-    let one = one.as_ms();
-    let other = other.as_ms();
-    // A fortieth of the sum is 5 % of the mean.
-    one.abs_diff(other) <= 250 + (one + other) / 40
-}
-
-/// Reduces an event to what real logs reliably show: no deadlines, arguments or response details. Responses only count
-/// on arrival, because few systems log a response that was lost.
-const fn as_logged((agent, mut what, mut carried): Observable) -> Option<Observable> {
-    match &mut what {
-        EventKind::Sent(Message {
-            payload: Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. },
-            ..
-        })
-        | EventKind::Paused { .. }
-        | EventKind::Resending { .. }
-        | EventKind::Began { .. }
-        | EventKind::Held { .. } => return None,
-        EventKind::HarnessCrashed { until } => *until = Time::ZERO,
-        EventKind::Committed { nth, earlier, .. } => (*nth, *earlier) = (None, false),
-        EventKind::Sent(message) => {
-            message.sent_at = Time::ZERO;
-            if let Payload::Request { args, .. } = &mut message.payload {
-                *args = ArgsId(0);
-            }
-        }
-        _ => {}
-    }
-    match &mut carried {
-        Some(Payload::Request { args, .. }) => *args = ArgsId(0),
-        Some(Payload::Response { answer: Response::Success { charge, replayed }, .. }) => {
-            (*charge, *replayed) = (None, false);
-        }
-        _ => {}
-    }
-    Some((agent, what, carried))
-}
-
-/// The earliest divergence between the first run and any other, with the index of that other run.
-pub fn first_divergence<'a>(traces: impl IntoIterator<Item = &'a Trace>) -> Option<(usize, Divergence)> {
-    let mut traces = traces.into_iter();
-    let first = traces.next()?;
-    // Runs that all match the first also match each other.
-    let parted = traces.zip(1..).filter_map(|(trace, place)| Some((place, divergence(first, trace)?)));
-    parted.min_by_key(|(_, divergence)| divergence.at)
-}
-
-/// A normalised event: its agent, its kind, and the payload that arrives.
-pub(crate) type Observable = (AgentId, EventKind, Option<Payload>);
-
-/// Removes message ids and anything that is not observable yet. `payload` resolves a message id. Returns `None` for an
-/// event with no observable effect.
-pub(crate) fn observable(event: &Event, payload: impl Fn(MessageId) -> Payload) -> Option<Observable> {
-    let mut what = event.what;
-    // A copy of a request is left out when it is sent, because nobody can notice it before it arrives.
-    let carried = match &mut what {
+/// The observable form of an event, or `None` if it has no observable effect.
+pub(crate) fn observable(event: &Event, payload_of: impl Fn(MessageId) -> Payload) -> Option<Observable> {
+    let mut kind = event.what;
+    let mut arriving_payload = None;
+    match &mut kind {
+        // Nobody can notice a copy of a request before it arrives. A notification never has an effect.
         EventKind::Sent(Message {
             payload: Payload::Request { copy_of: Some(_), .. } | Payload::Notice { .. },
             ..
         })
         | EventKind::Ended { .. } => return None,
-        // Notifications have no effect.
-        EventKind::Arrived(id) if matches!(payload(*id), Payload::Notice { .. }) => return None,
+        EventKind::Arrived(id) if matches!(payload_of(*id), Payload::Notice { .. }) => return None,
+
         EventKind::Sent(message) => {
             // Nobody can tell yet whether or when it will arrive, so every message gets the same delivery.
             message.delivery = Delivery::Lost;
-            message.payload = blanked_payload(message.payload);
-            None
-        }
-        // The deadline only becomes observable when it passes.
-        EventKind::AttemptStarted { key, times_out_at, .. } => {
-            (*key, *times_out_at) = (None, None);
-            None
-        }
-        EventKind::Committed { key, .. } => {
-            *key = None;
-            None
-        }
-        // A surviving key only becomes observable when it is used.
-        EventKind::ServiceCrashed { key_recorded: key_kept, .. } | EventKind::HarnessResumed { key_kept, .. } => {
-            *key_kept = false;
-            None
-        }
-        // The client cannot see how stale a read is.
-        EventKind::Read { lag, .. } => {
-            *lag = SimDuration::ZERO;
-            None
+            message.payload = without_key_and_message_ids(message.payload);
         }
         EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) | EventKind::Unheard { message: id } => {
-            Some(blanked_payload(payload(*id)))
+            arriving_payload = Some(without_key_and_message_ids(payload_of(*id)));
         }
-        _ => None,
-    };
-    if let Some(id) = what.message_mut() {
-        *id = ANY;
+
+        // A key only becomes observable when the service acts on it, and a deadline when it passes.
+        EventKind::AttemptStarted { key, times_out_at, .. } => {
+            *key = None;
+            *times_out_at = None;
+        }
+        EventKind::Committed { key, .. } => *key = None,
+        EventKind::ServiceCrashed { key_recorded, .. } => *key_recorded = false,
+        EventKind::HarnessResumed { key_kept, .. } => *key_kept = false,
+        // The client cannot see how stale a read is.
+        EventKind::Read { lag, .. } => *lag = SimDuration::ZERO,
+        _ => {}
     }
-    Some((event.agent, what, carried))
+
+    if let Some(id) = kind.message_mut() {
+        *id = BLANK_ID;
+    }
+    Some(Observable { agent: event.agent, kind, arriving_payload })
 }
 
 /// Replaces every message id.
-const ANY: MessageId = MessageId::from_index(0);
+const BLANK_ID: MessageId = MessageId::from_index(0);
 
-fn blanked_payload(mut payload: Payload) -> Payload {
+fn without_key_and_message_ids(mut payload: Payload) -> Payload {
     match &mut payload {
         Payload::Request { copy_of, key, .. } => (*copy_of, *key) = (None, None),
-        Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => *to = ANY,
+        Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => *to = BLANK_ID,
         Payload::Lookup { .. } | Payload::Notice { .. } => {}
     }
     payload

@@ -1,5 +1,8 @@
 //! The events of a run. They are small and `Copy`, so recording one is cheap.
 //!
+//! A run without a fault has these: `AttemptStarted`, the request's `Sent` and `Arrived`, `Committed`, the response's
+//! `Sent` and `Arrived`, `Reported` and `Ended`.
+//!
 //! A *charge* is any effect in the ledger. The *transport* is a layer below the harness, such as an SDK, that can
 //! resend a request within one attempt. The *horizon* is how long messages can still arrive after the last report.
 
@@ -67,8 +70,8 @@ pub enum EventKind {
         key: Option<Key>,
         /// The task it belongs to.
         task: TaskId,
-        /// Its ordinal within its task, from 1, in observed runs with any number of tasks. `None` if the scenario lists
-        /// the tasks.
+        /// The number of this charge within its task, from 1, so 2 is a duplicate. A run of a real client states it,
+        /// because the client can have any number of tasks. `None` if the scenario lists the tasks.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         nth: Option<u32>,
         /// Whether the charge was made earlier without being observed, and is only known from a replay.
@@ -187,7 +190,7 @@ pub enum EventKind {
     },
 }
 
-/// A pattern that matches any of the named event kinds.
+/// A pattern that matches any of the named event kinds, whatever their fields: `any_event!(Sent | Arrived)`.
 #[macro_export]
 macro_rules! any_event {
     ($($what:ident)|+) => { $($crate::trace::EventKind::$what { .. })|+ };
@@ -241,7 +244,7 @@ pub use message::{Delivery, Message, Notice, Payload, Refusal, Response};
 pub use {agent_event, any_event, attempt_event, ledger_event, service_event, wire_event};
 
 /// Defines 1-based id types and their display formats.
-macro_rules! numbers {
+macro_rules! one_based_ids {
     ($($(#[$doc:meta])* $name:ident: $shown:literal;)+) => {
         $(
             $(#[$doc])*
@@ -275,7 +278,7 @@ macro_rules! numbers {
     };
 }
 
-numbers! {
+one_based_ids! {
     /// A message's id, in sending order. Show users [`Trace::message_label`](super::Trace::message_label) instead.
     MessageId: "#{}";
     /// The number of a charge in the order of the ledger.
@@ -323,8 +326,12 @@ pub enum Report {
 impl Report {
     /// Parses `completed`, `failed` or `unknown`.
     pub fn named(word: &str) -> Option<Self> {
-        let words = [("completed", Self::Completed), ("failed", Self::Failed), ("unknown", Self::UnknownEscalate)];
-        words.into_iter().find(|(name, _)| *name == word.trim()).map(|(_, report)| report)
+        match word.trim() {
+            "completed" => Some(Self::Completed),
+            "failed" => Some(Self::Failed),
+            "unknown" => Some(Self::UnknownEscalate),
+            _ => None,
+        }
     }
 }
 

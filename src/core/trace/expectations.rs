@@ -1,4 +1,7 @@
 //! Compares a run with the `expect` field of its scenario.
+//!
+//! `expect` states the worst outcome of any agent, and optionally the charges per task and the outcome per agent. For
+//! example, a duplicate under `"charges": 1` gives the clause `task-42 has charges=2, expected charges=1`.
 
 use super::judgement::{AgentResult, TaskResult};
 use super::{Trace, Verdict};
@@ -13,10 +16,12 @@ impl Trace {
         if let Some(reason) = self.missing_evidence() {
             return vec![reason];
         }
-        // A circumstance was not simulated, because it would exceed the limit on agents. Such a run never passes.
+        // A circumstance is left out of the simulation if it would exceed the limit on agents. Such a run never
+        // passes, and its setup has a clause about each circumstance that was left out.
         if !self.spec.left_out().is_empty() {
             return self.spec.setup().left_out;
         }
+
         let tasks = self.task_results();
         let Some(expect) = &self.scenario().expect else {
             return tasks.iter().filter_map(not_exactly_once).collect();
@@ -54,14 +59,18 @@ impl Trace {
             return Some(format!("the client's report was not observed, expected {}", expect.outcome));
         }
         let expects_counts = expect.charges.is_some() || !expect.tasks.is_empty();
-        (expects_counts && !self.knows_ledger()).then(|| "the exact number of charges is unknown".to_owned())
+        if expects_counts && !self.knows_ledger() {
+            return Some("the exact number of charges is unknown".to_owned());
+        }
+        None
     }
 
     /// Older files give `expect.charges` as a total over all tasks. If that total matches, says how to update the file.
     fn total_charges_hint(&self, tasks: &[TaskResult<'_>]) -> Option<String> {
         let expected = self.scenario().expect.as_ref()?.charges?.get();
         let total: u32 = tasks.iter().map(|task| task.charges).sum();
-        if total != expected || tasks.iter().all(|task| task.charges == expected) {
+        let matches_only_as_total = total == expected && tasks.iter().any(|task| task.charges != expected);
+        if !matches_only_as_total {
             return None;
         }
         let by_task: serde_json::Value = tasks.iter().map(|task| (&**task.id, task.charges)).collect();
@@ -76,11 +85,11 @@ fn not_exactly_once(task: &TaskResult<'_>) -> Option<String> {
     is_wrong.then(|| format!("{} is {}, expected exactly-once", shown(task.id), task.counted()))
 }
 
-/// A task must match both the count for every task and the count given for its ID.
+/// A task must match both `expect.charges`, which applies to all tasks, and its entry in `expect.tasks`.
 fn wrong_counts(expect: &Expect, task: &TaskResult<'_>) -> Vec<String> {
     let task_id: &str = task.id;
-    let own_count = expect.tasks.iter().find(|(id, _)| id.as_str() == task_id).map(|(_, count)| count);
-    let expected_counts = expect.charges.iter().chain(own_count);
+    let count_for_task = expect.tasks.iter().find(|(id, _)| id.as_str() == task_id).map(|(_, count)| count);
+    let expected_counts = expect.charges.iter().chain(count_for_task);
     expected_counts
         .filter(|expected| expected.get() != task.charges)
         .map(|expected| format!("{} has charges={}, expected charges={expected}", shown(task_id), task.charges))

@@ -1,26 +1,30 @@
 //! Periods without events, which a timeline can collapse.
+//!
+//! For example, events at 00:02 and 00:30 leave two periods: from 00:00 to 00:02, and from 00:02 to 00:30.
 
 #[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::Idle;
 use super::event::Event;
-use crate::model::Time;
+use crate::model::{SimDuration, Time};
 
 /// The longest idle periods of one run, or of several runs on a shared clock.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct IdlePeriods {
-    /// In time order.
-    stretches: Vec<(Time, Time)>,
+    /// As `(start, end)`, in time order.
+    periods: Vec<(Time, Time)>,
     last: Time,
 }
 
 /// At least this many of the longest periods are kept, which is more than any screen can show.
-const KEPT: usize = 256;
+const PERIODS_KEPT: usize = 256;
 
 impl IdlePeriods {
     /// The periods between sorted instants.
     pub fn between(instants: impl IntoIterator<Item = Time>) -> Self {
         let mut idle = Self::default();
-        instants.into_iter().for_each(|at| idle.until(at));
+        for at in instants {
+            idle.until(at);
+        }
         idle
     }
 
@@ -42,13 +46,15 @@ impl IdlePeriods {
         if at <= self.last {
             return;
         }
-        self.stretches.push((self.last, at));
+        self.periods.push((self.last, at));
         self.last = at;
-        if self.stretches.len() > 2 * KEPT {
-            let mut ranks: Vec<_> = self.stretches.iter().map(rank).collect();
-            let shorter = ranks.len() - KEPT;
-            let (_, least, _) = ranks.select_nth_unstable(shorter);
-            self.stretches.retain(|stretch| rank(stretch) >= *least);
+
+        // Drop the short periods in batches, so that most calls only push.
+        if self.periods.len() > 2 * PERIODS_KEPT {
+            let mut ranks: Vec<_> = self.periods.iter().map(rank).collect();
+            let surplus = ranks.len() - PERIODS_KEPT;
+            let (_, lowest_kept, _) = ranks.select_nth_unstable(surplus);
+            self.periods.retain(|period| rank(period) >= *lowest_kept);
         }
     }
 
@@ -59,12 +65,13 @@ impl IdlePeriods {
 
     /// The periods as `(start, end)`, longest first. Among equals, the latest comes first.
     pub fn longest_first(&self) -> Vec<(Time, Time)> {
-        let mut longest = self.stretches.clone();
-        longest.sort_unstable_by_key(|stretch| std::cmp::Reverse(rank(stretch)));
+        let mut longest = self.periods.clone();
+        longest.sort_unstable_by_key(|period| std::cmp::Reverse(rank(period)));
         longest
     }
 }
 
-fn rank(stretch: &(Time, Time)) -> (crate::model::SimDuration, Time) {
-    (stretch.1 - stretch.0, stretch.0)
+/// Orders periods by their length, and then by their start.
+fn rank(&(start, end): &(Time, Time)) -> (SimDuration, Time) {
+    (end - start, start)
 }

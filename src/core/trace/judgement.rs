@@ -1,4 +1,7 @@
 //! Results per agent and per task.
+//!
+//! A task has a verdict, which follows from its number of charges. An agent has an outcome (an [`OutcomeKind`], or
+//! *kind*), which compares its report with that verdict. A run observed on real systems may lack ledger or report.
 
 #[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{OfAgent, OfTask};

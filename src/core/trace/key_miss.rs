@@ -1,30 +1,34 @@
 //! Why the service did not recognise a key that it had seen.
+//!
+//! No event states the reason, so it is deduced from the contract and the times. For example, if a service keeps keys
+//! for 20 s and two charges with one key are 31 s apart, "the idempotency key had expired after 20 s".
 
 use super::world::Charge;
 use super::{EventKind, Trace};
 use crate::model::Time;
 use crate::model::contract::{InProgress, KeyRecording, Keys, Retention};
 
-/// Why the service ran a request although an earlier charge has its key, as a clause.
-pub fn why_not_deduplicated(trace: &Trace, charge: &Charge, before: &Charge) -> String {
+/// Why the service made the charge `duplicate` although `original` has the same key, as a clause.
+pub fn why_not_deduplicated(trace: &Trace, duplicate: &Charge, original: &Charge) -> String {
     let contract = &trace.scenario().contract;
-    if let Some(until) = unlocked_before(trace, charge, before) {
+    if let Some(until) = premature_lock_expiry(trace, duplicate, original) {
         return format!("the lock on the key expired at {until}, before the other request had finished");
     }
     if contract.keys == Keys::Ignored {
         return "the service ignores idempotency keys".to_owned();
     }
-    if let Retention::For(kept) = contract.retention
-        && charge.at.since(before.at) >= kept
+    if let Retention::For(retention) = contract.retention
+        && duplicate.at.since(original.at) >= retention
     {
-        return format!("the idempotency key had expired after {}", kept.human());
+        return format!("the idempotency key had expired after {}", retention.human());
     }
 
     let ran_concurrently = contract.in_progress == InProgress::BothRun
-        && processing_start(trace, charge).is_none_or(|start| start < before.at);
+        && processing_start(trace, duplicate).is_none_or(|start| start < original.at);
     if ran_concurrently {
         return "the service checked the key before the other request had finished".to_owned();
     }
+    // A service that records the key only after the commit loses the key if it crashes in between.
     if contract.recorded == KeyRecording::After {
         return "the service had crashed before it recorded the key".to_owned();
     }
@@ -33,22 +37,22 @@ pub fn why_not_deduplicated(trace: &Trace, charge: &Charge, before: &Charge) -> 
 
 /// When the service started on a charge's request: on arrival, or after holding it.
 fn processing_start(trace: &Trace, charge: &Charge) -> Option<Time> {
-    let came = trace.message(charge.request?).arrives_at()?;
-    let held_until = trace.during(came, charge.at).iter().rev().find_map(|event| match event.what {
+    let arrived_at = trace.message(charge.request?).arrives_at()?;
+    let held_until = trace.during(arrived_at, charge.at).iter().rev().find_map(|event| match event.what {
         EventKind::Held { request, until } if charge.request == Some(request) => until,
         _ => None,
     });
-    Some(held_until.unwrap_or(came))
+    Some(held_until.unwrap_or(arrived_at))
 }
 
-/// When the earlier request's lock expired, if this charge's request started between then and the earlier commit.
-fn unlocked_before(trace: &Trace, charge: &Charge, before: &Charge) -> Option<Time> {
+/// When the original's lock on the key expired, if that let the duplicate start before the original had committed.
+fn premature_lock_expiry(trace: &Trace, duplicate: &Charge, original: &Charge) -> Option<Time> {
     let contract = &trace.scenario().contract;
     if !contract.locks_keys() {
         return None;
     }
-    let locked = contract.lock.limit()?;
-    let unlocked = processing_start(trace, before)? + locked;
-    let came = processing_start(trace, charge)?;
-    (unlocked..before.at).contains(&came).then_some(unlocked)
+    let lock_duration = contract.lock.limit()?;
+    let expired_at = processing_start(trace, original)? + lock_duration;
+    let unprotected_period = expired_at..original.at;
+    unprotected_period.contains(&processing_start(trace, duplicate)?).then_some(expired_at)
 }

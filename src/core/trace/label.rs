@@ -1,4 +1,7 @@
 //! Names for messages and effects in text and on screen. Attempt 2 sends "request 2" and gets "response 2".
+//!
+//! A request can be repeated within one attempt. A *resend* comes from a layer below the harness, such as an SDK. A
+//! *copy* is a second delivery by the network. A suffix tells them apart, as in "request 2 (resend)".
 
 use super::{ChargeId, Message, MessageId, Payload, Trace};
 use crate::model::AgentId;
@@ -48,7 +51,7 @@ impl Trace {
         let mut forms = vec![format!("{} {number}{suffix}", names::REQUEST.short)];
         if !suffix.is_empty() {
             forms.push(format!("{number}{suffix}"));
-            forms.push(format!("{number}{}", repeats.marks(id, ["r", "c"], "").concat()));
+            forms.push(format!("{number}{}", repeats.short_suffix(id)));
         }
         forms
     }
@@ -58,15 +61,22 @@ impl Trace {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Repeats {
     by_message: Vec<Repeat>,
-    /// For each agent, its attempts in order, with the number of requests sent so far, not counting copies.
-    by_attempt: Vec<Vec<(u32, u32)>>,
+    /// For each agent, its attempts in the order of their numbers.
+    by_agent: Vec<Vec<AttemptRequests>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct AttemptRequests {
+    attempt: u32,
+    /// The number of requests so far, not counting copies.
+    sent: u32,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Repeat {
-    /// 0 for an attempt's first request.
+    /// 0 for an attempt's first request, 1 for its first resend, and so on.
     resend: u32,
-    /// 0 for an original.
+    /// 0 for an original, 1 for its first copy, and so on.
     copy: u32,
     /// How many copies of this request exist so far.
     copies_made: u32,
@@ -83,7 +93,7 @@ impl Repeats {
                 repeat.copy = original.copies_made;
             }
             Payload::Request { attempt, .. } => {
-                let sent = self.requests_of(message.agent, attempt);
+                let sent = self.request_count_mut(message.agent, attempt);
                 repeat.resend = *sent;
                 *sent += 1;
             }
@@ -92,34 +102,43 @@ impl Repeats {
         self.by_message.push(repeat);
     }
 
-    fn requests_of(&mut self, agent: AgentId, attempt: u32) -> &mut u32 {
-        if self.by_attempt.len() <= agent.index() {
-            self.by_attempt.resize_with(agent.index() + 1, Vec::new);
+    fn request_count_mut(&mut self, agent: AgentId, attempt: u32) -> &mut u32 {
+        if self.by_agent.len() <= agent.index() {
+            self.by_agent.resize_with(agent.index() + 1, Vec::new);
         }
-        let attempts = &mut self.by_attempt[agent.index()];
+        let attempts = &mut self.by_agent[agent.index()];
+
         // Most requests start a new attempt, which needs no search.
-        let is_new = attempts.last().is_none_or(|(last, _)| *last < attempt);
-        let found = if is_new { Err(attempts.len()) } else { attempts.binary_search_by_key(&attempt, |(n, _)| *n) };
-        let index = found.unwrap_or_else(|index| {
-            attempts.insert(index, (attempt, 0));
-            index
-        });
-        &mut attempts[index].1
+        let is_new = attempts.last().is_none_or(|last| last.attempt < attempt);
+        let index = if is_new { attempts.len() } else { attempts.partition_point(|entry| entry.attempt < attempt) };
+        if is_new || attempts[index].attempt != attempt {
+            attempts.insert(index, AttemptRequests { attempt, sent: 0 });
+        }
+        &mut attempts[index].sent
     }
 
+    /// A suffix such as ` (resend 2, copy)`. Empty for a message that is not a repeat.
     fn suffix(&self, id: MessageId) -> String {
-        let marks = self.marks(id, [names::RESEND.long, names::COPY.long], " ");
-        if marks.is_empty() { String::new() } else { format!(" ({})", marks.join(", ")) }
+        let Repeat { resend, copy, .. } = self.by_message[id.index()];
+        match (numbered(names::RESEND.long, " ", resend), numbered(names::COPY.long, " ", copy)) {
+            (None, None) => String::new(),
+            (Some(word), None) | (None, Some(word)) => format!(" ({word})"),
+            (Some(resend), Some(copy)) => format!(" ({resend}, {copy})"),
+        }
     }
 
-    /// The words that mark a request as a resend or a copy. From the second on, each has its number after `separator`.
-    fn marks(&self, id: MessageId, [resend_word, copy_word]: [&str; 2], separator: &str) -> Vec<String> {
+    /// The suffix in letters: `r2c` for ` (resend 2, copy)`.
+    fn short_suffix(&self, id: MessageId) -> String {
         let Repeat { resend, copy, .. } = self.by_message[id.index()];
-        let numbered = |word: &str, number| match number {
-            0 => None,
-            1 => Some(word.to_owned()),
-            _ => Some(format!("{word}{separator}{number}")),
-        };
-        numbered(resend_word, resend).into_iter().chain(numbered(copy_word, copy)).collect()
+        [numbered("r", "", resend), numbered("c", "", copy)].into_iter().flatten().collect()
+    }
+}
+
+/// Names a repeat. For the numbers 0, 1 and 2, the word `copy` gives nothing, `copy` and `copy 2`.
+fn numbered(word: &str, separator: &str, number: u32) -> Option<String> {
+    match number {
+        0 => None,
+        1 => Some(word.to_owned()),
+        _ => Some(format!("{word}{separator}{number}")),
     }
 }

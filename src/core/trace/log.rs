@@ -5,25 +5,32 @@ use std::cell::Cell;
 use super::event::{Event, EventKind, Message, MessageId};
 use crate::model::Time;
 
+// Estimates, which only decide how much to preallocate.
+const EVENTS_PER_ATTEMPT: usize = 9;
+const MESSAGES_PER_ATTEMPT: usize = 4;
+
 /// The events so far. Each message is stored once, in its `Sent` event.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Log {
     pub(super) events: Vec<Event>,
     /// The index of each message's `Sent` event.
-    sent: Vec<u32>,
+    sent_event_indices: Vec<u32>,
 }
 
 impl Log {
     /// Preallocates for a typical run, because growing a long log costs more than simulating it.
-    pub(super) fn of_attempts(attempts: usize) -> Self {
-        Self { events: Vec::with_capacity(attempts * 9), sent: Vec::with_capacity(attempts * 4) }
+    pub(super) fn with_capacity_for_attempts(attempts: usize) -> Self {
+        Self {
+            events: Vec::with_capacity(attempts * EVENTS_PER_ATTEMPT),
+            sent_event_indices: Vec::with_capacity(attempts * MESSAGES_PER_ATTEMPT),
+        }
     }
 
     #[inline]
     pub(super) fn push(&mut self, event: Event) {
         if let EventKind::Sent(message) = &event.what {
-            debug_assert_eq!(message.id.index(), self.sent.len(), "ids count up in sending order");
-            self.sent.push(u32::try_from(self.events.len()).unwrap_or(u32::MAX));
+            debug_assert_eq!(message.id.index(), self.sent_event_indices.len(), "ids count up in sending order");
+            self.sent_event_indices.push(u32::try_from(self.events.len()).unwrap_or(u32::MAX));
         }
         self.events.push(event);
     }
@@ -33,7 +40,7 @@ impl Log {
     }
 
     fn nth_message(&self, n: usize) -> &Message {
-        match &self.events[self.sent[n] as usize].what {
+        match &self.events[self.sent_event_indices[n] as usize].what {
             EventKind::Sent(message) => message,
             other => unreachable!("no message was sent in {other:?}"),
         }
@@ -41,16 +48,26 @@ impl Log {
 
     /// The messages from index `first` on.
     pub(super) fn messages_from(&self, first: usize) -> impl ExactSizeIterator<Item = &Message> + DoubleEndedIterator {
-        (first.min(self.sent.len())..self.sent.len()).map(|n| self.nth_message(n)).inspect(|_| count_work(1))
+        let end = self.sent_event_indices.len();
+        (first.min(end)..end).map(|n| self.nth_message(n)).inspect(|_| count_work(1))
     }
 
     /// How many events happened up to and including an instant.
-    pub(super) fn until(&self, at: Time) -> usize {
+    pub(super) fn event_count_until(&self, at: Time) -> usize {
         self.events.partition_point(|event| event.at <= at)
     }
 
-    pub(super) fn sent_until(&self, at: Time) -> usize {
-        self.sent.partition_point(|place| self.events[*place as usize].at <= at)
+    pub(super) fn event_count_before(&self, at: Time) -> usize {
+        self.events.partition_point(|event| event.at < at)
+    }
+
+    pub(super) fn message_count_before(&self, at: Time) -> usize {
+        self.sent_event_indices.partition_point(|index| self.events[*index as usize].at < at)
+    }
+
+    /// How many messages were sent up to and including an instant.
+    pub(super) fn message_count_until(&self, at: Time) -> usize {
+        self.sent_event_indices.partition_point(|index| self.events[*index as usize].at <= at)
     }
 }
 

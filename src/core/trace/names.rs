@@ -1,10 +1,11 @@
-//! The one table of names for messages. The stage, Compare, Why and the code listings all take their words from here.
+//! The names of messages, strategies and runs. All screens take them from here, so that they agree.
 //!
-//! *Refused* means only that the service rejected the key or the arguments, which no retry can change. For example, a
-//! 409 is a *conflict*, and a client that stops if it is refused still retries that.
+//! A message is named in two ways. Its [`noun`] gives only its kind, as in "response 2". [`of_message`] gives its
+//! content, such as "conflict". Each name has several lengths, and a screen picks the longest that fits.
 //!
-//! A message has a [`noun`], which says only what kind it is, and a name for [what it says](of_message). For example,
-//! "response 2" is a "conflict". The public [`Message::word`] and [`Trace::message_label`] give the noun.
+//! The word *refused* is narrower than the type [`Refusal`], which is any response to a request that was not processed.
+//! The word means that the service rejected the key or the arguments, which no retry can change. A 409 is called a
+//! *conflict* instead, because a client that gives up when it is refused still retries after a 409.
 
 use crate::model::{Effect, Strategy};
 use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Response, Trace};
@@ -12,57 +13,73 @@ use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Respons
 /// The words for one kind of message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Names {
-    /// The name with what it means, longest first.
+    /// Longer forms that add an explanation, longest first, such as `conflict: still in progress`.
     pub explained: &'static [&'static str],
+    /// The ordinary name, such as `rate limited`.
     pub long: &'static str,
-    /// At most 8 columns, for a run in Compare.
+    /// At most 8 columns, such as `429`, for the screen that compares runs side by side.
     pub short: &'static str,
 }
 
-const fn names(long: &'static str, short: &'static str, explained: &'static [&'static str]) -> Names {
-    Names { explained, long, short }
+impl Names {
+    /// Every form, from the one that says most to the shortest.
+    pub fn forms(self) -> Vec<&'static str> {
+        let mut forms = [self.explained, &[self.long, self.short]].concat();
+        forms.dedup();
+        forms
+    }
 }
 
-pub const REQUEST: Names = names("request", "req", &[]);
-pub const COPY: Names = names("copy", "copy", &[]);
-pub const RESEND: Names = names("resend", "resend", &[]);
-pub const SUCCESS: Names = names("success", "success", &[]);
-pub const REFUSED: Names = names("refused", "refused", &[]);
-pub const CONFLICT: Names = names("conflict", "conflict", &[]);
-pub const UNAVAILABLE: Names = names("unavailable", "503", &[]);
-pub const RATE_LIMITED: Names = names("rate limited", "429", &[]);
-pub const SERVER_ERROR: Names = names("server error", "error", &["server error: outcome unknown", "error: unknown"]);
-pub const RESET: Names =
-    names("reset", "reset", &["connection reset: outcome unknown", "reset: outcome unknown", "connection reset"]);
-pub const NO_CONNECTION: Names = names("no connection", "no conn", &[]);
-const LOOKUP: Names = names("lookup", "read", &[]);
-const LOOKUP_ERROR: Names = names("lookup error", "error", &[]);
-const PROGRESS: Names = names("progress", "progress", &["progress: keeps waiting"]);
-const CANCELLATION: Names = names("cancellation", "cancel", &[]);
+const fn names(long: &'static str, short: &'static str) -> Names {
+    Names { explained: &[], long, short }
+}
 
-/// What a message is called before its number, and in one word. A copy has its original's label, with a suffix.
+pub const REQUEST: Names = names("request", "req");
+pub const COPY: Names = names("copy", "copy");
+pub const RESEND: Names = names("resend", "resend");
+pub const SUCCESS: Names = names("success", "success");
+pub const REFUSED: Names = names("refused", "refused");
+pub const CONFLICT: Names = names("conflict", "conflict");
+pub const UNAVAILABLE: Names = names("unavailable", "503");
+pub const RATE_LIMITED: Names = names("rate limited", "429");
+pub const SERVER_ERROR: Names =
+    Names { long: "server error", short: "error", explained: &["server error: outcome unknown", "error: unknown"] };
+pub const RESET: Names = Names {
+    long: "reset",
+    short: "reset",
+    explained: &["connection reset: outcome unknown", "reset: outcome unknown", "connection reset"],
+};
+pub const NO_CONNECTION: Names = names("no connection", "no conn");
+const LOOKUP: Names = names("lookup", "read");
+const LOOKUP_ERROR: Names = names("lookup error", "error");
+const PROGRESS: Names = Names { long: "progress", short: "progress", explained: &["progress: keeps waiting"] };
+const CANCELLATION: Names = names("cancellation", "cancel");
+
+/// The kind of a message. `long` starts its label, and `short` is a single word that is used alone. For example, a
+/// redelivered request has the label `request 1 (copy)` and the single word `copy`.
 pub const fn noun(payload: Payload) -> Names {
     match payload {
-        Payload::Request { copy_of: None, .. } => names(REQUEST.long, REQUEST.long, &[]),
-        Payload::Request { copy_of: Some(_), .. } => names(REQUEST.long, COPY.short, &[]),
-        Payload::Response { answer: Response::Broken { .. }, .. } => names("connection error", "error", &[]),
-        Payload::Response { .. } => names("response", "response", &[]),
-        Payload::Lookup { .. } => names(LOOKUP.long, LOOKUP.long, &[]),
-        Payload::Finding { .. } => names("lookup result", "result", &[]),
+        Payload::Request { copy_of: None, .. } => names(REQUEST.long, REQUEST.long),
+        Payload::Request { copy_of: Some(_), .. } => names(REQUEST.long, COPY.short),
+        Payload::Response { answer: Response::Broken { .. }, .. } => names("connection error", "error"),
+        Payload::Response { .. } => names("response", "response"),
+        Payload::Lookup { .. } => names(LOOKUP.long, LOOKUP.long),
+        Payload::Finding { .. } => names("lookup result", "result"),
         Payload::LookupFailed { .. } => LOOKUP_ERROR,
-        Payload::Notice { notice: Notice::Progress, .. } => names("progress notification", PROGRESS.short, &[]),
+        Payload::Notice { notice: Notice::Progress, .. } => names("progress notification", PROGRESS.short),
         Payload::Notice { notice: Notice::Cancel, .. } => CANCELLATION,
     }
 }
 
+/// The content of a message, such as `success` or `not found`.
 pub const fn of_message(payload: Payload) -> Names {
     match payload {
         Payload::Request { copy_of: None, .. } => REQUEST,
         Payload::Request { copy_of: Some(_), .. } => COPY,
         Payload::Response { answer, .. } => of_response(answer),
         Payload::Lookup { .. } => LOOKUP,
-        Payload::Finding { found: Some(_), .. } => names("found", "found", &[]),
-        Payload::Finding { found: None, .. } => names("not found", "none", &[]),
+        Payload::Finding { found: Some(_), .. } => names("found", "found"),
+        Payload::Finding { found: None, .. } => names("not found", "none"),
         Payload::LookupFailed { .. } => LOOKUP_ERROR,
         Payload::Notice { notice: Notice::Progress, .. } => PROGRESS,
         Payload::Notice { notice: Notice::Cancel, .. } => CANCELLATION,
@@ -79,7 +96,7 @@ pub const fn of_response(response: Response) -> Names {
     }
 }
 
-/// A [`Refusal`] is any response that says that the request was not processed. Each kind has a name of its own.
+/// A group of refusals that share a name.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum RefusalKind {
     Refused,
@@ -109,7 +126,7 @@ pub const fn of_refusal(refusal: Refusal) -> Names {
         RefusalKind::Conflict => CONFLICT,
         RefusalKind::Unavailable => UNAVAILABLE,
         RefusalKind::RateLimited => RATE_LIMITED,
-        RefusalKind::ClientError => names("client error", "error", &[]),
+        RefusalKind::ClientError => names("client error", "error"),
     };
     let explained: &[&str] = match refusal {
         Refusal::KeyReused => &["refused: same key, other arguments", "refused: other args"],
@@ -136,7 +153,8 @@ pub fn is_repeat(trace: &Trace, request: MessageId) -> bool {
     trace.is_resend(request) || matches!(trace.message(request).payload, Payload::Request { copy_of: Some(_), .. })
 }
 
-/// The label of a request or a lookup, and its abbreviations. None of them fits another message of the same agent.
+/// The label of a request or a lookup, followed by its abbreviations: `request 2`, `req 2`. Even the shortest form
+/// tells the message apart from the agent's other messages.
 pub fn numbered(trace: &Trace, message: &Message) -> Vec<String> {
     let abbreviations = match message.payload {
         Payload::Request { .. } => trace.request_abbreviations(message.id),
@@ -171,26 +189,17 @@ pub fn refusal_clause(refusal: Refusal, request: &str) -> String {
     }
 }
 
-impl Names {
-    /// Every form, from the one that says most to the shortest.
-    pub fn forms(self) -> Vec<&'static str> {
-        let mut forms = [self.explained, &[self.long, self.short]].concat();
-        forms.dedup();
-        forms
-    }
-}
-
 /// A strategy's title on a screen: the one that its preset states, or else its name in words.
 pub fn of_strategy(strategy: &Strategy) -> String {
     strategy.preset_title().map_or_else(|| strategy.title(), str::to_owned)
 }
 
-/// [`Trace::client_name`] on a screen.
+/// The first agent's strategy title or, for a run observed on real systems, its source.
 pub fn of_client(trace: &Trace) -> String {
     if trace.observed().is_some() { trace.client_name() } else { of_strategy(&trace.scenario().strategy) }
 }
 
-/// [`Trace::title`] on a screen or a page.
+/// A title such as `naive retry under lost-ack`.
 pub fn of_run(trace: &Trace) -> String {
     format!("{} under {}", of_client(trace), trace.scenario().fault.name)
 }

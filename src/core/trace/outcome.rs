@@ -36,10 +36,11 @@ pub struct Tally {
     pub answers_to_nobody: u32,
     /// Each agent's reported status.
     pub reports: [Option<Report>; Scenario::AGENTS_MAX],
-    /// When the first agent reported. Times for all agents would double the size, and searches copy millions of
-    /// tallies.
+    /// When the first agent reported. The other agents' times are left out, because they would double the size of a
+    /// tally, and searches copy millions of tallies.
     reported_at: Time,
-    /// The charges per task. In an observed run with any number of tasks, the first entry represents the worst task.
+    /// The charges per task. A run observed on real systems can have more tasks than fit here, so it uses only entry 0,
+    /// for the task with the worst verdict.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 
@@ -56,7 +57,8 @@ impl Recorder for Tally {
             // Only an observed run states `nth`, the charge's number within its task. Keep the highest.
             EventKind::Committed { nth: Some(nth), .. } => {
                 self.charges += 1;
-                self.by_task[0] = self.by_task[0].max(u16::try_from(nth).unwrap_or(u16::MAX));
+                let charges_of_task = u16::try_from(nth).unwrap_or(u16::MAX);
+                self.by_task[0] = self.by_task[0].max(charges_of_task);
             }
             EventKind::TimedOut { .. } => self.timeouts += 1,
             EventKind::Replayed { .. } | EventKind::Failed { replayed: true, .. } => self.replays += 1,
@@ -119,7 +121,7 @@ impl Tally {
 
     /// Each agent's outcome, in scenario order.
     pub fn kinds(&self, participants: &Participants<'_>) -> impl Iterator<Item = OutcomeKind> {
-        participants.agents().zip(0..).map(|(spec, n)| self.kind_of(AgentId(n), spec.task))
+        participants.agents().zip(0..).map(|(agent, index)| self.kind_of(AgentId(index), agent.task))
     }
 
     /// The worst outcome of any agent.

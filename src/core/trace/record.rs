@@ -56,15 +56,15 @@ struct Header {
     observed: Option<Observed>,
 }
 
-/// Serializes a growing trace incrementally. It counts the keys, arguments and events that it has written.
+/// Serializes a growing trace incrementally.
 #[derive(Clone, Debug, Default)]
 pub struct Writer {
-    keys: usize,
-    args: u32,
-    events: usize,
-    /// The last fault written. `None` until the header is written.
-    fault: Option<Fault>,
-    observed: Option<Observed>,
+    keys_written: usize,
+    args_written: u32,
+    events_written: usize,
+    /// `None` until the header is written.
+    last_fault: Option<Fault>,
+    last_observed: Option<Observed>,
 }
 
 impl Writer {
@@ -72,43 +72,46 @@ impl Writer {
     pub fn lines(&mut self, trace: &Trace) -> String {
         let mut out = String::new();
         let fault = &trace.scenario().fault;
-        if self.fault.is_none() {
-            self.fault = Some(fault.clone());
+        let needs_header = self.last_fault.is_none();
+        if needs_header {
+            self.last_fault = Some(fault.clone());
             // A reader derives the scenario's own arguments from the header, so they need no lines.
-            self.args = count(arguments(trace.scenario()).len());
-            self.observed = trace.observed().cloned();
+            self.args_written = saturating_u32(arguments(trace.scenario()).len());
+            self.last_observed = trace.observed().cloned();
             let scenario = trace.scenario().clone();
-            let observed = self.observed.clone();
-            write(&mut out, &Line::Run(Box::new(Header { version: VERSION, scenario, observed })));
+            let observed = self.last_observed.clone();
+            write_line(&mut out, &Line::Run(Box::new(Header { version: VERSION, scenario, observed })));
         }
 
-        for key in &trace.given_keys()[self.keys..] {
-            write(&mut out, &Line::Key(key.clone()));
+        for key in &trace.given_keys()[self.keys_written..] {
+            write_line(&mut out, &Line::Key(key.clone()));
         }
-        self.keys = trace.given_keys().len();
-        for n in self.args..trace.args_known() {
-            write(&mut out, &Line::Args(trace.args(ArgsId(n)).clone()));
+        self.keys_written = trace.given_keys().len();
+        for n in self.args_written..trace.args_known() {
+            write_line(&mut out, &Line::Args(trace.args(ArgsId(n)).clone()));
         }
-        self.args = trace.args_known();
+        self.args_written = trace.args_known();
 
-        if self.fault.as_ref() != Some(fault) {
-            self.fault = Some(fault.clone());
-            write(&mut out, &Line::Fault(fault.clone()));
+        if self.last_fault.as_ref() != Some(fault) {
+            self.last_fault = Some(fault.clone());
+            write_line(&mut out, &Line::Fault(fault.clone()));
         }
-        if let Some(observed) = trace.observed().filter(|observed| self.observed.as_ref() != Some(*observed)) {
-            self.observed = Some(observed.clone());
-            write(&mut out, &Line::Observed(observed.clone()));
+        if let Some(observed) = trace.observed()
+            && self.last_observed.as_ref() != Some(observed)
+        {
+            self.last_observed = Some(observed.clone());
+            write_line(&mut out, &Line::Observed(observed.clone()));
         }
 
-        while let Some(event) = trace.event(self.events) {
-            write(&mut out, &Line::Event(*event));
-            self.events += 1;
+        while let Some(event) = trace.event(self.events_written) {
+            write_line(&mut out, &Line::Event(*event));
+            self.events_written += 1;
         }
         out
     }
 }
 
-fn write(out: &mut String, line: &Line) {
+fn write_line(out: &mut String, line: &Line) {
     let text = serde_json::to_string(line).expect("plain fields");
     _ = writeln!(out, "{text}");
 }
@@ -127,23 +130,23 @@ pub fn to_text(trace: &Trace) -> String {
 /// Parses and validates a record line by line.
 #[derive(Debug, Default)]
 pub struct Reader {
-    line: usize,
+    line_number: usize,
     trace: Option<Trace>,
 }
 
 impl Reader {
     /// Reads the next line. Blank lines are skipped.
     pub fn line(&mut self, text: &str) -> Result<(), Errors> {
-        self.line += 1;
+        self.line_number += 1;
         if text.trim().is_empty() {
             return Ok(());
         }
-        self.take(text).map_err(|errors| errors.on_line(self.line))
+        self.parse_and_apply(text).map_err(|errors| errors.on_line(self.line_number))
     }
 
-    fn take(&mut self, text: &str) -> Result<(), Errors> {
+    fn parse_and_apply(&mut self, text: &str) -> Result<(), Errors> {
         let line: Line = json::from_str(text)?;
-        if self.line > LINES_MAX {
+        if self.line_number > LINES_MAX {
             return Err(error_at("", format!("found more than {LINES_MAX} lines, allowed: at most that many")));
         }
 
@@ -158,7 +161,7 @@ impl Reader {
             Line::Fault(fault) => trace.set_fault(fault),
             Line::Observed(observed) => trace.observe(observed),
             Line::Event(event) => {
-                EventValidator(trace).allows(&event)?;
+                EventValidator { trace }.check_event(&event)?;
                 trace.record(event);
             }
         }
@@ -206,6 +209,6 @@ fn error_at(path: &str, message: impl Into<String>) -> Errors {
     json::Error::at_path(path, message).into()
 }
 
-fn count(n: usize) -> u32 {
+fn saturating_u32(n: usize) -> u32 {
     u32::try_from(n).unwrap_or(u32::MAX)
 }

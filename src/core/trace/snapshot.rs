@@ -24,7 +24,7 @@ pub struct Snapshot<'a> {
     /// Whether the run has ended.
     pub ended: bool,
     /// The number of events applied.
-    pub(super) events: usize,
+    pub(super) event_count: usize,
     timeline: &'a Timeline,
     state: State,
 }
@@ -32,20 +32,21 @@ pub struct Snapshot<'a> {
 impl<'a> Snapshot<'a> {
     /// The state of `trace` at time `at`.
     pub fn at(trace: &'a Trace, at: Time) -> Self {
-        Self::after(trace, trace.log.until(at), at)
+        Self::after(trace, trace.log.event_count_until(at), at)
     }
 
-    pub(crate) fn after(trace: &'a Trace, events: usize, at: Time) -> Self {
+    /// The state after the first `event_count` events, which can be partway through the instant `at`.
+    pub(crate) fn after(trace: &'a Trace, event_count: usize, at: Time) -> Self {
         let log = &trace.log;
         let timeline = trace.timeline();
-        let state = timeline.state(log, events);
+        let state = timeline.state_after(log, event_count);
         Self {
             at,
             report: state.agents[0].report,
             wire: state.in_flight(log),
-            ledger: &timeline.ledger[..state.charges],
+            ledger: &timeline.ledger[..state.ledger_len],
             ended: state.ended,
-            events,
+            event_count,
             timeline,
             state,
         }
@@ -53,34 +54,35 @@ impl<'a> Snapshot<'a> {
 
     /// All agents' attempts so far, in starting order.
     pub fn attempts(&self) -> impl DoubleEndedIterator<Item = Attempt> + ExactSizeIterator {
-        (0..self.state.attempts).map(|place| self.attempt(place))
+        (0..self.state.attempt_count).map(|index| self.attempt(index))
     }
 
     /// The attempt at an index of [`Snapshot::attempts`]. Panics if the run has no such attempt.
-    pub fn attempt(&self, place: usize) -> Attempt {
-        let attempt = self.timeline.attempts[place];
+    pub fn attempt(&self, index: usize) -> Attempt {
+        let attempt = self.timeline.attempts[index];
+        // The timeline covers the whole run, so hide an end that is still in the future.
         Attempt { ended: attempt.ended.filter(|(at, _)| *at <= self.at), ..attempt }
     }
 
     /// All agents' lookups so far, in sending order.
     pub fn lookups(&self) -> impl DoubleEndedIterator<Item = Lookup> + ExactSizeIterator {
-        (0..self.state.lookups).map(|place| self.lookup(place))
+        (0..self.state.lookup_count).map(|index| self.lookup(index))
     }
 
     /// The lookup at an index of [`Snapshot::lookups`]. Panics if the run has no such lookup.
-    pub fn lookup(&self, place: usize) -> Lookup {
-        let lookup = self.timeline.lookups[place];
+    pub fn lookup(&self, index: usize) -> Lookup {
+        let lookup = self.timeline.lookups[index];
         Lookup { ended: lookup.ended.filter(|(at, _)| *at <= self.at), ..lookup }
     }
 
     /// An agent's latest attempt.
     pub fn last_attempt_of(&self, agent: AgentId) -> Option<Attempt> {
-        self.state.agents[agent.index()].attempt.map(|place| self.attempt(place))
+        self.state.agents[agent.index()].latest_attempt.map(|index| self.attempt(index))
     }
 
     /// An agent's current activity.
     pub fn doing_of(&self, agent: AgentId) -> Activity {
-        self.state.agents[agent.index()].doing
+        self.state.agents[agent.index()].activity
     }
 
     /// The time and status of an agent's report.
@@ -105,19 +107,21 @@ impl<'a> Snapshot<'a> {
 
     /// The number of charges so far, excluding pre-existing ones.
     pub fn charged(&self) -> usize {
-        self.state.made
+        self.state.new_charges
     }
 
     /// How many charges were made for an agent's task.
     pub fn charged_for(&self, agent: AgentId) -> u32 {
-        self.state.charged[self.state.agents[agent.index()].task.index()]
+        self.state.charges_by_task[self.state.agents[agent.index()].task.index()]
     }
 
     /// The charges per task of the scenario. If it lists only one task, the total.
     pub fn charged_each(&self) -> Vec<u32> {
-        match self.state.agents.iter().map(|agent| agent.task.index() + 1).max() {
-            Some(tasks @ 2..) => self.state.charged[..tasks].to_vec(),
-            _ => vec![u32::try_from(self.state.made).unwrap_or(u32::MAX)],
+        let task_count = self.state.agents.iter().map(|agent| agent.task.index() + 1).max().unwrap_or(0);
+        if task_count > 1 {
+            self.state.charges_by_task[..task_count].to_vec()
+        } else {
+            vec![u32::try_from(self.state.new_charges).unwrap_or(u32::MAX)]
         }
     }
 

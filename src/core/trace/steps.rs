@@ -1,4 +1,4 @@
-//! What happens inside a simulated harness. The public events have no variants for it.
+//! What happens inside a simulated harness. These *steps* are kept beside the events of a run.
 //!
 //! For example, a restarted agent with a pinned key has the steps `Restarts`, `Called`, `Waits` and `Sends`: its model
 //! repeats the call, and its harness waits for the attempt that is in flight before it sends the saved key again.
@@ -11,7 +11,7 @@ use strum::IntoStaticStr;
 use super::{ChargeId, Key, Response, Trace};
 use crate::model::spec::{HasSpec as _, Pin};
 use crate::model::text::shown;
-use crate::model::{AgentId, ArgsId, Time};
+use crate::model::{AgentId, ArgsId, Text, Time};
 
 /// One step of a harness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,13 +44,13 @@ pub enum StepKind {
     Answers(RecordState),
     /// The harness blocks a repeat that the service may not recognise, as after the key's lifetime (S6).
     Blocks,
-    /// The harness stores an attempt's response, or that there was none, which gives the record this state (F1 to F6).
+    /// The harness stores an attempt's response (`None` if none came), and the record enters this state (F1 to F6).
     Stores(Option<Response>, RecordState),
     /// A lookup has found the effect, which completes the record (R2).
     Confirms,
     /// The process restarts, which ends its call. The record survives.
     Restarts,
-    /// A later step has failed, so the agent runs the operation again without its memory.
+    /// Later work in the agent's turn has failed, so the agent runs the operation again without its memory.
     RepeatsTurn,
     /// After a report of unknown, a person lists the record and waits until this time.
     PersonWaits(Time),
@@ -58,7 +58,7 @@ pub enum StepKind {
     PersonDecides {
         /// The operation's first effect.
         found: Option<ChargeId>,
-        /// Whether the record accepts that. It refuses a decision about an older version.
+        /// Whether the record accepts the decision. For example, it refuses "failed" while an attempt is in flight.
         is_accepted: bool,
     },
     /// The person has chosen "failed", so the agent runs the operation again.
@@ -86,11 +86,15 @@ pub fn all(trace: &Trace) -> &[HarnessStep] {
     &trace.steps
 }
 
+/// The steps of all agents up to and including an instant.
+fn steps_until(trace: &Trace, until: Time) -> &[HarnessStep] {
+    &trace.steps[..trace.steps.partition_point(|step| step.at <= until)]
+}
+
 /// An agent's steps at one instant.
 pub fn at(trace: &Trace, agent: AgentId, at: Time) -> impl DoubleEndedIterator<Item = &HarnessStep> {
     let first = trace.steps.partition_point(|step| step.at < at);
-    let end = trace.steps.partition_point(|step| step.at <= at);
-    trace.steps[first..end].iter().filter(move |step| step.agent == agent)
+    steps_until(trace, at)[first..].iter().filter(move |step| step.agent == agent)
 }
 
 /// The step at this instant with which a harness ended its call without sending it.
@@ -108,8 +112,9 @@ pub fn repeats_turn(trace: &Trace, agent: AgentId, instant: Time) -> bool {
 pub fn decision(trace: &Trace, agent: AgentId, until: Time) -> Option<&HarnessStep> {
     // A screen calls this on every frame, so skip the search if no person decides in this run.
     trace.spec().person_waits()?;
-    let known = &trace.steps[..trace.steps.partition_point(|step| step.at <= until)];
-    known.iter().rfind(|step| step.agent == agent && matches!(step.what, StepKind::PersonDecides { .. }))
+    steps_until(trace, until)
+        .iter()
+        .rfind(|step| step.agent == agent && matches!(step.what, StepKind::PersonDecides { .. }))
 }
 
 /// Whether an agent runs its operation again at this instant, because a person has chosen "failed".
@@ -122,6 +127,15 @@ pub fn runs_again(trace: &Trace, agent: AgentId, instant: Time) -> bool {
 enum Tense {
     Present,
     Past,
+}
+
+impl Tense {
+    const fn choose(self, present: &'static str, past: &'static str) -> &'static str {
+        match self {
+            Self::Present => present,
+            Self::Past => past,
+        }
+    }
 }
 
 impl HarnessStep {
@@ -138,10 +152,15 @@ impl HarnessStep {
     fn clause_in(&self, tense: Tense, trace: &Trace) -> Option<String> {
         let id = shown(&trace.task_of(self.agent).id);
         let pin = trace.spec().key_of(self.agent).pin();
-        let verb = |present, past| if tense == Tense::Present { present } else { past };
-        let [is, has] = [verb("is", "was"), verb("has", "had")];
-        let [saves, finds, waits] = [verb("saves", "saved"), verb("finds", "found"), verb("waits", "waited")];
-        let [shows, sends, blocks] = [verb("shows", "showed"), verb("sends", "sent"), verb("blocks", "blocked")];
+
+        let is = tense.choose("is", "was");
+        let has = tense.choose("has", "had");
+        let saves = tense.choose("saves", "saved");
+        let finds = tense.choose("finds", "found");
+        let waits = tense.choose("waits", "waited");
+        let shows = tense.choose("shows", "showed");
+        let sends = tense.choose("sends", "sent");
+        let blocks = tense.choose("blocks", "blocked");
 
         Some(match self.what {
             StepKind::Saves(_) => format!("the harness {saves} the call under {id}"),
@@ -156,6 +175,7 @@ impl HarnessStep {
             StepKind::Answers(_) => {
                 format!("the record {shows} that {id} {has} failed, so the harness {sends} nothing")
             }
+            // The harness sends only once if it knows that the service does not support keys.
             StepKind::Blocks if pin.is_some_and(Pin::sends_once) => {
                 format!("the harness {finds} that {id} was already sent, and {blocks} the repeat")
             }
@@ -167,7 +187,7 @@ impl HarnessStep {
                 format!("a person {is} asked, and {waits} {}", until.since(self.at).human())
             }
             StepKind::PersonDecides { found, is_accepted } => {
-                let chooses = verb("chooses", "chose");
+                let chooses = tense.choose("chooses", "chose");
                 let decision = match found {
                     Some(effect) => format!("{} and {chooses} \"completed\"", trace.effect_id(effect)),
                     None => format!("no {} and {chooses} \"failed\"", trace.task_of(self.agent).effect().noun),
@@ -175,7 +195,7 @@ impl HarnessStep {
                 let refusal = if is_accepted {
                     String::new()
                 } else {
-                    format!(", but the record {has} changed, and {} that", verb("refuses", "refused"))
+                    format!(", but the record {has} changed, and {} that", tense.choose("refuses", "refused"))
                 };
                 format!("the person {finds} {decision}{refusal}")
             }
@@ -189,15 +209,14 @@ impl HarnessStep {
         })
     }
 
-    /// For a refused call, the material argument that it changes. An amount is called `amount`.
+    /// For a refused call, the material argument that it changes. `amountCents` is shown as `amount`.
     pub fn changed_argument(&self, trace: &Trace) -> Option<String> {
         let StepKind::Refuses(saved) = self.what else { return None };
-        let until_now = &trace.steps[..trace.steps.partition_point(|step| step.at <= self.at)];
-        let called = until_now.iter().rev().find_map(|step| match step.what {
+        let called = steps_until(trace, self.at).iter().rev().find_map(|step| match step.what {
             StepKind::Called(args) if step.agent == self.agent => Some(args),
             _ => None,
         })?;
         let name = trace.spec().key_of(self.agent).pin()?.changed_argument(trace.args(saved), trace.args(called))?;
-        Some(if name == "amountCents" { "amount".to_owned() } else { shown(&crate::model::Text::new(name)) })
+        Some(if name == "amountCents" { "amount".to_owned() } else { shown(&Text::new(name)) })
     }
 }

@@ -1,7 +1,7 @@
 //! Narrates events as sentences.
 //!
-//! For example, a `Paused` event becomes "The agent backs off until 00:31." The function `plain` writes that sentence
-//! for each kind of event, and `sentence` puts `[agent 2]` before it if the run has several agents.
+//! For example, [`sentence`] turns a `Paused` event into "The agent backs off until 00:31." The task supplies the words
+//! for its effect, so the same event reads "the charge was made" in one run and "the e-mail was sent" in another.
 
 pub(crate) mod brief;
 mod message;
@@ -20,8 +20,8 @@ use crate::model::task::Args;
 use crate::model::text::capital;
 use crate::model::{Effect, SimDuration, Time};
 pub use brief::{headline, in_short};
-use message::{arrived, sent};
-use vocabulary::{Usual, Vocabulary};
+use message::{narrate_arrival, narrate_send};
+use vocabulary::{DefaultVocabulary, Vocabulary};
 
 /// The party that an event is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, strum::VariantNames)]
@@ -53,31 +53,38 @@ impl Actor {
 pub fn who(trace: &Trace, event: &Event) -> Actor {
     match event.what {
         attempt_event!() | agent_event!() | EventKind::ArrivedToNobody(_) => Actor::Agent,
-        // Only one end of this message was observed, so the event belongs to that end.
-        EventKind::Sent(message) if trace.is_unseen(message.id) => {
-            if message.is_outbound() || message.arrives_at().is_some() { Actor::Agent } else { Actor::Service }
-        }
-        EventKind::Sent(
-            Message { delivery: Delivery::Lost, .. }
-            | Message {
-                payload:
-                    Payload::Request { copy_of: Some(_), .. } | Payload::Response { answer: Response::Broken { .. }, .. },
-                ..
-            },
-        ) => Actor::Wire,
-        EventKind::Sent(message) if message.is_outbound() => Actor::Agent,
+        EventKind::Sent(message) => sending_actor(trace, &message),
         EventKind::Arrived(id) if !trace.message(id).is_outbound() => Actor::Agent,
-        ledger_event!() | service_event!() | EventKind::Sent(_) | EventKind::Arrived(_) => Actor::Service,
+        ledger_event!() | service_event!() | EventKind::Arrived(_) => Actor::Service,
         EventKind::Ended { .. } => Actor::World,
+    }
+}
+
+/// The party that a message's `Sent` event is attributed to.
+fn sending_actor(trace: &Trace, message: &Message) -> Actor {
+    // If a log shows only one end of a message, the event belongs to that end.
+    if trace.is_unseen(message.id) {
+        let was_seen_at_agent = message.is_outbound() || message.arrives_at().is_some();
+        return if was_seen_at_agent { Actor::Agent } else { Actor::Service };
+    }
+
+    let is_copy = matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+    let is_connection_error = matches!(message.payload, Payload::Response { answer: Response::Broken { .. }, .. });
+    if message.delivery == Delivery::Lost || is_copy || is_connection_error {
+        Actor::Wire
+    } else if message.is_outbound() {
+        Actor::Agent
+    } else {
+        Actor::Service
     }
 }
 
 /// Narrates an event. With several agents, it has a prefix such as `[agent 2]`.
 pub fn sentence(trace: &Trace, event: &Event) -> String {
-    with_agent(trace, event, plain(trace, event), &Usual)
+    with_agent_prefix(trace, event, unprefixed_sentence(trace, event), &DefaultVocabulary)
 }
 
-fn with_agent(trace: &Trace, event: &Event, text: String, vocabulary: &impl Vocabulary) -> String {
+fn with_agent_prefix(trace: &Trace, event: &Event, text: String, vocabulary: &impl Vocabulary) -> String {
     let speaks_of_agent = !matches!(event.what, EventKind::Stood { .. } | EventKind::Ended { .. });
     if trace.agents().len() > 1 && speaks_of_agent {
         format!("[{}] {text}", vocabulary.agent(event.agent))
@@ -86,60 +93,62 @@ fn with_agent(trace: &Trace, event: &Event, text: String, vocabulary: &impl Voca
     }
 }
 
-/// When the lock that a request took at `at` expires, if it does.
-pub(crate) fn locked_until(trace: &Trace, at: Time, request: MessageId) -> Option<Time> {
-    let contract = &trace.scenario().contract;
-    let has_key = matches!(trace.message(request).payload, Payload::Request { key: Some(_), .. });
-    match contract.lock {
-        Retention::For(locked) if has_key && contract.locks_keys() => Some(at + locked),
-        _ => None,
-    }
-}
-
-/// A request's arrival time, no later than `at`.
-fn arrival(trace: &Trace, request: MessageId, at: Time) -> Time {
-    trace.message(request).arrives_at().unwrap_or(at).min(at)
-}
-
-/// The arguments of the event's charge, or else those of its task.
-fn args_of<'a>(trace: &'a Trace, event: &Event) -> &'a Args {
-    match event.what {
-        EventKind::Committed { charge, .. } | EventKind::Stood { charge } => {
-            trace.args_of(&trace.ledger()[charge.index()])
-        }
-        _ => &trace.task_of(event.agent).args,
-    }
-}
-
 /// Like [`sentence`], without the agent prefix.
-pub(super) fn plain(trace: &Trace, event: &Event) -> String {
+pub(super) fn unprefixed_sentence(trace: &Trace, event: &Event) -> String {
     let effect = trace.task_of(event.agent).effect();
     let args = args_of(trace, event);
     let Effect { noun, verb, .. } = effect;
     let made = effect.made();
-    let id = |charge| trace.effect_id(charge);
+    let effect_id = |charge| trace.effect_id(charge);
     let label = event.what.message().map(|id| trace.message_label(id)).unwrap_or_default();
 
     match event.what {
+        // The agent
         EventKind::AttemptStarted { attempt, key, times_out_at } => {
-            attempt_started(trace, attempt, key, times_out_at.map(|until| until.since(event.at)), &Usual)
+            let timeout = times_out_at.map(|until| until.since(event.at));
+            narrate_attempt_start(trace, attempt, key, timeout, &DefaultVocabulary)
         }
-        EventKind::Sent(message) => sent(trace, &message, event),
-        EventKind::Arrived(id) => arrived(trace, id, effect),
+        EventKind::TimedOut { attempt } => format!(
+            "Attempt {attempt} times out. With no response, the agent cannot know whether the {noun} was {made}."
+        ),
+        EventKind::LookupTimedOut { .. } => format!("{} times out. The agent has learned nothing.", capital(&label)),
+        EventKind::Paused { until } if until == event.at => "The agent continues without a backoff.".to_owned(),
+        EventKind::Paused { until } => format!("The agent backs off until {until}."),
+        EventKind::Reported(report) => format!("The agent reports: {report}."),
+        EventKind::NothingToRead { attempt } => {
+            format!("The agent cannot verify attempt {attempt}: there is no way to look up the {noun}.")
+        }
+        EventKind::Remembered => narrate_saved_success(trace, event),
+        EventKind::Resending { attempt, until } => {
+            format!("The transport layer schedules a resend of request {attempt} for {until}, unseen by the agent.")
+        }
+        EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, event.at) => {
+            "A later step fails, so the agent repeats its turn.".to_owned()
+        }
+        EventKind::HarnessCrashed { until } => {
+            format!("The agent crashes and will resume at {until}. It will miss any response to earlier requests.")
+        }
+        EventKind::HarnessResumed { key_kept, progress_kept } => narrate_resume(trace, event, key_kept, progress_kept),
+
+        // Messages
+        EventKind::Sent(message) => narrate_send(trace, &message, event),
+        EventKind::Arrived(id) => narrate_arrival(trace, id, effect),
         EventKind::ArrivedToNobody(_) => {
             format!("{} arrives, but the agent is no longer waiting for it.", capital(&label))
         }
+
+        // The service. `earlier` means that only a replay of the charge was observed, and not its commit.
         EventKind::Committed { charge, earlier: true, .. } => {
-            format!("The service recognises {label} as a repeat: {} had already been {made}.", id(charge))
+            format!("The service recognises {label} as a repeat: {} had already been {made}.", effect_id(charge))
         }
         EventKind::Committed { charge, .. } => {
             let note = duplicate_note(trace, event, charge);
-            format!("The service {} for {label}: {}.{note}", effect.does(args), id(charge))
+            format!("The service {} for {label}: {}.{note}", effect.does(args), effect_id(charge))
         }
         EventKind::Stood { charge } => {
-            format!("{} is already in the ledger at the start{}.", id(charge), effect.args_suffix(args))
+            format!("{} is already in the ledger at the start{}.", effect_id(charge), effect.args_suffix(args))
         }
-        EventKind::Began { request, until } => began(trace, event.at, request, until),
+        EventKind::Began { request, until } => narrate_processing_start(trace, event.at, request, until),
         EventKind::Held { until: Some(until), .. } => {
             format!("The service holds {label} until {until}: an earlier request has locked its idempotency key.")
         }
@@ -152,43 +161,36 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
         EventKind::Failed { replayed: true, .. } => {
             format!("The service recognises the idempotency key of {label} and replays the stored error.")
         }
-        EventKind::ServiceCrashed { request, key_recorded } => crashed(trace, event, request, key_recorded),
+        EventKind::ServiceCrashed { request, key_recorded } => {
+            narrate_service_crash(trace, event, request, key_recorded)
+        }
         EventKind::Unheard { .. } => format!("The service is down: {label} gets no response."),
         EventKind::ReadFailed { .. } => "The service cannot read the ledger and returns an error.".to_owned(),
-        EventKind::NothingToRead { attempt } => {
-            format!("The agent cannot verify attempt {attempt}: there is no way to look up the {noun}.")
-        }
-        EventKind::Remembered => remembered(trace, event),
-        EventKind::Resending { attempt, until } => {
-            format!("The transport layer schedules a resend of request {attempt} for {until}, unseen by the agent.")
-        }
-        EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, event.at) => {
-            "A later step fails, so the agent repeats its turn.".to_owned()
-        }
-        EventKind::HarnessCrashed { until } => {
-            format!("The agent crashes and will resume at {until}. It will miss any response to earlier requests.")
-        }
-        EventKind::HarnessResumed { key_kept, progress_kept } => resumed(trace, event, key_kept, progress_kept),
         EventKind::Replayed { charge: None, .. } => format!(
             "The service recognises the idempotency key of {label} and returns success, though no {noun} was {made}."
         ),
         EventKind::Replayed { charge: Some(charge), .. } => {
-            let id = id(charge);
+            let id = effect_id(charge);
             format!("The service recognises the idempotency key of {label}: it replays {id} and {verb} nothing.")
         }
         EventKind::Refused { refusal, .. } => format!("The service refuses {label}: {refusal}."),
-        EventKind::Read { found, lag, .. } => read(trace, event, found, lag),
-        EventKind::TimedOut { attempt } => format!(
-            "Attempt {attempt} times out. With no response, the agent cannot know whether the {noun} was {made}."
-        ),
-        EventKind::LookupTimedOut { .. } => format!("{} times out. The agent has learned nothing.", capital(&label)),
-        EventKind::Paused { until } if until == event.at => "The agent continues without a backoff.".to_owned(),
-        EventKind::Paused { until } => format!("The agent backs off until {until}."),
-        EventKind::Reported(report) => format!("The agent reports: {report}."),
+        EventKind::Read { found, lag, .. } => narrate_read(trace, event, found, lag),
+
+        // The end of the run
         EventKind::Ended { never_landed: 0 } => "Nothing is in flight. The run is over.".to_owned(),
         EventKind::Ended { never_landed } => {
             format!("The run ends at its time limit (the horizon). Messages still in flight: {never_landed}.")
         }
+    }
+}
+
+/// The arguments of the event's charge, or else those of its task.
+fn args_of<'a>(trace: &'a Trace, event: &Event) -> &'a Args {
+    match event.what {
+        EventKind::Committed { charge, .. } | EventKind::Stood { charge } => {
+            trace.args_of(&trace.ledger()[charge.index()])
+        }
+        _ => &trace.task_of(event.agent).args,
     }
 }
 
@@ -209,7 +211,7 @@ fn duplicate_note(trace: &Trace, event: &Event, charge: ChargeId) -> String {
     format!(" This is {} number {nth}{for_task}.", task.effect().noun)
 }
 
-fn attempt_started(
+fn narrate_attempt_start(
     trace: &Trace,
     attempt: u32,
     key: Option<Key>,
@@ -220,7 +222,7 @@ fn attempt_started(
     if let Some(name) = key.and_then(|key| vocabulary.key(key)) {
         details.push(format!("idempotency key {name}"));
     } else if key.is_some() || vocabulary.mentions_missing_key() {
-        details.push(with_key(trace, key));
+        details.push(idempotency_key_phrase(trace, key));
     }
     details.extend(timeout.map(|timeout| format!("a {} timeout", timeout.human())));
 
@@ -230,34 +232,35 @@ fn attempt_started(
     format!("Attempt {attempt} starts with {}.", details.join(" and "))
 }
 
-/// Narrates a lookup's read, including any charge that it missed.
-fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration) -> String {
+/// Narrates a lookup's read, including any charge that it missed. `lag` is how stale the read is.
+fn narrate_read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration) -> String {
     let task = trace.task_of(event.agent);
     let noun = &task.effect().noun;
-    let words = |args: &Args| task.effect().shown(args).join(" and ");
+    let args_text = |args: &Args| task.effect().shown(args).join(" and ");
     let reads = if lag.is_zero() {
         "The lookup reads the ledger".to_owned()
     } else if lag <= event.at.since(Time::ZERO) {
         format!("The lookup reads the ledger as it was {} earlier (at {})", lag.human(), event.at.back(lag))
     } else {
-        // That was before the start of the run, for which the clock has no time.
+        // The read shows the ledger from before 00:00, which the clock cannot express.
         format!("The lookup reads the ledger as it was {} earlier", lag.human())
     };
 
     if let Some(charge) = found
         && let Some(row) = trace.ledger().iter().find(|row| row.id == charge)
     {
-        return format!("{reads} and finds {}, for {}.", trace.effect_id(row.id), words(trace.args(row.args)));
+        return format!("{reads} and finds {}, for {}.", trace.effect_id(row.id), args_text(trace.args(row.args)));
     }
     // A real client's query is not recorded.
     if trace.observed().is_some() {
         return format!("{reads} and finds no match.");
     }
 
-    // If the lookup missed a recent charge, the lag hid it. An older one did not match the query.
-    let is_missed = |row: &&Charge| row.at < event.at && *trace.args(row.args) == task.args;
-    let missed: Vec<&Charge> = trace.ledger().iter().filter(is_missed).collect();
-    let nothing = format!("no {noun} for {}", words(&task.args));
+    // The lookup may have missed a charge with the task's arguments. If the charge is younger than `lag`, the stale
+    // read explains the miss. Otherwise the charge did not match the query.
+    let missed: Vec<&Charge> =
+        trace.ledger().iter().filter(|row| row.at < event.at && *trace.args(row.args) == task.args).collect();
+    let nothing = format!("no {noun} for {}", args_text(&task.args));
     if let Some(recent) = missed.iter().find(|row| row.at + lag > event.at) {
         let id = trace.effect_id(recent.id);
         return format!("{reads} and finds {nothing}. {id} has existed since {}, but the read is stale.", recent.at);
@@ -269,19 +272,30 @@ fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration)
     format!("{reads} and finds {nothing}.")
 }
 
-fn began(trace: &Trace, at: Time, request: MessageId, until: Time) -> String {
+/// When the lock that a request took at `at` expires, if it does.
+pub(crate) fn locked_until(trace: &Trace, at: Time, request: MessageId) -> Option<Time> {
+    let contract = &trace.scenario().contract;
+    let has_key = matches!(trace.message(request).payload, Payload::Request { key: Some(_), .. });
+    match contract.lock {
+        Retention::For(lock_duration) if has_key && contract.locks_keys() => Some(at + lock_duration),
+        _ => None,
+    }
+}
+
+fn narrate_processing_start(trace: &Trace, at: Time, request: MessageId, until: Time) -> String {
     let lock = match locked_until(trace, at, request) {
-        Some(unlocked) if unlocked < until => format!(" The lock on its key expires at {unlocked}."),
+        Some(expires_at) if expires_at < until => format!(" The lock on its key expires at {expires_at}."),
         _ => String::new(),
     };
     format!("The service starts processing {} and will finish at {until}.{lock}", trace.message_label(request))
 }
 
-fn crashed(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool) -> String {
-    let left = if key_recorded {
+fn narrate_service_crash(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool) -> String {
+    let key_state = if key_recorded {
         let effect = trace.task_of(event.agent).effect();
         let blocks_retries = trace.scenario().contract.unfinished == UnfinishedKey::InProgress;
-        let lock = match locked_until(trace, arrival(trace, request, event.at), request) {
+        let arrived_at = trace.message(request).arrives_at().unwrap_or(event.at).min(event.at);
+        let lock = match locked_until(trace, arrived_at, request) {
             Some(until) if blocks_retries && until > event.at => format!(" The key stays locked until {until}."),
             _ => String::new(),
         };
@@ -289,11 +303,11 @@ fn crashed(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool)
     } else {
         "No idempotency key is recorded.".to_owned()
     };
-    format!("The service crashes on {}. {left} No response is sent.", trace.message_label(request))
+    format!("The service crashes on {}. {key_state} No response is sent.", trace.message_label(request))
 }
 
 /// Narrates a success without a request. It comes from the record of a pinned key, or else from the client's cache.
-fn remembered(trace: &Trace, event: &Event) -> String {
+fn narrate_saved_success(trace: &Trace, event: &Event) -> String {
     if let Some(clause) = steps::unsent_call(trace, event.agent, event.at).and_then(|step| step.clause(trace)) {
         return capital(&clause) + ".";
     }
@@ -304,7 +318,7 @@ fn remembered(trace: &Trace, event: &Event) -> String {
     format!("The agent has a cached success for {subject}, and sends nothing.")
 }
 
-fn resumed(trace: &Trace, event: &Event, key_kept: bool, progress_kept: bool) -> String {
+fn narrate_resume(trace: &Trace, event: &Event, key_kept: bool, progress_kept: bool) -> String {
     let key = match trace.spec().key_of(event.agent) {
         KeySource::PerIntent | KeySource::HashedWithId => "derives the same idempotency key and ",
         KeySource::Pinned(_) => "still has its record and ",
@@ -317,7 +331,7 @@ fn resumed(trace: &Trace, event: &Event, key_kept: bool, progress_kept: bool) ->
 }
 
 /// `no idempotency key`, or `idempotency key` followed by its text.
-pub(super) fn with_key(trace: &Trace, key: Option<Key>) -> String {
+pub(super) fn idempotency_key_phrase(trace: &Trace, key: Option<Key>) -> String {
     key.map_or_else(|| "no idempotency key".to_owned(), |key| format!("idempotency key {}", trace.key_text(key)))
 }
 

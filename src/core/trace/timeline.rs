@@ -1,8 +1,12 @@
 //! An index over the event log: append-only lists, and regular checkpoints of the mutable state.
 //!
-//! A snapshot costs a binary search and a few replayed events. Appending an event only processes that event.
+//! The lists hold what a view shows: attempts, lookups, charges (the ledger's entries), and the *actions* that it lists
+//! for each agent and for the service. Appending an event only processes that event.
+//!
+//! The checkpoints make it cheap to jump to any time. For example, the state after 200 events is the checkpoint after
+//! 192 events, with the next 8 applied to it.
 
-use std::collections::BTreeMap;
+mod expiries;
 
 #[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{Act, Books, Done};
@@ -11,20 +15,21 @@ use super::idle::IdlePeriods;
 use super::label::Repeats;
 use super::log::{Log, count_work};
 use super::outcome::Tally;
-use super::state::{End, State};
+use super::state::{EndedWait, State};
 use super::world::{Attempt, Belief, Charge, Gap, Lookup};
-use crate::model::contract::{Contract, Retention, StoredOutcomes, UnfinishedKey};
+use crate::model::contract::{Contract, StoredOutcomes, UnfinishedKey};
 use crate::model::{ArgsId, SimDuration, TaskId, Time};
+use expiries::Expiries;
 
 /// The number of events between checkpoints.
 const CHECKPOINT_INTERVAL: usize = 64;
-/// A little less than the events of an attempt that commits and times out.
+/// An estimate for preallocating. An attempt that commits and times out has slightly more events.
 const EVENTS_PER_ATTEMPT: usize = 7;
 
 /// Data derived from the events so far.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timeline {
-    processed: usize,
+    events_processed: usize,
     pub(super) attempts: Vec<Attempt>,
     pub(super) lookups: Vec<Lookup>,
     pub(super) ledger: Vec<Charge>,
@@ -33,18 +38,16 @@ pub(super) struct Timeline {
     /// Per agent, each change of belief as `(since, (belief, is_wrong))`.
     pub(super) beliefs: Vec<Vec<(Time, (Belief, bool))>>,
     pub(super) ledger_statuses: Vec<(Time, LedgerStatus)>,
-    /// When stored keys and locks expire, in time order.
-    pub(super) expiries: Vec<(Time, Expiry)>,
-    expiry_by_key: BTreeMap<Key, Time>,
-    /// The requests that hold a lock, with its expiry.
-    locks: BTreeMap<MessageId, Time>,
+    pub(super) expiries: Expiries,
     /// Messages that were lost or did not take the normal latency, in sending order.
-    pub(super) irregular: Vec<MessageId>,
+    pub(super) irregular_messages: Vec<MessageId>,
+    /// Which requests are resends or copies.
     pub(super) repeats: Repeats,
     pub(super) tally: Tally,
     pub(super) idle: IdlePeriods,
+    /// Entry `n` is the state after `n * CHECKPOINT_INTERVAL` events.
     checkpoints: Vec<State>,
-    pub(super) now: State,
+    latest_state: State,
 }
 
 /// An action of an agent or the service, with running totals that let a view scroll without scanning.
@@ -91,7 +94,7 @@ pub struct LedgerStatus {
     pub duplicate: bool,
 }
 
-/// How much room an action needs in a view.
+/// How much space an action needs in a view.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Prominence {
     Minor,
@@ -103,37 +106,38 @@ enum Prominence {
 impl Timeline {
     /// An empty timeline, given each agent's task.
     pub(super) fn new(tasks: &[TaskId], knows_ledger: bool) -> Self {
-        let before = State::before(tasks, knows_ledger);
+        let initial = State::initial(tasks, knows_ledger);
         Self {
             agent_actions: vec![Vec::new(); tasks.len()],
             beliefs: vec![Vec::new(); tasks.len()],
-            now: before.clone(),
-            checkpoints: vec![before],
+            latest_state: initial.clone(),
+            checkpoints: vec![initial],
             ..Self::default()
         }
     }
 
     /// Processes the events added since the previous call.
     pub(super) fn catch_up(&mut self, log: &Log, contract: &Contract, latency: SimDuration) {
-        if self.processed == 0 {
+        if self.events_processed == 0 {
             self.reserve(log.events.len());
         }
-        while let Some(event) = log.events.get(self.processed) {
+        while let Some(event) = log.events.get(self.events_processed) {
             count_work(1);
-            self.now.apply(log, event, |ends| match ends {
-                End::Attempt(place, end) => self.attempts[place].ended = Some((event.at, end)),
-                End::Lookup(place, end) => self.lookups[place].ended = Some((event.at, end)),
+            self.latest_state.apply(log, event, |ended| match ended {
+                EndedWait::Attempt(index, end) => self.attempts[index].ended = Some((event.at, end)),
+                EndedWait::Lookup(index, end) => self.lookups[index].ended = Some((event.at, end)),
             });
             self.index_event(log, event, contract, latency);
-            // Only the state after an instant's last event counts.
-            if log.events.get(self.processed + 1).is_none_or(|next| next.at > event.at) {
+            let is_last_of_instant = log.events.get(self.events_processed + 1).is_none_or(|next| next.at > event.at);
+            if is_last_of_instant {
                 self.record_changes(event.at);
             }
             self.tally.record(*event);
             self.idle.until(event.at);
-            self.processed += 1;
-            if self.processed.is_multiple_of(CHECKPOINT_INTERVAL) {
-                self.checkpoints.push(self.now.clone());
+
+            self.events_processed += 1;
+            if self.events_processed.is_multiple_of(CHECKPOINT_INTERVAL) {
+                self.checkpoints.push(self.latest_state.clone());
             }
         }
     }
@@ -146,51 +150,62 @@ impl Timeline {
         self.ledger.reserve(attempts);
         self.service_actions.reserve(attempts);
         // Each attempt is two actions: its start and its backoff.
-        if let [only] = &mut self.agent_actions[..] {
-            only.reserve(2 * attempts);
+        if let [only_agent] = &mut self.agent_actions[..] {
+            only_agent.reserve(2 * attempts);
         }
         self.checkpoints.reserve(events / CHECKPOINT_INTERVAL);
     }
 
     /// The state after the first `events` events.
-    pub(super) fn state(&self, log: &Log, events: usize) -> State {
-        if events == self.processed {
-            return self.now.clone();
+    pub(super) fn state_after(&self, log: &Log, events: usize) -> State {
+        if events == self.events_processed {
+            return self.latest_state.clone();
         }
-        let kept = events / CHECKPOINT_INTERVAL;
-        let mut state = self.checkpoints[kept].clone();
-        let rest = &log.events[kept * CHECKPOINT_INTERVAL..events];
-        count_work(rest.len());
-        for event in rest {
+        let checkpoint = events / CHECKPOINT_INTERVAL;
+        let mut state = self.checkpoints[checkpoint].clone();
+        let since_checkpoint = &log.events[checkpoint * CHECKPOINT_INTERVAL..events];
+        count_work(since_checkpoint.len());
+        for event in since_checkpoint {
             state.apply(log, event, |_| {});
         }
         state
     }
 
-    /// Adds an event to the lists that it belongs in. `self.now` already includes it.
+    /// Adds an event to the lists that it belongs in. `self.latest_state` already includes the event.
     fn index_event(&mut self, log: &Log, event: &Event, contract: &Contract, latency: SimDuration) {
         let at = event.at;
         let agent = event.agent;
-        let place = self.processed;
+        let this_event = ActionSubject::Other(self.events_processed);
         match event.what {
+            // This charge was in the ledger before the run, so it has no request or task.
             EventKind::Stood { charge } => {
                 let args = ArgsId::default();
-                self.charge(Charge { id: charge, at, request: None, key: None, task: None, agent, args, nth: 0 });
-                self.add_service_action(at, place, Prominence::Detailed);
+                self.add_charge(Charge { id: charge, at, request: None, key: None, task: None, agent, args, nth: 0 });
+                self.add_service_action(at, this_event, Prominence::Detailed);
             }
             EventKind::Committed { charge, request, key, task, nth, .. } => {
                 let args = match log.message(request).payload {
                     Payload::Request { args, .. } => args,
                     _ => ArgsId::default(),
                 };
-                let nth = nth.unwrap_or_else(|| self.now.charged[task.index()]);
-                self.charge(Charge { id: charge, at, request: Some(request), key, task: Some(task), agent, args, nth });
-                self.add_service_action(at, place, Prominence::Detailed);
-                self.unlock(at, request);
-                self.keep_key(log, at, request, contract);
+                // The number of the charge within its task. Only the events of an observed run state it.
+                let nth = nth.unwrap_or_else(|| self.latest_state.charges_by_task[task.index()]);
+                self.add_charge(Charge {
+                    id: charge,
+                    at,
+                    request: Some(request),
+                    key,
+                    task: Some(task),
+                    agent,
+                    args,
+                    nth,
+                });
+                self.add_service_action(at, this_event, Prominence::Detailed);
+                self.expiries.release_lock(at, request);
+                self.expiries.store_key(log, at, request, contract);
             }
             EventKind::AttemptStarted { attempt: number, key, times_out_at } => {
-                let task = self.now.agents[agent.index()].task;
+                let task = self.latest_state.agents[agent.index()].task;
                 self.attempts.push(Attempt {
                     agent,
                     task,
@@ -206,48 +221,50 @@ impl Timeline {
             }
             EventKind::Sent(message) => self.index_message(event, &message, latency),
             EventKind::Failed { request, replayed } => {
-                self.add_service_action(at, place, Prominence::Major);
-                self.unlock(at, request);
-                // Such a service stores a new error under its key. A replay does not extend the retention.
+                self.add_service_action(at, this_event, Prominence::Major);
+                self.expiries.release_lock(at, request);
+                // Some services store the key with an error too. Replaying the error does not extend the retention.
                 if !replayed && contract.stores == StoredOutcomes::Everything {
-                    self.keep_key(log, at, request, contract);
+                    self.expiries.store_key(log, at, request, contract);
                 }
             }
             EventKind::ServiceCrashed { request, key_recorded } => {
-                self.add_service_action(at, place, Prominence::Major);
-                // The crash has left a key that looks like a request in progress, so its lock stays.
+                self.add_service_action(at, this_event, Prominence::Major);
+                // If the service treats the key that a crash left behind as still in progress, the key stays locked.
                 if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
-                    self.lock(log, at, request, contract);
+                    self.expiries.take_lock(log, at, request, contract);
                 } else {
-                    self.unlock(at, request);
+                    self.expiries.release_lock(at, request);
                 }
             }
             EventKind::Began { request, .. } => {
-                self.add_service_action(at, place, Prominence::Minor);
-                self.lock(log, at, request, contract);
+                self.add_service_action(at, this_event, Prominence::Minor);
+                self.expiries.take_lock(log, at, request, contract);
             }
             EventKind::Replayed { .. }
             | EventKind::Refused { .. }
             | EventKind::Unheard { .. }
             | EventKind::ReadFailed { .. }
-            | EventKind::Held { until: None, .. } => self.add_service_action(at, place, Prominence::Major),
-            EventKind::Held { .. } | EventKind::Read { .. } => self.add_service_action(at, place, Prominence::Minor),
-            EventKind::Paused { .. } => self.add_agent_action(event, ActionSubject::Other(place), Prominence::Minor),
+            | EventKind::Held { until: None, .. } => self.add_service_action(at, this_event, Prominence::Major),
+            EventKind::Held { .. } | EventKind::Read { .. } => {
+                self.add_service_action(at, this_event, Prominence::Minor);
+            }
+            EventKind::Paused { .. } => self.add_agent_action(event, this_event, Prominence::Minor),
             EventKind::Resending { attempt, .. } => {
                 // If an SDK resends after a response such as a 500, that response has marked the attempt as ended. The
                 // agent never sees it, so the attempt goes on.
-                if let Some(latest) = self.now.agents[agent.index()].attempt
+                if let Some(latest) = self.latest_state.agents[agent.index()].latest_attempt
                     && self.attempts[latest].number == attempt
                 {
                     self.attempts[latest].ended = None;
                 }
-                self.add_agent_action(event, ActionSubject::Other(place), Prominence::Major);
+                self.add_agent_action(event, this_event, Prominence::Major);
             }
             EventKind::NothingToRead { .. }
             | EventKind::Remembered
             | EventKind::HarnessCrashed { .. }
             | EventKind::HarnessResumed { .. } => {
-                self.add_agent_action(event, ActionSubject::Other(place), Prominence::Major);
+                self.add_agent_action(event, this_event, Prominence::Major);
             }
             any_event!(Arrived | ArrivedToNobody | TimedOut | LookupTimedOut | Reported | Ended) => {}
         }
@@ -256,13 +273,13 @@ impl Timeline {
     fn index_message(&mut self, event: &Event, message: &Message, latency: SimDuration) {
         self.repeats.record(message);
         if message.arrives_at().is_none_or(|arrives| arrives - message.sent_at != latency) {
-            self.irregular.push(message.id);
+            self.irregular_messages.push(message.id);
         }
 
         match message.payload {
             Payload::Request { attempt, args, copy_of: None, .. } => {
-                if let Some(open) = self.now.open_attempt(event.agent, attempt) {
-                    self.attempts[open.place].args.get_or_insert(args);
+                if let Some(open) = self.latest_state.find_open_attempt(event.agent, attempt) {
+                    self.attempts[open.timeline_index].args.get_or_insert(args);
                 }
             }
             Payload::Lookup { .. } => {
@@ -273,88 +290,57 @@ impl Timeline {
         }
     }
 
-    fn charge(&mut self, charge: Charge) {
+    fn add_charge(&mut self, charge: Charge) {
         debug_assert_eq!(charge.id.index(), self.ledger.len(), "charges are numbered in ledger order");
         self.ledger.push(charge);
     }
 
-    fn add_agent_action(&mut self, event: &Event, done: ActionSubject, prominence: Prominence) {
-        push_action(&mut self.agent_actions[event.agent.index()], event.at, done, prominence);
+    fn add_agent_action(&mut self, event: &Event, subject: ActionSubject, prominence: Prominence) {
+        push_action(&mut self.agent_actions[event.agent.index()], event.at, subject, prominence);
     }
 
-    fn add_service_action(&mut self, at: Time, event: usize, prominence: Prominence) {
-        push_action(&mut self.service_actions, at, ActionSubject::Other(event), prominence);
-    }
-
-    /// Schedules the expiry of a request's key, unless the key is already stored.
-    fn keep_key(&mut self, log: &Log, at: Time, request: MessageId, contract: &Contract) {
-        let Retention::For(kept) = contract.retention else { return };
-        let request = log.message(request);
-        let Payload::Request { key: Some(key), .. } = request.payload else { return };
-        if !contract.stores_keys() || self.expiry_by_key.get(&key).is_some_and(|until| at < *until) {
-            return;
-        }
-        // The retention counts from the arrival of the request.
-        let expires = request.arrives_at().unwrap_or(at).min(at) + kept;
-        self.expiry_by_key.insert(key, expires);
-        self.schedule_expiry(expires, Expiry::Key(key));
-    }
-
-    fn schedule_expiry(&mut self, at: Time, what: Expiry) {
-        let place = self.expiries.iter().rposition(|(other, _)| *other <= at).map_or(0, |before| before + 1);
-        self.expiries.insert(place, (at, what));
-    }
-
-    /// Schedules the expiry of a request's lock, unless it already holds one.
-    fn lock(&mut self, log: &Log, at: Time, request: MessageId, contract: &Contract) {
-        let Retention::For(locked) = contract.lock else { return };
-        let has_key = matches!(log.message(request).payload, Payload::Request { key: Some(_), .. });
-        if has_key && contract.locks_keys() && !self.locks.contains_key(&request) {
-            self.locks.insert(request, at + locked);
-            self.schedule_expiry(at + locked, Expiry::Lock(request));
-        }
-    }
-
-    /// Releases a request's lock, and cancels its expiry unless that has passed.
-    fn unlock(&mut self, at: Time, request: MessageId) {
-        if self.locks.remove(&request).is_some_and(|until| at <= until) {
-            self.expiries.retain(|(_, what)| *what != Expiry::Lock(request));
-        }
+    fn add_service_action(&mut self, at: Time, subject: ActionSubject, prominence: Prominence) {
+        push_action(&mut self.service_actions, at, subject, prominence);
     }
 
     /// Records any change in the beliefs or the ledger's status.
     fn record_changes(&mut self, at: Time) {
         let mut largest_gap = Gap::None;
-        for agent in self.now.ids() {
-            let gap = self.now.gap_of(agent);
+        for agent in self.latest_state.agent_ids() {
+            let gap = self.latest_state.gap_of(agent);
             largest_gap = largest_gap.max(gap);
-            let belief = self.now.agents[agent.index()].belief;
-            push_if_changed(&mut self.beliefs[agent.index()], at, (belief, gap == Gap::Wrong));
+            let belief = self.latest_state.agents[agent.index()].belief;
+            let is_wrong = gap == Gap::Wrong;
+            push_if_changed(&mut self.beliefs[agent.index()], at, (belief, is_wrong));
         }
-        let empty = self.now.charges == 0;
-        let duplicate = self.now.is_duplicate();
+
+        let empty = self.latest_state.ledger_len == 0;
+        let duplicate = self.latest_state.is_duplicate();
         push_if_changed(&mut self.ledger_statuses, at, LedgerStatus { gap: largest_gap, empty, duplicate });
     }
 }
 
-fn push_action(actions: &mut Vec<Action>, at: Time, done: ActionSubject, prominence: Prominence) {
-    let (before, more_before) = actions.last().map_or((0, 0), |last| (last.told, last.with_more));
-    let listed = before + usize::from(prominence != Prominence::Minor);
-    let with_more = more_before + usize::from(prominence == Prominence::Detailed);
-    actions.push(Action { at, done, told: listed, with_more });
+fn push_action(actions: &mut Vec<Action>, at: Time, subject: ActionSubject, prominence: Prominence) {
+    let (majors_before, extra_lines_before) = actions.last().map_or((0, 0), |last| (last.told, last.with_more));
+    let (majors, extra_lines) = match prominence {
+        Prominence::Minor => (majors_before, extra_lines_before),
+        Prominence::Major => (majors_before + 1, extra_lines_before),
+        Prominence::Detailed => (majors_before + 1, extra_lines_before + 1),
+    };
+    actions.push(Action { at, done: subject, told: majors, with_more: extra_lines });
 }
 
 /// Appends a value if it changed, replacing an earlier value from the same instant.
-fn push_if_changed<T: PartialEq>(list: &mut Vec<(Time, T)>, at: Time, now: T) {
-    if list.last().is_some_and(|(since, before)| *since == at && *before != now) {
+fn push_if_changed<T: PartialEq>(list: &mut Vec<(Time, T)>, at: Time, value: T) {
+    if list.last().is_some_and(|(since, previous)| *since == at && *previous != value) {
         list.pop();
     }
-    if list.last().is_none_or(|(_, before)| *before != now) {
-        list.push((at, now));
+    if list.last().is_none_or(|(_, previous)| *previous != value) {
+        list.push((at, value));
     }
 }
 
 /// The prefix of a time-ordered list up to and including `until`.
-pub(super) fn up_to<T>(list: &[T], until: Time, at: impl Fn(&T) -> Time) -> &[T] {
-    &list[..list.partition_point(|one| at(one) <= until)]
+pub(super) fn up_to<T>(list: &[T], until: Time, time_of: impl Fn(&T) -> Time) -> &[T] {
+    &list[..list.partition_point(|item| time_of(item) <= until)]
 }

@@ -2,6 +2,9 @@
 //!
 //! For example: "The fault on call 3 is never injected: the run makes 2 calls." A fault has up to three parts, for the
 //! request, the service and the response. If only some are injected, the warning starts with "Part of the fault".
+//!
+//! A *call* is a request and its response, numbered from 1. A run that was *observed* on real systems may lack events,
+//! so some checks are skipped for it.
 
 use super::{Event, EventKind, Message, Payload, Refusal, Trace, steps};
 use crate::model::fault::{
@@ -31,10 +34,10 @@ impl Trace {
     /// One sentence for each planned fault or agent crash that never happened.
     pub fn unused_faults(&self) -> Vec<String> {
         let plan = &self.scenario().fault.plan;
-        let mut warnings: Vec<String> = plan.calls.iter().filter_map(|fault| self.unused_call(fault)).collect();
-        // In traffic to a real service, lookups cannot be distinguished from other reads.
+        let mut warnings: Vec<String> = plan.calls.iter().filter_map(|fault| self.unused_call_fault(fault)).collect();
+        // Without a known contract, as in traffic to a real service, lookups cannot be told from other reads.
         if self.knows_contract() {
-            warnings.extend(plan.lookups.iter().filter_map(|fault| self.unused_lookup(fault)));
+            warnings.extend(plan.lookups.iter().filter_map(|fault| self.unused_lookup_fault(fault)));
         }
         warnings.extend(plan.outages.iter().filter_map(|outage| self.unused_outage(outage)));
         warnings.extend(plan.pauses.iter().filter_map(|pause| self.unused_pause(pause)));
@@ -42,33 +45,7 @@ impl Trace {
         warnings
     }
 
-    /// A `Pause` fixes the length of the n-th random backoff. Pause 3 is unused in a run with only two of those.
-    fn unused_pause(&self, entry: &Pause) -> Option<String> {
-        let drawn = self.events().windows(2).filter(|pair| self.draws_backoff(&pair[0], &pair[1])).count();
-        if entry.pause.get() as usize <= drawn {
-            return None;
-        }
-        let backoffs = counted(drawn, "backoff");
-        Some(format!("The entry for pause {} is never used: the run has {backoffs} with jitter.", entry.pause))
-    }
-
-    /// Whether `event` starts a backoff with a random length.
-    fn draws_backoff(&self, previous: &Event, event: &Event) -> bool {
-        let strategy = self.strategy_of(event.agent);
-        match event.what {
-            EventKind::Paused { .. } => {
-                // A backoff that continues after a crash is not drawn again.
-                let is_continued = matches!(previous.what, EventKind::HarnessResumed { .. });
-                !is_continued && strategy.backoff.jitter != Jitter::None
-            }
-            EventKind::Resending { .. } => {
-                strategy.transport.as_ref().is_some_and(|transport| transport.backoff.jitter != Jitter::None)
-            }
-            _ => false,
-        }
-    }
-
-    fn unused_call(&self, fault: &CallFault) -> Option<String> {
+    fn unused_call_fault(&self, fault: &CallFault) -> Option<String> {
         if *fault == CallFault::none(fault.call) {
             return None;
         }
@@ -79,7 +56,7 @@ impl Trace {
         if !self.messages().any(is_target) {
             // Copies do not count as calls.
             let calls = self.messages().filter(|sent| matches!(sent.payload, Payload::Request { copy_of: None, .. }));
-            return Some(warning(WHOLE, &format!("the run makes {}", counted(calls.count(), "call"))));
+            return Some(warning(WHOLE_FAULT, &format!("the run makes {}", counted(calls.count(), "call"))));
         }
 
         let has_request_fault = fault.request != RequestDelivery::default();
@@ -88,13 +65,13 @@ impl Trace {
 
         // This needs the ledger: an unobserved service may have failed unnoticed.
         if has_service_fault && self.knows_ledger() && !self.has_service_error(is_target) {
-            let why = if self.reaches(is_target) {
+            let why = if self.reaches_running_service(is_target) {
                 "the service never processes it"
             } else {
                 "its request never reaches a running service"
             };
             let is_partly_injected = has_request_fault || (has_response_fault && self.is_answered(is_target));
-            return Some(warning(subject(is_partly_injected), why));
+            return Some(warning(warning_subject(is_partly_injected), why));
         }
 
         // Only for simulated runs: an unobserved response may have been lost.
@@ -103,7 +80,8 @@ impl Trace {
             let gets_connection_error =
                 matches!(fault.request, RequestDelivery::Refused | RequestDelivery::Once(MessageDelivery::Reset));
             if gets_connection_error || !self.is_answered(is_target) {
-                return Some(warning(subject(has_request_fault || has_service_fault), "there is no response to it"));
+                let is_partly_injected = has_request_fault || has_service_fault;
+                return Some(warning(warning_subject(is_partly_injected), "there is no response to it"));
             }
         }
 
@@ -113,12 +91,12 @@ impl Trace {
         let is_redelivery =
             |message: &Message| matches!(message.payload, Payload::Request { call, copy_of: Some(_), .. } if call == n);
         if is_only_leased && !self.messages().any(is_redelivery) {
-            return Some(warning(WHOLE, "it is acknowledged within its lease"));
+            return Some(warning(WHOLE_FAULT, "it is acknowledged within its lease"));
         }
         None
     }
 
-    fn unused_lookup(&self, fault: &LookupFault) -> Option<String> {
+    fn unused_lookup_fault(&self, fault: &LookupFault) -> Option<String> {
         if *fault == LookupFault::none(fault.lookup) {
             return None;
         }
@@ -128,32 +106,38 @@ impl Trace {
         let is_target = |message: &Message| matches!(message.payload, Payload::Lookup { number, .. } if number == n);
         if !self.messages().any(is_target) {
             let lookups = self.messages().filter(|sent| matches!(sent.payload, Payload::Lookup { .. }));
-            return Some(warning(WHOLE, &format!("the run makes {}", counted(lookups.count(), "lookup"))));
+            return Some(warning(WHOLE_FAULT, &format!("the run makes {}", counted(lookups.count(), "lookup"))));
         }
 
         let has_request_fault = fault.request != MessageDelivery::Delivered;
         let has_service_fault = fault.service != LookupOutcome::Works;
         let has_response_fault = fault.response != MessageDelivery::Delivered;
 
-        if has_service_fault && !self.reaches(is_target) {
+        if has_service_fault && !self.reaches_running_service(is_target) {
             let is_partly_injected = has_request_fault || (has_response_fault && self.is_answered(is_target));
-            return Some(warning(subject(is_partly_injected), "it never reaches a running service"));
+            return Some(warning(warning_subject(is_partly_injected), "it never reaches a running service"));
         }
         // A reset lookup is answered by a connection error, to which the response's fault does not apply.
         if has_response_fault && (fault.request == MessageDelivery::Reset || !self.is_answered(is_target)) {
-            return Some(warning(subject(has_request_fault || has_service_fault), "there is no response to it"));
+            let is_partly_injected = has_request_fault || has_service_fault;
+            return Some(warning(warning_subject(is_partly_injected), "there is no response to it"));
         }
         None
     }
 
     fn unused_outage(&self, outage: &Outage) -> Option<String> {
         let period = Time::ZERO + outage.from..Time::ZERO + outage.until;
-        // Check the service's events rather than arrivals, because held requests are affected too.
-        let injected = self.events().iter().filter(|event| period.contains(&event.at)).any(|event| {
-            let refused = matches!(event.what, EventKind::Refused { refusal: Refusal::Unavailable, .. });
-            refused || matches!(event.what, EventKind::Unheard { .. } | EventKind::ReadFailed { .. })
+        // Look for the service's reactions and not for arrivals, because an outage also hits a request that arrived
+        // earlier and was held.
+        let was_injected = self.events().iter().filter(|event| period.contains(&event.at)).any(|event| {
+            matches!(
+                event.what,
+                EventKind::Refused { refusal: Refusal::Unavailable, .. }
+                    | EventKind::Unheard { .. }
+                    | EventKind::ReadFailed { .. }
+            )
         });
-        if injected {
+        if was_injected {
             return None;
         }
 
@@ -162,11 +146,46 @@ impl Trace {
         Some(format!("The outage from {from} to {until} has no effect: nothing reaches the service in that time."))
     }
 
+    /// A `Pause` fixes the length of the n-th random backoff. Pause 3 is unused if the run has two random backoffs.
+    fn unused_pause(&self, entry: &Pause) -> Option<String> {
+        let events = self.events();
+        let neighbours = events.iter().zip(events.iter().skip(1));
+        let random_backoffs =
+            neighbours.filter(|(previous, event)| self.starts_random_backoff(previous, event)).count();
+        if entry.pause.get() as usize <= random_backoffs {
+            return None;
+        }
+        let backoffs = counted(random_backoffs, "backoff");
+        Some(format!("The entry for pause {} is never used: the run has {backoffs} with jitter.", entry.pause))
+    }
+
+    fn starts_random_backoff(&self, previous: &Event, event: &Event) -> bool {
+        let strategy = self.strategy_of(event.agent);
+        match event.what {
+            EventKind::Paused { .. } => {
+                // A backoff that continues after a crash keeps the length that it had.
+                let is_continued = matches!(previous.what, EventKind::HarnessResumed { .. });
+                !is_continued && strategy.backoff.jitter != Jitter::None
+            }
+            EventKind::Resending { .. } => {
+                strategy.transport.as_ref().is_some_and(|transport| transport.backoff.jitter != Jitter::None)
+            }
+            _ => false,
+        }
+    }
+
     /// Checks the crash in the agent's strategy, and a second one if `agent-restarts` adds it at another time.
     fn unused_crashes(&self, agent: AgentId) -> impl Iterator<Item = String> {
-        let second =
-            self.spec.circumstances().iter().filter_map(move |one| one.second_crash_of(agent.index(), self.scenario()));
-        self.strategy_of(agent).crash.iter().chain(second).filter_map(move |crash| self.unused_crash(agent, crash))
+        let added_crashes = self
+            .spec
+            .circumstances()
+            .iter()
+            .filter_map(move |circumstance| circumstance.second_crash_of(agent.index(), self.scenario()));
+        self.strategy_of(agent)
+            .crash
+            .iter()
+            .chain(added_crashes)
+            .filter_map(move |crash| self.unused_crash(agent, crash))
     }
 
     fn unused_crash(&self, agent: AgentId, crash: &Crash) -> Option<String> {
@@ -186,43 +205,46 @@ impl Trace {
         }
 
         let whose = if self.agents().len() == 1 { String::new() } else { format!(" of {agent}") };
-        let reported = |event: &&Event| event.agent == agent && matches!(event.what, EventKind::Reported(_));
-        let over = self.events().iter().find(reported).map_or(self.end(), |event| event.at).since(Time::ZERO).human();
-        Some(format!("The crash{whose} at {} never happens: the agent is done after {over}.", crash.at.human()))
+        let report =
+            self.events().iter().find(|event| event.agent == agent && matches!(event.what, EventKind::Reported(_)));
+        let done_at = report.map_or(self.end(), |event| event.at);
+        let duration = done_at.since(Time::ZERO).human();
+        Some(format!("The crash{whose} at {} never happens: the agent is done after {duration}.", crash.at.human()))
     }
 
-    /// Whether a matching message arrives outside an outage.
-    fn reaches(&self, is_target: impl Fn(&Message) -> bool) -> bool {
-        let up = |at| self.scenario().fault.plan.outage(at).is_none();
-        self.events()
-            .iter()
-            .any(|event| matches!(event.what, EventKind::Arrived(id) if is_target(self.message(id)) && up(event.at)))
+    fn is_service_running(&self, at: Time) -> bool {
+        self.scenario().fault.plan.outage(at).is_none()
+    }
+
+    fn reaches_running_service(&self, is_target: impl Fn(&Message) -> bool) -> bool {
+        self.events().iter().any(|event| match event.what {
+            EventKind::Arrived(id) => is_target(self.message(id)) && self.is_service_running(event.at),
+            _ => false,
+        })
     }
 
     /// Whether a service fault other than an outage hits a matching request.
     fn has_service_error(&self, is_target: impl Fn(&Message) -> bool) -> bool {
-        let up = |at| self.scenario().fault.plan.outage(at).is_none();
         self.events().iter().any(|event| match event.what {
             EventKind::Failed { request, replayed: false } | EventKind::ServiceCrashed { request, .. } => {
                 is_target(self.message(request))
             }
             EventKind::Refused { refusal: Refusal::Unavailable | Refusal::RateLimited { .. }, request } => {
-                up(event.at) && is_target(self.message(request))
+                self.is_service_running(event.at) && is_target(self.message(request))
             }
             _ => false,
         })
     }
 
     fn is_answered(&self, is_target: impl Fn(&Message) -> bool) -> bool {
-        self.messages().filter_map(Message::answers).any(|asked| is_target(self.message(asked)))
+        self.messages().filter_map(Message::answers).any(|request| is_target(self.message(request)))
     }
 }
 
-const WHOLE: &str = "The fault";
+const WHOLE_FAULT: &str = "The fault";
 
-/// The subject of the warning, depending on whether another part of the fault was injected.
-const fn subject(injected: bool) -> &'static str {
-    if injected { "Part of the fault" } else { WHOLE }
+const fn warning_subject(is_partly_injected: bool) -> &'static str {
+    if is_partly_injected { "Part of the fault" } else { WHOLE_FAULT }
 }
 
 fn counted(n: usize, what: &str) -> String {

@@ -152,10 +152,12 @@ pub enum Gap {
 impl InFlight {
     /// The distance travelled at `at`, from 0 to 1,000. A lost message stays at 500.
     pub fn progress(&self, at: Time) -> u64 {
-        let Some(arrives_at) = self.message.arrives_at() else { return 500 };
-        let gone = at.since(self.message.sent_at).as_ms();
-        let whole = arrives_at.since(self.message.sent_at).as_ms();
-        (gone * 1_000).checked_div(whole).unwrap_or(1_000).min(1_000)
+        const FULL_DISTANCE: u64 = 1_000;
+
+        let Some(arrives_at) = self.message.arrives_at() else { return FULL_DISTANCE / 2 };
+        let elapsed_ms = at.since(self.message.sent_at).as_ms();
+        let total_ms = arrives_at.since(self.message.sent_at).as_ms();
+        (elapsed_ms * FULL_DISTANCE).checked_div(total_ms).unwrap_or(FULL_DISTANCE).min(FULL_DISTANCE)
     }
 }
 

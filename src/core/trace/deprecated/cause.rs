@@ -1,5 +1,8 @@
 //! The earlier explainer, which gives a charge a chain of causes that leads back to the fault.
 //!
+//! A chain is a list of *links*, latest first. For the second charge of `naive-retry` under `lost-ack`, their titles
+//! are "Charge `ch_2`", "Arrival", "Request 2", "Attempt 2", "Timed out" and "The fault".
+//!
 //! An explanation only uses events up to a given instant, so it never reveals the future.
 
 mod decision;
@@ -10,19 +13,20 @@ use crate::model::text::capital;
 use crate::model::{AgentId, Effect, SimDuration, Time};
 use crate::trace::cause::{Link, LinkKind};
 use crate::trace::key_miss::why_not_deduplicated;
-use crate::trace::story::{key_words, plain, with_key};
+use crate::trace::story::{idempotency_key_phrase, key_words, unprefixed_sentence};
 use crate::trace::world::{Attempt, AttemptEnd, Charge};
-use crate::trace::{ChargeId, Event, EventKind, Message, Payload, Response, Snapshot, Trace};
+use crate::trace::{ChargeId, Event, EventKind, Key, Message, Payload, Response, Snapshot, Trace};
 
 /// The causes of a charge, latest first, using events up to `known`. Empty if the charge does not exist by then.
 #[deprecated(note = "the program explains runs with `tui::why::Why`")]
 pub fn chain(trace: &Trace, charge: ChargeId, known: Time) -> Vec<Link> {
-    let world = Snapshot::at(trace, known);
-    let Some(charge) = world.ledger.get(charge.index()) else { return Vec::new() };
-    let mut chain = Chain { trace, world: &world, agent: charge.agent, made_at: charge.at, links: Vec::new() };
-    chain.charge(charge);
+    let snapshot = Snapshot::at(trace, known);
+    let Some(charge) = snapshot.ledger.get(charge.index()) else { return Vec::new() };
+    let mut chain =
+        Chain { trace, snapshot: &snapshot, agent: charge.agent, committed_at: charge.at, links: Vec::new() };
+    chain.add_charge(charge);
     if let Some(request) = charge.request {
-        chain.request(trace.message(request));
+        chain.add_request(trace.message(request));
     }
     // The sort is stable, so simultaneous links stay in effect-then-cause order.
     chain.links.sort_by_key(|link| std::cmp::Reverse(link.at));
@@ -31,41 +35,62 @@ pub fn chain(trace: &Trace, charge: ChargeId, known: Time) -> Vec<Link> {
 
 /// Explains the latest duplicate charge in one sentence, if there is one.
 #[deprecated(note = "the program explains runs with `tui::why::Why`")]
-pub fn why_again(trace: &Trace, world: &Snapshot<'_>) -> Option<String> {
-    let mut made = world.ledger.iter().rev().filter(|charge| charge.request.is_some());
-    let (charge, before) = made.find_map(|charge| Some((charge, duplicated_charge(world, charge)?)))?;
+pub fn why_again(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<String> {
+    let mut new_charges = snapshot.ledger.iter().rev().filter(|charge| charge.request.is_some());
+    let (charge, original) = new_charges.find_map(|charge| Some((charge, original_of(snapshot, charge)?)))?;
     let noun = &trace.task_of(charge.agent).effect().noun;
-    let new = |came: &str| format!("it arrived {came}, so the service treated it as a new {noun}");
-    let why = match charge.key {
-        _ if trace.scenario().contract.keys == Keys::Ignored => "the service ignores idempotency keys".to_owned(),
-        None => new("without an idempotency key"),
-        Some(key) if before.key == Some(key) => why_not_deduplicated(trace, charge, before),
-        // Keys that were not observed each get their own id, but share a placeholder text. They may have been equal.
-        Some(key) if trace.key_text(key) == key_words(trace, before.key) => {
-            "it is unknown whether it had the same idempotency key".to_owned()
+    let treated_as_new = |how: &str| format!("it arrived {how}, so the service treated it as a new {noun}");
+
+    let why = if trace.scenario().contract.keys == Keys::Ignored {
+        "the service ignores idempotency keys".to_owned()
+    } else {
+        match compare_keys(trace, charge, original) {
+            DuplicateKey::Missing => treated_as_new("without an idempotency key"),
+            DuplicateKey::Same => why_not_deduplicated(trace, charge, original),
+            DuplicateKey::Unknown => "it is unknown whether it had the same idempotency key".to_owned(),
+            DuplicateKey::New(_) => treated_as_new("with a new idempotency key"),
         }
-        Some(_) => new("with a new idempotency key"),
     };
     Some(format!("Why {}: {why}.", trace.effect_id(charge.id)))
 }
 
-/// The charge that this one duplicates: the task's latest with the same key, or else its latest.
-fn duplicated_charge<'a>(world: &Snapshot<'a>, charge: &Charge) -> Option<&'a Charge> {
-    let earlier = world.ledger[..charge.id.index()].iter().filter(|other| other.task == charge.task);
-    earlier.max_by_key(|other| (charge.key.is_some() && other.key == charge.key, other.id))
+/// The charge that `charge` duplicates: the latest earlier charge of its task, preferring one with the same key.
+fn original_of<'a>(snapshot: &Snapshot<'a>, charge: &Charge) -> Option<&'a Charge> {
+    let mut earlier = snapshot.ledger[..charge.id.index()].iter().filter(|other| other.task == charge.task);
+    let with_same_key = earlier.clone().rfind(|other| charge.key.is_some() && other.key == charge.key);
+    with_same_key.or_else(|| earlier.next_back())
 }
 
+/// The key of a duplicate charge, compared with the original's key.
+enum DuplicateKey {
+    Missing,
+    Same,
+    Unknown,
+    New(Key),
+}
+
+fn compare_keys(trace: &Trace, duplicate: &Charge, original: &Charge) -> DuplicateKey {
+    match duplicate.key {
+        None => DuplicateKey::Missing,
+        Some(key) if original.key == Some(key) => DuplicateKey::Same,
+        // Keys that were not observed each get their own id, but share a placeholder text. They may have been equal.
+        Some(key) if trace.key_text(key) == key_words(trace, original.key) => DuplicateKey::Unknown,
+        Some(key) => DuplicateKey::New(key),
+    }
+}
+
+/// Collects the links for one charge, which `agent` requested.
 struct Chain<'a> {
     trace: &'a Trace,
-    world: &'a Snapshot<'a>,
+    snapshot: &'a Snapshot<'a>,
     agent: AgentId,
     /// The commit time of the charge. No cause is later.
-    made_at: Time,
+    committed_at: Time,
     links: Vec<Link>,
 }
 
 impl<'a> Chain<'a> {
-    fn link(&mut self, at: Time, kind: LinkKind, title: impl Into<String>, sentence: impl Into<String>) {
+    fn add_link(&mut self, at: Time, kind: LinkKind, title: impl Into<String>, sentence: impl Into<String>) {
         self.links.push(Link { at, kind, title: title.into(), sentence: sentence.into() });
     }
 
@@ -75,7 +100,7 @@ impl<'a> Chain<'a> {
 
     /// The agent's attempt with this number.
     fn attempt(&self, number: u32) -> Option<Attempt> {
-        self.world.attempts().rfind(|attempt| attempt.agent == self.agent && attempt.number == number)
+        self.snapshot.attempts().rfind(|attempt| attempt.agent == self.agent && attempt.number == number)
     }
 
     /// The agent's events between two instants, inclusive.
@@ -86,21 +111,21 @@ impl<'a> Chain<'a> {
 
     // ── The charge, and why it was not recognised ────────────────────────────────────────────────
 
-    fn charge(&mut self, charge: &Charge) {
+    fn add_charge(&mut self, charge: &Charge) {
         let sentence = match charge.request {
             Some(request) => {
                 let does = self.effect().does(self.trace.args(charge.args));
                 let label = self.trace.message_label(request);
-                format!("The service {does} for {label}. {}", self.why_new(charge))
+                format!("The service {does} for {label}. {}", self.why_treated_as_new(charge))
             }
             None => "It was in the ledger before the run began.".to_owned(),
         };
         let title = format!("{} {}", capital(&self.effect().noun), self.trace.effect_id(charge.id));
-        self.link(charge.at, LinkKind::Charge, title, sentence);
+        self.add_link(charge.at, LinkKind::Charge, title, sentence);
     }
 
-    fn why_new(&self, charge: &Charge) -> String {
-        let Some(before) = duplicated_charge(self.world, charge) else {
+    fn why_treated_as_new(&self, charge: &Charge) -> String {
+        let Some(original) = original_of(self.snapshot, charge) else {
             let of_task = if self.trace.has_more_tasks() { " for its task" } else { "" };
             return match charge.key {
                 None => {
@@ -109,29 +134,28 @@ impl<'a> Chain<'a> {
                 Some(key) => format!("It is the first with idempotency key {}.", self.trace.key_text(key)),
             };
         };
-        let whose = match before.agent {
-            agent if agent == self.agent => String::new(),
-            agent => format!(", which {agent} requested,"),
-        };
-        let id = self.trace.effect_id(before.id);
-        let at = before.at;
-        match charge.key {
-            None => {
+
+        let whose =
+            if original.agent == self.agent { String::new() } else { format!(", which {} requested,", original.agent) };
+        let id = self.trace.effect_id(original.id);
+        let at = original.at;
+        match compare_keys(self.trace, charge, original) {
+            DuplicateKey::Missing => {
                 format!(
                     "It has no idempotency key, so the service cannot tell that {id} at {at}{whose} was for the same task."
                 )
             }
-            Some(key) if before.key == Some(key) => {
+            DuplicateKey::Same => {
                 let done = &self.effect().done;
-                let why = why_not_deduplicated(self.trace, charge, before);
+                let why = why_not_deduplicated(self.trace, charge, original);
                 format!("It has the same key as {id}{whose} but is {done} again: {why}.")
             }
-            Some(key) if self.trace.key_text(key) == key_words(self.trace, before.key) => {
+            DuplicateKey::Unknown => {
                 format!("It is unknown whether it has the same idempotency key as {id}{whose} from {at}.")
             }
-            Some(key) => {
+            DuplicateKey::New(key) => {
                 let key = self.trace.key_text(key);
-                let other = key_words(self.trace, before.key);
+                let other = key_words(self.trace, original.key);
                 format!("Its idempotency key {key} is new to the service, which made {id} at {at} with {other}.")
             }
         }
@@ -139,18 +163,33 @@ impl<'a> Chain<'a> {
 
     // ── The request and its attempt ──────────────────────────────────────────────────────────────
 
-    fn request(&mut self, message: &Message) {
-        let Payload::Request { attempt: number, copy_of, .. } = message.payload else { return };
+    /// Adds the request that made the charge, from its arrival back to its causes.
+    fn add_request(&mut self, request: &Message) {
+        let Payload::Request { attempt: number, copy_of, .. } = request.payload else { return };
+        let label = capital(&self.trace.message_label(request.id));
+        let attempt = self.attempt(number);
+        self.add_arrival(request, &label, attempt);
+
+        let sentence = format!("{label} was sent at {}, for attempt {number}.", request.sent_at);
+        self.add_link(request.sent_at, LinkKind::Message, format!("Request {number}"), sentence);
+        if let Some(attempt) = attempt {
+            let original = copy_of.map_or(request, |original| self.trace.message(original));
+            self.add_transport_retry(original, &attempt);
+            self.add_attempt(&attempt);
+        }
+        self.links.extend(self.network_fault(request));
+    }
+
+    /// Adds the arrival of a request, and any retry that the agent started while the request was in flight.
+    fn add_arrival(&mut self, request: &Message, label: &str, attempt: Option<Attempt>) {
         // With processing time, the arrival precedes the commit.
-        let arrived_at = message.arrives_at().unwrap_or(self.made_at).min(self.made_at);
-        let took = match arrived_at - message.sent_at {
+        let arrived_at = request.arrives_at().unwrap_or(self.committed_at).min(self.committed_at);
+        let took = match arrived_at - request.sent_at {
             SimDuration::ZERO => "immediately".to_owned(),
             took => format!("{} after it was sent", took.human()),
         };
-        let label = capital(&self.trace.message_label(message.id));
-        let attempt = self.attempt(number);
-        let given_up = attempt.filter(|attempt| attempt.ended.is_some_and(|(at, _)| at < arrived_at));
-        let waited = match given_up.and_then(|attempt| attempt.ended) {
+        let end_before_arrival = attempt.and_then(|attempt| attempt.ended).filter(|(at, _)| *at < arrived_at);
+        let note = match end_before_arrival {
             Some((at, AttemptEnd::TimedOut | AttemptEnd::Abandoned)) => {
                 format!(" The agent stopped waiting for it at {at}.")
             }
@@ -160,39 +199,37 @@ impl<'a> Chain<'a> {
             Some((at, AttemptEnd::Answered(_))) => format!(" The agent already had a response at {at}."),
             None => String::new(),
         };
-        self.link(arrived_at, LinkKind::Arrival, "Arrival", format!("{label} reaches the service, {took}.{waited}"));
-        if let Some(given_up) = given_up
-            && let Some(Attempt { number, started_at: at, .. }) = self.attempt(number.saturating_add(1))
-            && at < arrived_at
+        self.add_link(arrived_at, LinkKind::Arrival, "Arrival", format!("{label} reaches the service, {took}.{note}"));
+
+        if end_before_arrival.is_some()
+            && let Some(attempt) = attempt
+            && let Some(retry) = self.attempt(attempt.number.saturating_add(1))
+            && retry.started_at < arrived_at
         {
+            let Attempt { number, started_at: at, .. } = retry;
             let sentence = format!("While it was in flight, the agent retried: attempt {number} started at {at}.");
-            self.link(at, LinkKind::Attempt, format!("Attempt {number}"), sentence);
-            self.add_retry_decision(&given_up);
+            self.add_link(at, LinkKind::Attempt, format!("Attempt {number}"), sentence);
+            self.add_retry_decision(&attempt);
         }
-        let sentence = format!("{label} was sent at {}, for attempt {number}.", message.sent_at);
-        self.link(message.sent_at, LinkKind::Message, format!("Request {number}"), sentence);
-        if let Some(attempt) = attempt {
-            // An earlier request in the same attempt means that the transport resent this one.
-            let first = copy_of.map_or(message, |first| self.trace.message(first));
-            if let Some(given_up) = self.requests_of(&attempt).take_while(|other| other.id < first.id).last() {
-                let mut meanwhile = self.agent_events(given_up.sent_at, first.sent_at);
-                if let Some(event) = meanwhile.rfind(|event| matches!(event.what, EventKind::Resending { .. })) {
-                    self.link(event.at, LinkKind::Decision, "Transport retry", plain(self.trace, event));
-                    self.add_missing_response_cause(given_up, event.at);
-                }
-            }
-            self.add_attempt(&attempt);
+    }
+
+    /// If `request` is not the first of its attempt, a transport such as an SDK resent it. Adds that and its cause.
+    fn add_transport_retry(&mut self, request: &Message, attempt: &Attempt) {
+        let Some(previous) = self.requests_of(attempt).take_while(|other| other.id < request.id).last() else { return };
+        let mut events_between = self.agent_events(previous.sent_at, request.sent_at);
+        if let Some(event) = events_between.rfind(|event| matches!(event.what, EventKind::Resending { .. })) {
+            self.add_link(event.at, LinkKind::Decision, "Transport retry", unprefixed_sentence(self.trace, event));
+            self.add_missing_response_cause(previous, event.at);
         }
-        self.add_network_fault(message);
     }
 
     /// Adds an attempt and its cause: the previous attempt, or the task itself.
     fn add_attempt(&mut self, attempt: &Attempt) {
         let number = attempt.number;
         let at = attempt.started_at;
-        let sentence = format!("Attempt {number} starts with {}.", with_key(self.trace, attempt.key));
-        self.link(at, LinkKind::Attempt, format!("Attempt {number}"), sentence);
-        let Some(before) = self.attempt(number.saturating_sub(1)) else {
+        let sentence = format!("Attempt {number} starts with {}.", idempotency_key_phrase(self.trace, attempt.key));
+        self.add_link(at, LinkKind::Attempt, format!("Attempt {number}"), sentence);
+        let Some(previous) = self.attempt(number.saturating_sub(1)) else {
             let task = self.trace.task_of(self.agent);
             let whose = match self.agent.index() {
                 0 => String::new(),
@@ -200,10 +237,13 @@ impl<'a> Chain<'a> {
             };
             let (tool, _) = self.trace.tool_call_of(self.agent);
             let sentence = format!("It is the first attempt{whose}: {} needs one {tool} call.", task.id);
-            return self.link(at, LinkKind::Decision, "The task", sentence);
+            return self.add_link(at, LinkKind::Decision, "The task", sentence);
         };
-        self.add_retry_decision(&before);
-        if let Some((request, (ended_at, _))) = self.requests_of(&before).last().zip(before.ended) {
+
+        self.add_retry_decision(&previous);
+        if let Some(request) = self.requests_of(&previous).last()
+            && let Some((ended_at, _)) = previous.ended
+        {
             self.add_missing_response_cause(request, ended_at);
         }
     }

@@ -89,9 +89,7 @@ impl Trace {
     pub fn odd_messages(&self) -> &[MessageId] {
         self.irregular_messages()
     }
-}
 
-impl Trace {
     /// See [`Self::event_count`].
     #[deprecated(note = "renamed to `event_count`")]
     pub const fn recorded(&self) -> usize {

@@ -1,6 +1,11 @@
-//! Validates a record's events, so that no id in a trace can be out of range.
+//! Validates each event that is read from a file, because a trace panics on an id that is out of range.
+//!
+//! For example, if message 3 arrives when only two have been sent, the error is "found message 3, allowed: 1 to 2".
+//! Messages and charges are numbered from 1, and agents, tasks, arguments and keys from 0.
 
-use super::{TIME_MAX, count, error_at};
+use std::ops::RangeInclusive;
+
+use super::{TIME_MAX, error_at, saturating_u32};
 use crate::model::json::Errors;
 use crate::model::{AgentId, ArgsId, Scenario, SimDuration, Time};
 use crate::trace::Trace;
@@ -9,55 +14,63 @@ use crate::trace::event::{
 };
 
 /// Checks that an event only refers to things that were already read.
-pub(super) struct EventValidator<'a>(pub(super) &'a Trace);
+pub(super) struct EventValidator<'a> {
+    /// The run up to the previous event.
+    pub(super) trace: &'a Trace,
+}
 
-/// The error is a message without a path.
+/// The error is only the text. `check_event` adds the JSON path.
 type Validation = Result<(), String>;
 
 impl EventValidator<'_> {
-    pub(super) fn allows(&self, event: &Event) -> Result<(), Errors> {
-        if self.0.has_ended() {
+    pub(super) fn check_event(&self, event: &Event) -> Result<(), Errors> {
+        if self.trace.has_ended() {
             return Err(error_at("event", "found another event, allowed: none after the end"));
         }
         let at = event.at.as_ms();
-        let from = self.0.end().as_ms();
+        let from = self.trace.end().as_ms();
         if !(from..=TIME_MAX.as_ms()).contains(&at) {
             let allowed = format!("{from} ms (the previous event) to {} ms", TIME_MAX.as_ms());
             return Err(error_at("event.at", format!("found {at} ms, allowed: {allowed}")));
         }
-        self.agent(event.agent).map_err(|message| error_at("event.agent", message))?;
-        self.what(event).map_err(|message| error_at("event.what", message))
+        self.check_agent(event.agent).map_err(|message| error_at("event.agent", message))?;
+        self.check_kind(event).map_err(|message| error_at("event.what", message))
     }
 
-    fn what(&self, event: &Event) -> Validation {
-        let what = event.what;
-        check_scheduled_time(what.until(), event.at)?;
-        match (what, what.message()) {
-            (EventKind::Sent(message), _) => return self.sent(&message, event.at),
-            (any_event!(Arrived | ArrivedToNobody | Unheard), Some(id)) => self.message(id)?,
-            (EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::LookupTimedOut { .. }, Some(id)) => {
-                self.lookup(id)?;
+    fn check_kind(&self, event: &Event) -> Validation {
+        check_scheduled_time(event.what.until(), event.at)?;
+
+        // First check the message that the event is about.
+        if let Some(id) = event.what.message() {
+            match event.what {
+                EventKind::Sent(message) => self.check_new_message(&message, event.at)?,
+                any_event!(Arrived | ArrivedToNobody | Unheard) => self.check_was_sent(id)?,
+                any_event!(Read | ReadFailed | LookupTimedOut) => self.check_is_lookup(id)?,
+                _ => self.check_is_request(id)?,
             }
-            (_, Some(id)) => self.request(id)?,
-            (_, None) => {}
         }
 
-        match what {
+        // Then check its charge, key and task.
+        match event.what {
             EventKind::Stood { charge } => {
-                self.next_charge(charge)?;
-                check_range("charge", charge.number(), 1, count(self.0.scenario().contract.ledger.len()))
+                // A charge from before the run must be one of those that the contract lists.
+                self.check_next_charge(charge)?;
+                check_range("charge", charge.number(), 1..=saturating_u32(self.trace.scenario().contract.ledger.len()))
             }
-            EventKind::AttemptStarted { key, .. } => self.key(key),
+            EventKind::AttemptStarted { key, .. } => self.check_key(key),
             EventKind::Committed { charge, key, task, nth, .. } => {
-                self.next_charge(charge)?;
-                self.key(key)?;
-                let Some(nth) = nth else { return check_range("task", task.0, 0, count(Scenario::AGENTS_MAX) - 1) };
-
-                // An observed run can have as many tasks as charges.
-                check_range("nth", nth, 1, charge.number())?;
-                check_range("task", task.0, 0, charge.number() - 1)
+                self.check_next_charge(charge)?;
+                self.check_key(key)?;
+                // A run of a real client states `nth`, the charge's number within its task. Such a run can have as many
+                // tasks as charges. Any other run has at most one task per agent.
+                if let Some(nth) = nth {
+                    check_range("nth", nth, 1..=charge.number())?;
+                    check_range("task", task.0, 0..=charge.number() - 1)
+                } else {
+                    check_range("task", task.0, 0..=saturating_u32(Scenario::AGENTS_MAX) - 1)
+                }
             }
-            EventKind::Replayed { charge, .. } | EventKind::Read { found: charge, .. } => self.charge(charge),
+            EventKind::Replayed { charge, .. } | EventKind::Read { found: charge, .. } => self.check_charge(charge),
             any_event!(Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed)
             | any_event!(TimedOut | LookupTimedOut | Reported | Ended)
             | agent_event!()
@@ -65,91 +78,94 @@ impl EventValidator<'_> {
         }
     }
 
-    fn sent(&self, message: &Message, at: Time) -> Validation {
-        let next = count(self.0.messages().len()) + 1;
-        check_range("message", message.id.number(), next, next)?;
-        self.agent(message.agent)?;
+    fn check_new_message(&self, message: &Message, at: Time) -> Validation {
+        let next = saturating_u32(self.trace.messages().len()) + 1;
+        check_range("message", message.id.number(), next..=next)?;
+        self.check_agent(message.agent)?;
         if message.sent_at != at {
             return Err("found a sentAt that differs from the event's time".to_owned());
         }
         match message.payload {
             Payload::Request { copy_of, key, args, .. } => {
-                self.key(key)?;
-                self.args(args)?;
-                copy_of.map_or(Ok(()), |original| self.request(original))
+                self.check_key(key)?;
+                self.check_args(args)?;
+                copy_of.map_or(Ok(()), |original| self.check_is_request(original))
             }
             Payload::Response { to, answer, .. } => {
                 if let Response::Success { charge, .. } = answer {
-                    self.charge(charge)?;
+                    self.check_charge(charge)?;
                 }
-                self.request(to)
+                self.check_is_request(to)
             }
             Payload::Lookup { .. } | Payload::Notice { .. } => Ok(()),
-            Payload::LookupFailed { to } => self.lookup(to),
+            Payload::LookupFailed { to } => self.check_is_lookup(to),
             Payload::Finding { to, found, .. } => {
-                self.charge(found)?;
-                self.lookup(to)
+                self.check_charge(found)?;
+                self.check_is_lookup(to)
             }
         }
     }
 
-    fn agent(&self, agent: AgentId) -> Validation {
-        check_range("agent", u32::from(agent.0), 0, count(self.0.agents().len()) - 1)
+    fn check_agent(&self, agent: AgentId) -> Validation {
+        check_range("agent", u32::from(agent.0), 0..=saturating_u32(self.trace.agents().len()) - 1)
     }
 
-    fn args(&self, args: ArgsId) -> Validation {
-        check_range("args", args.0, 0, self.0.args_known() - 1)
+    fn check_args(&self, args: ArgsId) -> Validation {
+        check_range("args", args.0, 0..=self.trace.args_known() - 1)
     }
 
-    fn key(&self, key: Option<Key>) -> Validation {
+    fn check_key(&self, key: Option<Key>) -> Validation {
         match key {
             None => Ok(()),
-            Some(Key::Intent(args)) => self.args(args),
-            Some(Key::Attempt(agent, _) | Key::Run(agent, _)) => self.agent(agent),
-            Some(Key::Given(id)) => match count(self.0.given_keys().len()) {
+            Some(Key::Intent(args)) => self.check_args(args),
+            Some(Key::Attempt(agent, _) | Key::Run(agent, _)) => self.check_agent(agent),
+            Some(Key::Given(id)) => match saturating_u32(self.trace.given_keys().len()) {
                 0 => Err(format!("found key {}, allowed: none before a line with a key", id.0)),
-                keys => check_range("key", id.0, 0, keys - 1),
+                keys => check_range("key", id.0, 0..=keys - 1),
             },
         }
     }
 
-    fn message(&self, id: MessageId) -> Validation {
-        match count(self.0.messages().len()) {
+    fn check_was_sent(&self, id: MessageId) -> Validation {
+        match saturating_u32(self.trace.messages().len()) {
             0 => Err(format!("found message {}, allowed: none before one was sent", id.number())),
-            sent => check_range("message", id.number(), 1, sent),
+            sent => check_range("message", id.number(), 1..=sent),
         }
     }
 
-    fn request(&self, id: MessageId) -> Validation {
-        self.is_a("request", id, |payload| matches!(payload, Payload::Request { .. }))
+    fn check_is_request(&self, id: MessageId) -> Validation {
+        self.check_message_kind("request", id, |payload| matches!(payload, Payload::Request { .. }))
     }
 
-    fn lookup(&self, id: MessageId) -> Validation {
-        self.is_a("lookup", id, |payload| matches!(payload, Payload::Lookup { .. }))
+    fn check_is_lookup(&self, id: MessageId) -> Validation {
+        self.check_message_kind("lookup", id, |payload| matches!(payload, Payload::Lookup { .. }))
     }
 
-    fn is_a(&self, kind: &str, id: MessageId, is: impl Fn(Payload) -> bool) -> Validation {
-        self.message(id)?;
-        if is(self.0.message(id).payload) {
+    fn check_message_kind(&self, kind: &str, id: MessageId, is_of_kind: impl Fn(Payload) -> bool) -> Validation {
+        self.check_was_sent(id)?;
+        if is_of_kind(self.trace.message(id).payload) {
             return Ok(());
         }
         Err(format!("found message {}, allowed: one that is a {kind}", id.number()))
     }
 
-    fn charge(&self, charge: Option<ChargeId>) -> Validation {
+    fn check_charge(&self, charge: Option<ChargeId>) -> Validation {
         match charge {
-            Some(charge) if self.charges() == 0 => Err(format!("found {charge}, allowed: none before one was made")),
-            Some(charge) => check_range("charge", charge.number(), 1, self.charges()),
+            Some(charge) if self.charge_count() == 0 => {
+                Err(format!("found {charge}, allowed: none before one was made"))
+            }
+            Some(charge) => check_range("charge", charge.number(), 1..=self.charge_count()),
             None => Ok(()),
         }
     }
 
-    fn charges(&self) -> u32 {
-        count(self.0.ledger().len())
+    fn charge_count(&self) -> u32 {
+        saturating_u32(self.trace.ledger().len())
     }
 
-    fn next_charge(&self, charge: ChargeId) -> Validation {
-        check_range("charge", charge.number(), self.charges() + 1, self.charges() + 1)
+    fn check_next_charge(&self, charge: ChargeId) -> Validation {
+        let next = self.charge_count() + 1;
+        check_range("charge", charge.number(), next..=next)
     }
 }
 
@@ -158,16 +174,19 @@ fn check_scheduled_time(at: Option<Time>, now: Time) -> Validation {
     // The last allowed event can schedule something up to the longest duration ahead.
     let from = now.as_ms();
     let to = (TIME_MAX + SimDuration::MAX).as_ms();
-    match at.map(Time::as_ms).filter(|at| !(from..=to).contains(at)) {
-        Some(at) => Err(format!("found a time of {at} ms, allowed: {from} ms to {to} ms")),
-        None => Ok(()),
+    match at.map(Time::as_ms) {
+        Some(at) if !(from..=to).contains(&at) => {
+            Err(format!("found a time of {at} ms, allowed: {from} ms to {to} ms"))
+        }
+        _ => Ok(()),
     }
 }
 
-fn check_range(of: &str, found: u32, from: u32, to: u32) -> Validation {
-    if (from..=to).contains(&found) {
+fn check_range(name: &str, value: u32, range: RangeInclusive<u32>) -> Validation {
+    if range.contains(&value) {
         return Ok(());
     }
+    let (from, to) = range.into_inner();
     let allowed = if from == to { from.to_string() } else { format!("{from} to {to}") };
-    Err(format!("found {of} {found}, allowed: {allowed}"))
+    Err(format!("found {name} {value}, allowed: {allowed}"))
 }

@@ -1,12 +1,109 @@
-//! Short narration: a few words for an event, and a headline for an instant.
+//! Narration for screens: a headline for an instant, and a sentence or a few words for an event.
+//!
+//! Several events often share an instant. For example, at 00:02 under `lost-ack`, request 1 arrives, the service
+//! charges, and the response is lost. The headline tells of the charge and the loss, and leaves out the arrival.
 
-use super::vocabulary::{Usual, Vocabulary};
-use super::{attempt_started, plain, with_agent};
+use super::vocabulary::{DefaultVocabulary, Vocabulary};
+use super::{narrate_attempt_start, unprefixed_sentence, with_agent_prefix};
 use crate::model::Time;
 use crate::model::text::capital;
 use crate::trace::names::{self, NO_CONNECTION, RefusalKind};
 use crate::trace::steps;
 use crate::trace::{Delivery, Event, EventKind, Message, Payload, Response, Trace};
+
+/// Narrates the most important event at an instant.
+pub fn headline(trace: &Trace, at: Time) -> String {
+    headline_in(trace, at, &DefaultVocabulary)
+}
+
+/// Like [`headline`], with a screen's own names for agents and keys.
+pub fn headline_in(trace: &Trace, at: Time, vocabulary: &impl Vocabulary) -> String {
+    let events = trace.events_at(at);
+    let Some(main_event) = events.iter().max_by_key(|event| importance(event)) else {
+        return "Nothing new happens.".to_owned();
+    };
+    let mut text = sentence_in(trace, main_event, vocabulary);
+
+    // A lost response belongs with the charge that it would have confirmed.
+    let lost =
+        events.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));
+    if let Some(lost) = lost
+        && lost != main_event
+    {
+        text.push(' ');
+        text.push_str(&with_agent_prefix(trace, lost, unprefixed_sentence(trace, lost), vocabulary));
+    }
+    text
+}
+
+/// Ranks simultaneous events. The highest becomes the headline.
+const fn importance(event: &Event) -> u8 {
+    match event.what {
+        EventKind::Ended { .. } => 0,
+        EventKind::Paused { .. } | EventKind::Stood { .. } => 1,
+        EventKind::Arrived(_) => 2,
+        EventKind::Sent(_) => 3,
+        EventKind::AttemptStarted { .. } => 4,
+        EventKind::ArrivedToNobody(_) => 5,
+        EventKind::TimedOut { .. }
+        | EventKind::LookupTimedOut { .. }
+        | EventKind::Began { .. }
+        | EventKind::Resending { .. }
+        | EventKind::NothingToRead { .. } => 6,
+        EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
+        EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::Remembered => 8,
+        EventKind::HarnessCrashed { .. }
+        | EventKind::HarnessResumed { .. }
+        | EventKind::ServiceCrashed { .. }
+        | EventKind::Reported(_) => 9,
+        EventKind::Committed { .. } => 10,
+    }
+}
+
+/// Narrates an event with the names that screens use, such as "conflict" for a 409 and "unavailable" for a 503.
+/// [`sentence`](super::sentence) calls both "refused", and cannot change, because its text is part of the JSON output.
+pub fn named_sentence(trace: &Trace, event: &Event) -> String {
+    sentence_in(trace, event, &DefaultVocabulary)
+}
+
+fn sentence_in(trace: &Trace, event: &Event, vocabulary: &impl Vocabulary) -> String {
+    let text = match event.what {
+        EventKind::AttemptStarted { attempt, key, times_out_at } => {
+            narrate_attempt_start(trace, attempt, key, times_out_at.map(|until| until.since(event.at)), vocabulary)
+        }
+        _ => reworded_refusal(trace, event).unwrap_or_else(|| unprefixed_sentence(trace, event)),
+    };
+    with_agent_prefix(trace, event, text, vocabulary)
+}
+
+/// The sentence for an event that the JSON output calls "refused" and a screen does not: a 409 is a "conflict", and a
+/// refused connection is "no connection". `None` for any other event.
+fn reworded_refusal(trace: &Trace, event: &Event) -> Option<String> {
+    let message = trace.message(event.what.message()?);
+    let label = trace.message_label(message.answers().unwrap_or(message.id));
+    // The transport may retry a failed request without telling the agent.
+    let receiver =
+        if trace.strategy_of(message.agent).transport.is_some() { "The transport layer" } else { "The agent" };
+
+    let text = match (event.what, message.payload) {
+        (EventKind::Refused { refusal, .. }, _) if RefusalKind::of(refusal) != RefusalKind::Refused => {
+            format!("The service answers {label} with \"{}\": {refusal}.", names::of_refusal(refusal).long)
+        }
+        (EventKind::Arrived(_), Payload::Response { answer: Response::Refused(refusal), .. })
+            if RefusalKind::of(refusal) != RefusalKind::Refused =>
+        {
+            format!("{receiver} learns that {}.", names::refusal_clause(refusal, &label))
+        }
+        (EventKind::Sent(_), Payload::Response { answer: Response::Broken { refused: true }, .. }) => {
+            format!("{} gets {}.", capital(&label), NO_CONNECTION.long)
+        }
+        (EventKind::Arrived(_), Payload::Response { answer: Response::Broken { refused: true }, .. }) => {
+            format!("{receiver} learns that {label} got {}.", NO_CONNECTION.long)
+        }
+        _ => return None,
+    };
+    Some(text)
+}
 
 /// A short predicate to follow a run's name, as in `naive retry times out`.
 pub fn in_short(trace: &Trace, event: &Event) -> String {
@@ -68,94 +165,4 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
         EventKind::Remembered => "uses a cached success".to_owned(),
         EventKind::Stood { .. } | EventKind::Ended { .. } => "continues".to_owned(),
     }
-}
-
-/// Ranks simultaneous events. The highest becomes the headline.
-const fn weight(event: &Event) -> u8 {
-    match event.what {
-        EventKind::Ended { .. } => 0,
-        EventKind::Paused { .. } | EventKind::Stood { .. } => 1,
-        EventKind::Arrived(_) => 2,
-        EventKind::Sent(_) => 3,
-        EventKind::AttemptStarted { .. } => 4,
-        EventKind::ArrivedToNobody(_) => 5,
-        EventKind::TimedOut { .. }
-        | EventKind::LookupTimedOut { .. }
-        | EventKind::Began { .. }
-        | EventKind::Resending { .. }
-        | EventKind::NothingToRead { .. } => 6,
-        EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
-        EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::Remembered => 8,
-        EventKind::HarnessCrashed { .. }
-        | EventKind::HarnessResumed { .. }
-        | EventKind::ServiceCrashed { .. }
-        | EventKind::Reported(_) => 9,
-        EventKind::Committed { .. } => 10,
-    }
-}
-
-/// Narrates an event for people. [`sentence`](super::sentence) calls every rejected request "refused", even after a 409
-/// or a 503. That wording is part of the JSON output, and so it stays there.
-pub fn named_sentence(trace: &Trace, event: &Event) -> String {
-    sentence_in(trace, event, &Usual)
-}
-
-fn sentence_in(trace: &Trace, event: &Event, vocabulary: &impl Vocabulary) -> String {
-    let text = match event.what {
-        EventKind::AttemptStarted { attempt, key, times_out_at } => {
-            attempt_started(trace, attempt, key, times_out_at.map(|until| until.since(event.at)), vocabulary)
-        }
-        _ => with_screen_names(trace, event).unwrap_or_else(|| plain(trace, event)),
-    };
-    with_agent(trace, event, text, vocabulary)
-}
-
-/// The sentence for an event that the JSON output calls "refused" and a screen does not: a 409 is a "conflict", and a
-/// refused connection is "no connection". `None` for any other event, whose [`plain`] sentence is used.
-fn with_screen_names(trace: &Trace, event: &Event) -> Option<String> {
-    let message = trace.message(event.what.message()?);
-    let label = trace.message_label(message.answers().unwrap_or(message.id));
-    // The transport may retry a failed request without telling the agent.
-    let receiver =
-        if trace.strategy_of(message.agent).transport.is_some() { "The transport layer" } else { "The agent" };
-    let text = match (event.what, message.payload) {
-        (EventKind::Refused { refusal, .. }, _) if RefusalKind::of(refusal) != RefusalKind::Refused => {
-            format!("The service answers {label} with \"{}\": {refusal}.", names::of_refusal(refusal).long)
-        }
-        (EventKind::Arrived(_), Payload::Response { answer: Response::Refused(refusal), .. })
-            if RefusalKind::of(refusal) != RefusalKind::Refused =>
-        {
-            format!("{receiver} learns that {}.", names::refusal_clause(refusal, &label))
-        }
-        (EventKind::Sent(_), Payload::Response { answer: Response::Broken { refused: true }, .. }) => {
-            format!("{} gets {}.", capital(&label), NO_CONNECTION.long)
-        }
-        (EventKind::Arrived(_), Payload::Response { answer: Response::Broken { refused: true }, .. }) => {
-            format!("{receiver} learns that {label} got {}.", NO_CONNECTION.long)
-        }
-        _ => return None,
-    };
-    Some(text)
-}
-
-/// Narrates the most important event at an instant.
-pub fn headline(trace: &Trace, at: Time) -> String {
-    headline_in(trace, at, &Usual)
-}
-
-/// Like [`headline`], with a screen's own names.
-pub fn headline_in(trace: &Trace, at: Time, vocabulary: &impl Vocabulary) -> String {
-    let fresh = trace.events_at(at);
-    let Some(main_event) = fresh.iter().max_by_key(|event| weight(event)) else {
-        return "Nothing new happens.".to_owned();
-    };
-    let mut text = sentence_in(trace, main_event, vocabulary);
-    // A lost response belongs with the charge that it would have confirmed.
-    let lost =
-        fresh.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));
-    if let Some(lost) = lost.filter(|lost| *lost != main_event) {
-        text.push(' ');
-        text.push_str(&with_agent(trace, lost, plain(trace, lost), vocabulary));
-    }
-    text
 }

@@ -1,37 +1,41 @@
-//! Narrates messages being sent and arriving.
+//! Narrates messages being sent and arriving, as in "The agent sends request 1." and "Request 1 reaches the service."
+//!
+//! A message's delivery is known when it is sent, so that sentence also tells of a delay or a loss. The *transport
+//! layer* is code below the harness, such as an SDK, that can resend a request within one attempt.
 
 use crate::model::Effect;
 use crate::model::text::capital;
 use crate::trace::{Delivery, Event, Message, MessageId, Notice, Payload, Response, Trace};
 
-pub(super) fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
-    let at = event.at;
+pub(super) fn narrate_send(trace: &Trace, message: &Message, event: &Event) -> String {
     let effect = trace.task_of(event.agent).effect();
     let noun = &effect.noun;
     let id = message.id;
     let label = trace.message_label(id);
-    let late = late(trace, message);
+    let delay = delay_suffix(trace, message);
     if trace.is_unseen(id) {
-        return unseen(message, &label);
+        return narrate_partly_observed(message, &label);
     }
+
     match (message.payload, message.delivery) {
-        (Payload::Request { copy_of: Some(original), .. }, Delivery::Arrives(arrives)) => {
-            let behind = trace.message(original).arrives_at().map_or(arrives - at, |first| arrives.since(first));
-            let original = trace.message_label(original);
-            match trace.lease_of(message) {
-                Some(lease) => format!(
-                    "No response to {original} came within its lease of {}, so the queue redelivers it.",
-                    lease.human()
-                ),
-                None => {
-                    format!("The network duplicates {original}: the copy is {} behind.", behind.human())
-                }
+        (Payload::Request { copy_of: Some(original), .. }, Delivery::Arrives(arrives_at)) => {
+            let original_label = trace.message_label(original);
+            if let Some(lease) = trace.lease_of(message) {
+                let lease = lease.human();
+                return format!(
+                    "No response to {original_label} came within its lease of {lease}, so the queue redelivers it."
+                );
             }
+            let behind = match trace.message(original).arrives_at() {
+                Some(original_arrives_at) => arrives_at.since(original_arrives_at),
+                None => arrives_at - event.at,
+            };
+            format!("The network duplicates {original_label}: the copy is {} behind.", behind.human())
         }
         (Payload::Request { .. }, Delivery::Arrives(_)) if trace.is_resend(id) => {
-            format!("The transport layer sends {label}{late}.")
+            format!("The transport layer sends {label}{delay}.")
         }
-        (Payload::Request { .. }, Delivery::Arrives(_)) => format!("The agent sends {label}{late}."),
+        (Payload::Request { .. }, Delivery::Arrives(_)) => format!("The agent sends {label}{delay}."),
         (Payload::Request { .. }, Delivery::Lost) => format!("{} is sent, but never arrives.", capital(&label)),
         (Payload::Response { to, answer: Response::Broken { refused: true }, .. }, _) => {
             format!("The connection for {} is refused.", trace.message_label(to))
@@ -40,7 +44,7 @@ pub(super) fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
             format!("The connection for {} is reset.", trace.message_label(to))
         }
         (Payload::Response { .. } | Payload::Finding { .. }, Delivery::Arrives(_)) => {
-            format!("The service sends {label}{late}.")
+            format!("The service sends {label}{delay}.")
         }
         (Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. }, Delivery::Lost) => {
             format!("{} is lost. The agent will never see it.", capital(&label))
@@ -59,19 +63,22 @@ pub(super) fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
                 0 => format!("Before its first attempt, the agent looks for the {noun}"),
                 _ => format!("The agent checks whether attempt {attempt} {} the {noun}", effect.made()),
             };
-            let result =
-                if delivery == Delivery::Lost { format!("{label} is lost") } else { format!("it sends {label}{late}") };
+            let result = if delivery == Delivery::Lost {
+                format!("{label} is lost")
+            } else {
+                format!("it sends {label}{delay}")
+            };
             format!("{purpose}: {result}.")
         }
         // A server error or a connection error.
         (Payload::LookupFailed { to }, Delivery::Arrives(_)) => {
-            format!("{} fails with an error{late}.", capital(&trace.message_label(to)))
+            format!("{} fails with an error{delay}.", capital(&trace.message_label(to)))
         }
     }
 }
 
 /// Narrates a message that was observed at one end only.
-fn unseen(message: &Message, label: &str) -> String {
+fn narrate_partly_observed(message: &Message, label: &str) -> String {
     match (message.payload, message.arrives_at()) {
         (Payload::Request { .. } | Payload::Lookup { .. }, _) => {
             format!("The agent sends {label}. The service's side was not observed.")
@@ -87,7 +94,7 @@ fn unseen(message: &Message, label: &str) -> String {
 }
 
 /// A suffix for a delayed message, such as `, which will take 90 s to arrive`.
-fn late(trace: &Trace, message: &Message) -> String {
+fn delay_suffix(trace: &Trace, message: &Message) -> String {
     match message.arrives_at() {
         Some(at) if !trace.is_on_time(message) => {
             format!(", which will take {} to arrive", (at - message.sent_at).human())
@@ -96,12 +103,14 @@ fn late(trace: &Trace, message: &Message) -> String {
     }
 }
 
-pub(super) fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
+pub(super) fn narrate_arrival(trace: &Trace, id: MessageId, effect: &Effect) -> String {
     let message = trace.message(id);
     let label = capital(&trace.message_label(id));
-    // The transport may retry a failed request, so its failure is not yet the attempt's.
-    let transport = trace.strategy_of(message.agent).transport.is_some();
-    let asked = |attempt, to| if transport { trace.message_label(to) } else { format!("attempt {attempt}") };
+    // The transport may retry a failed request, so a sentence then blames "request 1" and not "attempt 1".
+    let has_transport = trace.strategy_of(message.agent).transport.is_some();
+    let what_failed =
+        |attempt, request| if has_transport { trace.message_label(request) } else { format!("attempt {attempt}") };
+
     match message.payload {
         Payload::Request { .. } | Payload::Lookup { .. } => format!("{label} reaches the service."),
         Payload::Notice { attempt, notice: Notice::Progress, .. } => {
@@ -111,24 +120,25 @@ pub(super) fn arrived(trace: &Trace, id: MessageId, effect: &Effect) -> String {
             format!("The cancellation of attempt {attempt} reaches the service, which undoes nothing.")
         }
         Payload::Response { attempt, answer: Response::Success { charge, .. }, .. } => {
-            let what = match charge {
+            let success = match charge {
                 Some(charge) => format!("attempt {attempt} succeeded with {}", trace.effect_id(charge)),
+                // Only the client's end was observed, so the charge is merely unknown.
                 None if trace.is_unseen(id) => format!("attempt {attempt} succeeded"),
                 None => format!("attempt {attempt} succeeded, but no {} is named", effect.noun),
             };
-            format!("{label} reaches the agent: {what}.")
+            format!("{label} reaches the agent: {success}.")
         }
         Payload::Response { attempt, to, answer: Response::Refused(refusal), .. } => {
-            format!("{label} reaches the agent: {} was refused ({refusal}).", asked(attempt, to))
+            format!("{label} reaches the agent: {} was refused ({refusal}).", what_failed(attempt, to))
         }
         Payload::Response { attempt, to, answer: Response::Error { .. }, .. } => format!(
             "{label} reaches the agent: {} got a server error. It may still have taken effect.",
-            asked(attempt, to)
+            what_failed(attempt, to)
         ),
         Payload::Response { attempt, to, answer: Response::Broken { refused }, .. } => {
-            let who = if transport { "The transport layer" } else { "The agent" };
+            let receiver = if has_transport { "The transport layer" } else { "The agent" };
             let how = if refused { "was refused." } else { "was reset. It cannot tell whether it took effect." };
-            format!("{who} learns that the connection for {} {how}", asked(attempt, to))
+            format!("{receiver} learns that the connection for {} {how}", what_failed(attempt, to))
         }
         Payload::LookupFailed { .. } => "The agent learns that the lookup failed.".to_owned(),
         Payload::Finding { found: Some(charge), more, .. } => {

@@ -15,10 +15,10 @@ pub trait Vocabulary {
     fn mentions_missing_key(&self) -> bool;
 }
 
-/// The names of the text output.
-pub(super) struct Usual;
+/// The names in the text output: `agent 2`, and the whole text of each key.
+pub(super) struct DefaultVocabulary;
 
-impl Vocabulary for Usual {
+impl Vocabulary for DefaultVocabulary {
     fn agent(&self, agent: AgentId) -> String {
         agent.to_string()
     }

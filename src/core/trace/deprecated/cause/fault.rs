@@ -1,122 +1,134 @@
-//! Links that name the fault at the root of a chain.
+//! The links (steps) that name the fault at the root of a chain of causes.
+//!
+//! For example: "The network loses response 1. This is the lost-ack fault."
 
-use super::{Chain, LinkKind};
+use super::{Chain, Link, LinkKind};
 use crate::model::{SimDuration, Time};
-use crate::trace::story::plain;
+use crate::trace::story::unprefixed_sentence;
 use crate::trace::world::Attempt;
 use crate::trace::{EventKind, Message, Payload, Response};
 
 impl<'a> Chain<'a> {
-    pub(super) fn why_no_response(&self, attempt: &Attempt, at: Time) -> String {
+    /// Why an attempt timed out, as a suffix such as `: request 1 was lost`. Empty if the trace does not show why.
+    pub(super) fn why_no_response(&self, attempt: &Attempt, timed_out_at: Time) -> String {
         let Some(request) = self.requests_of(attempt).last() else { return String::new() };
-        let label = |message: &Message| self.trace.message_label(message.id);
-        match (request.arrives_at(), self.response_to(request)) {
-            _ if self.trace.is_unseen(request.id) => String::new(),
-            (None, _) => format!(": {} was lost", label(request)),
-            (Some(arrives), _) if arrives > at => format!(": {} was still in flight", label(request)),
-            (_, Some(answer)) if answer.sent_at > at => {
-                format!(": the service had not yet responded to {}", label(request))
-            }
-            (_, Some(answer)) if answer.arrives_at().is_none() => {
-                let charged = self.charge_of(request);
-                let charged = charged.map_or_else(String::new, |charge| {
-                    format!(", though {} was made", self.trace.effect_id(charge.id))
-                });
-                format!(": {} was lost{charged}", label(answer))
-            }
-            (_, Some(answer)) => format!(": {} was still in flight", label(answer)),
-            (_, None) => format!(": the service did not respond to {}", label(request)),
+        if self.trace.is_unseen(request.id) {
+            return String::new();
+        }
+
+        let request_label = self.trace.message_label(request.id);
+        let Some(arrives_at) = request.arrives_at() else { return format!(": {request_label} was lost") };
+        if arrives_at > timed_out_at {
+            return format!(": {request_label} was still in flight");
+        }
+        let Some(response) = self.response_to(request) else {
+            return format!(": the service did not respond to {request_label}");
+        };
+        if response.sent_at > timed_out_at {
+            return format!(": the service had not yet responded to {request_label}");
+        }
+
+        let response_label = self.trace.message_label(response.id);
+        if response.arrives_at().is_some() {
+            return format!(": {response_label} was still in flight");
+        }
+        match self.charge_of(request) {
+            Some(charge) => format!(": {response_label} was lost, though {} was made", self.trace.effect_id(charge.id)),
+            None => format!(": {response_label} was lost"),
         }
     }
 
     /// Adds the fault that left a request without a response when it was abandoned at `until`.
     pub(super) fn add_missing_response_cause(&mut self, request: &Message, until: Time) {
         // A response sent after the agent stopped waiting is not a cause.
-        let answer = self.response_to(request).filter(|answer| answer.sent_at <= until);
-        if self.add_network_fault(request)
-            || answer.is_some_and(|answer| self.add_network_fault(answer))
-            || self.add_service_fault(request, until)
-        {
+        let response = self.response_to(request).filter(|response| response.sent_at <= until);
+        let cause = self
+            .network_fault(request)
+            .or_else(|| self.network_fault(response?))
+            .or_else(|| self.service_fault(request, until));
+        if let Some(cause) = cause {
+            self.links.push(cause);
             return;
         }
-        if answer.and_then(Message::arrives_at).is_none_or(|at| at > until) {
-            let latency = self.trace.scenario().network.latency;
-            let processing = self.trace.scenario().contract.processing;
-            let works = match processing {
-                SimDuration::ZERO => String::new(),
-                works => format!(", {} takes {}", self.effect().one(), works.human()),
-            };
-            let latency = latency.human();
-            let waits = until.since(request.sent_at).human();
-            let sentence = format!(
-                "The timeout is too short: the network takes {latency} each way{works}, and the agent waits {waits}."
-            );
-            self.link(request.sent_at, LinkKind::Fault, "No fault", sentence);
+
+        let was_answered_in_time = response.and_then(Message::arrives_at).is_some_and(|at| at <= until);
+        if was_answered_in_time {
+            return;
         }
+        let processing = match self.trace.scenario().contract.processing {
+            SimDuration::ZERO => String::new(),
+            duration => format!(", {} takes {}", self.effect().one(), duration.human()),
+        };
+        let latency = self.trace.scenario().network.latency.human();
+        let wait = until.since(request.sent_at).human();
+        let sentence = format!(
+            "The timeout is too short: the network takes {latency} each way{processing}, and the agent waits {wait}."
+        );
+        self.add_link(request.sent_at, LinkKind::Fault, "No fault", sentence);
     }
 
-    /// Adds the service fault that hit a request by `until`. Returns whether there was one.
-    fn add_service_fault(&mut self, message: &Message, until: Time) -> bool {
-        let fault = self.agent_events(message.sent_at, until).find(|event| match event.what {
+    /// The link for the service fault that hit a request by `until`, if any.
+    fn service_fault(&self, message: &Message, until: Time) -> Option<Link> {
+        let event = self.agent_events(message.sent_at, until).find(|event| match event.what {
             EventKind::Failed { request, .. } | EventKind::ServiceCrashed { request, .. } => request == message.id,
             EventKind::Unheard { message: unheard } => unheard == message.id,
             _ => false,
-        });
-        if let Some(event) = fault {
-            self.link(event.at, LinkKind::Fault, "The fault", plain(self.trace, event));
-        }
-        fault.is_some()
+        })?;
+        Some(fault_link(event.at, unprefixed_sentence(self.trace, event)))
     }
 
-    /// Adds the network fault that hit a message. Returns whether there was one.
-    pub(super) fn add_network_fault(&mut self, message: &Message) -> bool {
-        let Some(fault) = self.describe_network_fault(message) else { return false };
+    /// The link for the network fault that hit a message, if any.
+    pub(super) fn network_fault(&self, message: &Message) -> Option<Link> {
+        let fault = self.describe_network_fault(message)?;
         let name = &self.trace.scenario().fault.name;
-        self.link(
-            message.sent_at,
-            LinkKind::Fault,
-            "The fault",
-            format!("The network {fault}. This is the {name} fault."),
-        );
-        true
+        Some(fault_link(message.sent_at, format!("The network {fault}. This is the {name} fault.")))
     }
 
+    /// The words after "The network", such as `loses response 1`.
     fn describe_network_fault(&self, message: &Message) -> Option<String> {
-        let latency = self.trace.scenario().network.latency;
-        let label = |id| self.trace.message_label(id);
-        match (message.payload, message.arrives_at()) {
-            (Payload::Request { copy_of: Some(first), .. }, copy) => {
-                let behind = self.trace.message(first).arrives_at().zip(copy).map(|(first, copy)| copy.since(first));
-                let behind = behind.unwrap_or_default().human();
-                let within = self
-                    .trace
-                    .lease_of(message)
-                    .map(|lease| format!(": no response came within the lease of {}", lease.human()));
-                let within = within.unwrap_or_default();
-                Some(format!("redelivers {}, {behind} after the original{within}", label(first)))
-            }
-            (Payload::Response { to, answer: Response::Broken { refused }, .. }, _) => {
-                Some(format!("{} the connection for {}", if refused { "refuses" } else { "resets" }, label(to)))
-            }
-            // A lost request only has a reply if that is a connection error.
-            (_, None) => self
-                .response_to(message)
-                .map_or(Some(format!("loses {}", label(message.id))), |broken| self.describe_network_fault(broken)),
-            (_, Some(at)) if at - message.sent_at > latency && !self.trace.is_on_time(message) => {
-                let took = (at - message.sent_at).human();
-                let usual = latency.human();
-                Some(format!("takes {took} to deliver {}, instead of {usual}", label(message.id)))
-            }
-            (_, Some(_)) => None,
+        if let Payload::Request { copy_of: Some(original), .. } = message.payload {
+            return Some(self.describe_redelivery(self.trace.message(original), message));
         }
+        if let Payload::Response { to, answer: Response::Broken { refused }, .. } = message.payload {
+            let verb = if refused { "refuses" } else { "resets" };
+            return Some(format!("{verb} the connection for {}", self.trace.message_label(to)));
+        }
+
+        let Some(arrives_at) = message.arrives_at() else {
+            // The only response that a lost request can have is a connection error.
+            return match self.response_to(message) {
+                Some(connection_error) => self.describe_network_fault(connection_error),
+                None => Some(format!("loses {}", self.trace.message_label(message.id))),
+            };
+        };
+        let took = arrives_at - message.sent_at;
+        let latency = self.trace.scenario().network.latency;
+        // A real message may take a little longer than the latency, and still be on time.
+        if took <= latency || self.trace.is_on_time(message) {
+            return None;
+        }
+        let label = self.trace.message_label(message.id);
+        Some(format!("takes {} to deliver {label}, instead of {}", took.human(), latency.human()))
+    }
+
+    fn describe_redelivery(&self, original: &Message, copy: &Message) -> String {
+        let behind = match (original.arrives_at(), copy.arrives_at()) {
+            (Some(original_at), Some(copy_at)) => copy_at.since(original_at),
+            _ => SimDuration::ZERO,
+        };
+        let reason = match self.trace.lease_of(copy) {
+            Some(lease) => format!(": no response came within the lease of {}", lease.human()),
+            None => String::new(),
+        };
+        format!("redelivers {}, {} after the original{reason}", self.trace.message_label(original.id), behind.human())
     }
 
     /// An attempt's requests in sending order, including resends but not copies.
-    pub(super) fn requests_of(&self, of: &Attempt) -> impl Iterator<Item = &'a Message> + use<'a> {
-        let agent = of.agent;
-        let number = of.number;
-        let until = of.ended.map_or(self.made_at, |(at, _)| at);
-        let meanwhile = self.trace.sent_since(of.started_at).take_while(move |message| message.sent_at <= until);
+    pub(super) fn requests_of(&self, attempt: &Attempt) -> impl Iterator<Item = &'a Message> + use<'a> {
+        let agent = attempt.agent;
+        let number = attempt.number;
+        let until = attempt.ended.map_or(self.committed_at, |(at, _)| at);
+        let meanwhile = self.trace.sent_since(attempt.started_at).take_while(move |message| message.sent_at <= until);
         meanwhile.filter(move |message| {
             message.agent == agent
                 && matches!(message.payload, Payload::Request { attempt, copy_of: None, .. } if attempt == number)
@@ -125,7 +137,12 @@ impl<'a> Chain<'a> {
 
     /// The response to a request, if it was sent by the time of the charge.
     fn response_to(&self, request: &Message) -> Option<&'a Message> {
-        let mut later = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= self.made_at);
+        let mut later =
+            self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= self.committed_at);
         later.find(|message| message.answers() == Some(request.id))
     }
+}
+
+fn fault_link(at: Time, sentence: String) -> Link {
+    Link { at, kind: LinkKind::Fault, title: "The fault".to_owned(), sentence }
 }

@@ -1,0 +1,63 @@
+//! When the service's stored keys and locks expire. No event marks an expiry, so it is computed from the contract.
+//!
+//! A service *locks* a key while it processes the request, and *stores* the key with the result. For example, a request
+//! arrives at 00:02 at a service whose locks last 10 s, so its lock is due to expire at 00:12. If the request commits
+//! at 00:05, that expiry is cancelled. With a retention of 60 s, the stored key then expires at 01:02.
+
+use std::collections::BTreeMap;
+
+use super::Expiry;
+use crate::model::Time;
+use crate::model::contract::{Contract, Retention};
+use crate::trace::event::{Key, MessageId, Payload};
+use crate::trace::log::Log;
+
+#[derive(Clone, Debug, Default)]
+pub(in crate::trace) struct Expiries {
+    /// Past and future expiries, in time order.
+    pub(in crate::trace) in_order: Vec<(Time, Expiry)>,
+    stored_until: BTreeMap<Key, Time>,
+    /// For each request that has taken a lock and not released it.
+    locked_until: BTreeMap<MessageId, Time>,
+}
+
+impl Expiries {
+    /// Schedules the expiry of a request's key, unless the key is already stored.
+    pub(super) fn store_key(&mut self, log: &Log, now: Time, request: MessageId, contract: &Contract) {
+        let Retention::For(retention) = contract.retention else { return };
+        let request = log.message(request);
+        let Payload::Request { key: Some(key), .. } = request.payload else { return };
+        if !contract.stores_keys() || self.stored_until.get(&key).is_some_and(|until| now < *until) {
+            return;
+        }
+
+        let arrived_at = request.arrives_at().unwrap_or(now).min(now);
+        let expires_at = arrived_at + retention;
+        self.stored_until.insert(key, expires_at);
+        self.schedule(expires_at, Expiry::Key(key));
+    }
+
+    /// Schedules the expiry of a request's lock, unless the request already holds a lock.
+    pub(super) fn take_lock(&mut self, log: &Log, now: Time, request: MessageId, contract: &Contract) {
+        let Retention::For(lock_duration) = contract.lock else { return };
+        let has_key = matches!(log.message(request).payload, Payload::Request { key: Some(_), .. });
+        if has_key && contract.locks_keys() && !self.locked_until.contains_key(&request) {
+            let expires_at = now + lock_duration;
+            self.locked_until.insert(request, expires_at);
+            self.schedule(expires_at, Expiry::Lock(request));
+        }
+    }
+
+    /// Cancels the expiry of a request's lock, unless the lock has already expired.
+    pub(super) fn release_lock(&mut self, now: Time, request: MessageId) {
+        let Some(expires_at) = self.locked_until.remove(&request) else { return };
+        if now <= expires_at {
+            self.in_order.retain(|(_, expiry)| *expiry != Expiry::Lock(request));
+        }
+    }
+
+    fn schedule(&mut self, at: Time, expiry: Expiry) {
+        let previous = self.in_order.iter().rposition(|(other_at, _)| *other_at <= at);
+        self.in_order.insert(previous.map_or(0, |index| index + 1), (at, expiry));
+    }
+}
