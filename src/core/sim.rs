@@ -3,8 +3,12 @@
 //!
 //! A run depends only on its scenario: there is no I/O, no system clock, and all randomness comes from the seed.
 //!
-//! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys, which the simulator reads as `rules`. It
-//! is *plain* if it has none of those.
+//! The clock jumps from one event to the next. For example, an agent sends a request at 00:00. That queues the
+//! request's arrival for 00:02, and sets the agent's timer to its timeout at 00:30. The event loop handles the arrival
+//! next, because it is the earlier of the two.
+//!
+//! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys. These additions are the run's *rules*.
+//! A run without rules is *plain*.
 #![warn(missing_docs)]
 
 mod agent;
@@ -38,7 +42,7 @@ use crate::model::spec::RunSpec;
 use crate::model::{AgentId, ArgsId, FaultPlan, Participants, Scenario, SimDuration, TaskId, Time};
 use crate::trace::{ChargeId, Event, EventKind, OutcomeKind, Recorder, Tally, Trace};
 use agent::Agent;
-use queue::{LookupQuery, PendingCall, Queue};
+use queue::{LookupQuery, Queue, SentCall};
 use store::Store;
 
 /// The maximum number of events in a run. Together with [`SimDuration::MAX`], this bounds memory and prevents clock
@@ -98,7 +102,7 @@ impl RunSpec {
         let mut trace = Trace::of_spec(self.clone());
         simulator.run_under(&self.participants(), &scenario.fault.plan, scenario.seed, &mut trace)?;
         if !self.is_plain() {
-            trace.set_steps(std::mem::take(&mut simulator.shared.steps));
+            trace.set_steps(std::mem::take(&mut simulator.durable.steps));
         }
         Ok(trace)
     }
@@ -117,19 +121,19 @@ impl RunSpec {
 pub struct Simulator {
     queue: Queue,
     /// The calls so far, in sending order.
-    calls: Vec<PendingCall>,
+    calls: Vec<SentCall>,
     /// The lookups so far, in sending order.
-    queries: Vec<LookupQuery>,
+    lookups: Vec<LookupQuery>,
     store: Store,
     agents: Vec<Agent>,
     /// The clients' shared cache of successes.
-    memo: Vec<(TaskId, ArgsId)>,
-    drawn: Vec<DrawnPause>,
+    cached_successes: Vec<(TaskId, ArgsId)>,
+    drawn_pauses: Vec<DrawnPause>,
     /// The records and other state that outlive an agent's restart. A plain run does not use them.
-    shared: rules::Shared,
-    /// Used only with real clients: if the current request is a PUT that repeats an earlier one, the effect of that
-    /// one. No further effect is then added.
-    overwritten: Option<ChargeId>,
+    durable: rules::DurableState,
+    /// Set only while a real client's PUT repeats the content of an earlier PUT. The service then responds with this
+    /// earlier effect, and adds none.
+    repeated_effect: Option<ChargeId>,
 }
 
 /// A jittered backoff delay and its possible range.
@@ -144,7 +148,7 @@ pub(crate) struct DrawnPause {
 impl Simulator {
     /// The jittered delays of the last run, in starting order.
     pub(crate) fn drawn(&self) -> &[DrawnPause] {
-        &self.drawn
+        &self.drawn_pauses
     }
 
     /// Runs a scenario and passes each event to `recorder` in time order. On [`TooManyEvents`], the recorder has
@@ -165,12 +169,12 @@ impl Simulator {
     ) -> Result<(), TooManyEvents> {
         self.queue.clear();
         self.calls.clear();
-        self.queries.clear();
+        self.lookups.clear();
         self.store.clear();
         self.agents.clear();
-        self.memo.clear();
-        self.drawn.clear();
-        Run::new(participants, participants.classes(), faults, seed, self, recorder).finish()
+        self.cached_successes.clear();
+        self.drawn_pauses.clear();
+        Run::new(participants, participants.classes(), faults, seed, self, recorder).run_to_end()
     }
 
     /// Like [`simulate`], without copying the scenario.
@@ -200,27 +204,37 @@ impl Simulator {
     }
 }
 
+/// When an agent next acts by itself. Timers are ordered by time, and the lowest agent id wins a tie.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Timer {
+    at: Time,
+    agent: AgentId,
+}
+
 /// One run in progress. Its methods are in `harness`, `crashes`, `rules`, `pinning`, `person`, `network` and `service`.
+///
+/// Most runs have one agent, so the state of the *current* agent is kept here. Any other agents are *parked* in
+/// `Simulator::agents` until a message or a timer makes them current.
 struct Run<'a, R> {
     scenario: &'a Scenario,
     participants: &'a Participants<'a>,
     /// `None` for a plain scenario.
     rules: Option<&'a RunRules<'a>>,
+    /// Says which arguments the service takes for equal, and which a lookup cannot tell apart.
     classes: &'a ArgsClasses,
     faults: &'a FaultPlan,
     seed: u64,
     state: &'a mut Simulator,
     recorder: &'a mut R,
     now: Time,
-    /// The number of events so far, checked against the limit after each step.
-    events: u32,
-    messages: u32,
-    /// The current agent. The others are parked in `Simulator::agents`.
-    id: AgentId,
+    event_count: u32,
+    message_count: u32,
+    /// The current agent's id, settings and state.
+    agent_id: AgentId,
     spec: &'a AgentSpec<'a>,
     agent: Agent,
     /// The earliest timer among the parked agents.
-    others_wake: (Time, AgentId),
+    parked_timer: Timer,
     /// The number of agents that have not finished.
     active_agents: usize,
     /// The time of the latest report. Once all agents have finished, messages arrive only until `horizon` after it.
@@ -248,12 +262,12 @@ impl<'a, R: Recorder> Run<'a, R> {
             state,
             recorder,
             now: Time::ZERO,
-            events: 0,
-            messages: 0,
-            id: AgentId(0),
+            event_count: 0,
+            message_count: 0,
+            agent_id: AgentId(0),
             spec,
             agent: Agent::new(spec),
-            others_wake: (Agent::NEVER, AgentId(0)),
+            parked_timer: Timer { at: Agent::NEVER, agent: AgentId(0) },
             active_agents: 1,
             reported_at: Time::ZERO,
         }
@@ -261,45 +275,45 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// The event loop. Each step moves the clock to the next item of the queue or to the next timer of an agent,
     /// whichever is earlier, and handles that. The run ends when neither is left.
-    fn finish(mut self) -> Result<(), TooManyEvents> {
+    fn run_to_end(mut self) -> Result<(), TooManyEvents> {
         self.record_prior_charges();
         if !self.participants.others().is_empty() {
             self.state.agents.extend(self.participants.agents().map(Agent::new));
             self.active_agents = self.state.agents.len();
-            self.others_wake = self.timer_of_others();
+            self.parked_timer = self.earliest_parked_timer();
         }
         if self.rules.is_some() {
-            self.state.shared.reset(1 + self.participants.others().len());
-            self.schedule_second_crashes();
+            self.state.durable.reset(1 + self.participants.others().len());
+            self.schedule_circumstance_crashes();
         }
 
         // The number of messages that the horizon cuts off.
         let mut never_landed = 0;
-        while self.events <= EVENTS_MAX {
-            let timer = self.agent.wakes_at.min(self.others_wake.0);
-            match self.state.queue.soonest() {
-                // At one instant, messages are delivered before timers fire.
-                Some(due) if due.at <= timer => {
-                    // After the horizon no message arrives, but work in progress still finishes.
-                    if self.active_agents == 0 && due.at > self.reported_at + self.scenario.horizon && !due.is_work() {
-                        never_landed += self.state.queue.drop_messages();
-                        continue;
-                    }
-                    let due = *due;
-                    self.now = due.at;
-                    self.state.queue.drop_soonest();
-                    self.activate(due.agent);
-                    self.dispatch(due);
+        while self.event_count <= EVENTS_MAX {
+            let next_timer_at = self.agent.wakes_at.min(self.parked_timer.at);
+            // At one instant, messages are delivered before timers fire.
+            if let Some(due) = self.state.queue.soonest()
+                && due.at <= next_timer_at
+            {
+                // After the horizon no message arrives, but work in progress still finishes.
+                if self.is_past_horizon(due.at) && !due.is_service_work() {
+                    never_landed += self.state.queue.drop_messages();
+                    continue;
                 }
-                _ if timer == Agent::NEVER => break,
-                _ => {
-                    self.now = timer;
-                    // The agent with the earliest timer acts. The lowest id wins a tie.
-                    if self.others_wake < (self.agent.wakes_at, self.id) {
-                        self.switch_agent(self.others_wake.1);
-                    }
-                    self.wake();
+                let due = *due;
+                self.now = due.at;
+                self.state.queue.drop_soonest();
+                self.make_current(due.agent);
+                self.dispatch(due);
+            } else if next_timer_at == Agent::NEVER {
+                break;
+            } else {
+                self.now = next_timer_at;
+                let current_timer = Timer { at: self.agent.wakes_at, agent: self.agent_id };
+                if self.parked_timer < current_timer {
+                    self.switch_agent(self.parked_timer.agent);
                 }
+                self.on_timer();
             }
         }
 
@@ -307,37 +321,44 @@ impl<'a, R: Recorder> Run<'a, R> {
         if never_landed > 0 {
             self.now = self.now.max(self.reported_at + self.scenario.horizon);
         }
-        self.record(AgentId(0), EventKind::Ended { never_landed });
-        if self.events > EVENTS_MAX { Err(TooManyEvents) } else { Ok(()) }
+        self.log_event(AgentId(0), EventKind::Ended { never_landed });
+        if self.event_count > EVENTS_MAX { Err(TooManyEvents) } else { Ok(()) }
     }
 
-    /// The earliest timer among the parked agents. The lowest id wins a tie.
-    fn timer_of_others(&self) -> (Time, AgentId) {
-        let listed = self.state.agents.iter().zip(0..).map(|(agent, n)| (agent.wakes_at, AgentId(n)));
-        listed.filter(|(_, id)| *id != self.id).min().unwrap_or((Agent::NEVER, self.id))
+    /// Whether all agents have finished, and `at` is more than the scenario's `horizon` after the last report.
+    #[inline]
+    fn is_past_horizon(&self, at: Time) -> bool {
+        self.active_agents == 0 && at > self.reported_at + self.scenario.horizon
+    }
+
+    fn earliest_parked_timer(&self) -> Timer {
+        let timers =
+            self.state.agents.iter().zip(0..).map(|(agent, n)| Timer { at: agent.wakes_at, agent: AgentId(n) });
+        let parked = timers.filter(|timer| timer.agent != self.agent_id);
+        parked.min().unwrap_or(Timer { at: Agent::NEVER, agent: self.agent_id })
     }
 
     /// Makes this agent the current one.
     #[inline]
-    fn activate(&mut self, id: AgentId) {
-        if id != self.id {
+    fn make_current(&mut self, id: AgentId) {
+        if id != self.agent_id {
             self.switch_agent(id);
         }
     }
 
     #[inline(never)]
     fn switch_agent(&mut self, id: AgentId) {
-        self.state.agents[self.id.index()] = self.agent;
+        self.state.agents[self.agent_id.index()] = self.agent;
         self.agent = self.state.agents[id.index()];
         self.spec = self.participants.spec(id);
-        self.id = id;
-        self.others_wake = self.timer_of_others();
+        self.agent_id = id;
+        self.parked_timer = self.earliest_parked_timer();
     }
 
     #[expect(clippy::inline_always, reason = "events that a recorder ignores are optimised away: twice as fast")]
     #[inline(always)]
-    fn record(&mut self, agent: AgentId, what: EventKind) {
-        self.events = self.events.wrapping_add(1);
+    fn log_event(&mut self, agent: AgentId, what: EventKind) {
+        self.event_count = self.event_count.wrapping_add(1);
         self.recorder.record(Event { at: self.now, agent, what });
     }
 }

@@ -15,21 +15,21 @@ pub(super) struct Agent {
     pub(super) attempt: u32,
     /// The number of attempts that it no longer remembers. If a crash loses attempts 1 and 2, the agent takes attempt 3
     /// for its first.
-    pub(super) forgotten: u32,
+    pub(super) forgotten_attempts: u32,
     /// The current attempt's idempotency key.
     pub(super) key: Option<Key>,
     pub(super) args: ArgsId,
     /// How often the *transport*, an SDK or HTTP client below the agent, has resent the current attempt.
-    pub(super) resent: u32,
+    pub(super) resend_count: u32,
     pub(super) attempt_started_at: Time,
     /// The start of the first attempt that it remembers.
-    pub(super) began_at: Time,
+    pub(super) first_attempt_at: Time,
     /// The end of the current attempt's backoff, once that has started.
     pub(super) pauses_until: Option<Time>,
     /// The time of the transport's next resend.
     pub(super) resends_at: Time,
     /// Which key it has under the key policy `per-run`: 1 at first, and one more after each restart that loses the key.
-    pub(super) run: u8,
+    pub(super) run_number: u8,
 }
 
 /// An agent's phase. Each phase has at most one timer.
@@ -45,8 +45,8 @@ pub(super) enum Phase {
     Pausing,
     /// Waiting for the result of this lookup.
     LookingUp(MessageId),
-    /// It pins its key, and waits for the result of an attempt of the same operation that is still in flight.
-    Waiting,
+    /// The record of its pinned key shows an attempt that is still in flight, so the agent waits for that result.
+    WaitingForRecord,
     /// Crashed, and not yet restarted.
     Down,
     Reported,
@@ -58,18 +58,18 @@ impl Agent {
 
     pub(super) fn new(spec: &AgentSpec<'_>) -> Self {
         let crashes_at = spec.strategy.crash.as_ref().map_or(Self::NEVER, |crash| Time::ZERO + crash.at);
-        Self { wakes_at: spec.starts_at.min(crashes_at), crashes_at, args: spec.args, run: 1, ..Self::default() }
+        Self { wakes_at: spec.starts_at.min(crashes_at), crashes_at, args: spec.args, run_number: 1, ..Self::default() }
     }
 
+    /// Enters a phase and sets its timer. A crash that comes sooner wakes the agent first.
     #[inline]
     pub(super) fn wait(&mut self, phase: Phase, until: Time) {
         self.phase = phase;
         self.wakes_at = until.min(self.crashes_at);
     }
 
-    /// The attempt number as the agent counts it, excluding attempts lost in a crash.
     #[inline]
-    pub(super) const fn nth(&self) -> u32 {
-        self.attempt - self.forgotten
+    pub(super) const fn remembered_attempts(&self) -> u32 {
+        self.attempt - self.forgotten_attempts
     }
 }

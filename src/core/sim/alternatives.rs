@@ -56,33 +56,33 @@ pub enum AlternativesError {
 pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative>, AlternativesError> {
     let message = trace.message(message);
     let target = FaultTarget::of(trace, message).ok_or(AlternativesError::BeyondPlan)?;
-    let late = late(trace, message.agent);
-    let present = without_no_ops(trace.scenario().fault.plan.clone());
+    let late_delay = delay_of_late_message(trace, message.agent);
+    let current_plan = without_no_ops(trace.scenario().fault.plan.clone());
 
     // In parallel, because each alternative repeats a possibly long run.
     let kinds = AlternativeKind::VARIANTS.par_iter().filter(|kind| target.allows(**kind));
-    let changed = kinds.map_init(Simulator::default, |simulator, kind| {
-        let mut plan = present.clone();
-        target.apply(*kind, late, &mut plan);
+    let results = kinds.map_init(Simulator::default, |simulator, kind| {
+        let mut plan = current_plan.clone();
+        target.apply(*kind, late_delay, &mut plan);
         let words = target.describe(*kind, &plan);
         let plan = without_no_ops(plan);
-        if plan == present {
-            return Ok(Alternative::present(trace, words));
+        if plan == current_plan {
+            return Ok(Alternative::current(trace, words));
         }
-        let run = trace.spec().under(named(plan)).trace_with(simulator).map_err(AlternativesError::TooMany)?;
+        let run = trace.spec().under(named_fault(plan)).trace_with(simulator).map_err(AlternativesError::TooMany)?;
         Ok(Alternative::changed(trace, run, words))
     });
-    let mut all = changed.collect::<Result<Vec<Alternative>, AlternativesError>>()?;
+    let mut all = results.collect::<Result<Vec<Alternative>, AlternativesError>>()?;
 
     // The current run needs an entry even if no alternative matches it. A copy, for example, can only be lost.
     if !all.iter().any(Alternative::is_present) {
-        all.push(Alternative::present(trace, "is unchanged".to_owned()));
+        all.push(Alternative::current(trace, "is unchanged".to_owned()));
     }
     Ok(all)
 }
 
 impl Alternative {
-    fn present(trace: &Trace, words: String) -> Self {
+    fn current(trace: &Trace, words: String) -> Self {
         let scenario = Arc::new(trace.scenario().clone());
         Self { words, scenario, run: None, tally: trace.tally(), diverges_at: None }
     }
@@ -107,14 +107,14 @@ fn without_no_ops(mut plan: FaultPlan) -> FaultPlan {
     plan
 }
 
-/// How long a late message takes: three times the timeout (as in `late-commit`) or the latency, whichever is longer.
-fn late(trace: &Trace, agent: AgentId) -> SimDuration {
+/// Three timeouts, as in `late-commit`. If the latency is longer than the timeout, it is three times the latency.
+fn delay_of_late_message(trace: &Trace, agent: AgentId) -> SimDuration {
     let usual = trace.strategy_of(agent).timeout.max(trace.scenario().network.latency);
     SimDuration::ms(usual.as_ms().saturating_mul(3)).min(SimDuration::MAX)
 }
 
 /// Names the plan after the preset it equals, or "changed".
-fn named(plan: FaultPlan) -> Fault {
+fn named_fault(plan: FaultPlan) -> Fault {
     let preset = Fault::all().into_iter().find(|preset| preset.plan == plan);
     preset.unwrap_or_else(|| Fault { name: Text::new("changed"), plan })
 }

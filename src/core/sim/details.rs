@@ -14,24 +14,25 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
     topics::by_topic(trace, with_future).into_iter().map(|(topic, text)| (topic.heading(), text)).collect()
 }
 
-/// The contract's source and the assumptions made, each as a sentence if present.
+/// Two sentences about the vendor's documentation of a contract: where it was retrieved, and what it leaves open.
+/// Each is `None` if there is nothing to say.
 pub fn sources(contract: &Contract) -> (Option<String>, Option<String>) {
     let Some(source) = &contract.source else { return (None, None) };
-    let read = format!("Retrieved {} from {}", source.read, source.address);
+    let retrieved = format!("Retrieved {} from {}", source.read, source.address);
     let gaps: Vec<&str> = source.unsaid.iter().map(|text| &**text).collect();
     let assumptions = if gaps.is_empty() { None } else { Some(format!("Not documented: {}.", gaps.join("; "))) };
-    (Some(read), assumptions)
+    (Some(retrieved), assumptions)
 }
 
 /// Describes how the service handles one idempotency key used for two amounts.
 pub fn key_reuse(contract: &Contract) -> String {
     let KeyReuse { first, second, .. } = key_reuse_under(contract);
-    let again = match (first, second) {
+    let second_result = match (first, second) {
         (Response::Refused(refusal), _) => return format!("A request with an idempotency key: refused, {refusal}."),
         (_, Response::Refused(refusal)) => &format!("refused, {refusal}"),
         (_, Response::Success { replayed: true, .. }) => "the first response is replayed, and nothing is charged",
         (_, Response::Success { replayed: false, .. }) => "charged again",
         (_, Response::Error { .. } | Response::Broken { .. }) => "a server error",
     };
-    format!("The same idempotency key reused for another amount: {again}.")
+    format!("The same idempotency key reused for another amount: {second_result}.")
 }

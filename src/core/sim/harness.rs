@@ -5,31 +5,35 @@
 //!
 //! ```text
 //! 00:00  start_attempt     sends request 1, and sets a timer for 30 s
-//! 00:30  time_out          the strategy reacts with a retry, so `pause` sets a timer for 1 s
+//! 00:30  time_out          the strategy reacts with a retry, so `back_off` sets a timer for 1 s
 //! 00:31  verify_or_retry   the strategy does not verify, so `start_attempt` sends request 2
 //! 00:35  on_response       response 2 is a success, so the agent reports `completed`
 //! ```
 //!
-//! The event loop calls `wake` when a timer fires, and `on_response` or `on_lookup_result` when a message arrives.
-//! `self.record` adds an event to the trace. The ordinary steps come first in this file, and the rarer ones last.
+//! The event loop calls `on_timer` when a timer fires, and `on_response` or `on_lookup_result` when a message arrives.
+//! The ordinary steps come first in this file, and the rarer ones last.
+//!
+//! A *call* is one request, numbered from 1. An attempt is one call, unless the strategy has a *transport*: an SDK or
+//! HTTP client below the agent, which resends requests within the attempt.
 //!
 //! `self.rules` is set only if the run has a circumstance, or a pinned or hashed key. Those branches lead to `rules.rs`
 //! and `pinning.rs`, and a first reading can skip them.
 
 use super::agent::{Agent, Phase};
-use super::queue::{LookupQuery, LookupResult, PendingCall};
+use super::queue::{LookupQuery, LookupResult, SentCall};
 use super::{DrawnPause, Run};
 use crate::model::contract::ReadPath;
 use crate::model::draw::{self, Stream};
 use crate::model::participants::AgentSpec;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, RetryTrigger, SuccessCache, Verify};
 use crate::model::{SimDuration, Time};
+use crate::trace::steps::RecordState;
 use crate::trace::{EventKind, Key, MessageId, Recorder, Refusal, Report, Response};
 
 impl<R: Recorder> Run<'_, R> {
     /// Handles the current agent's timer or crash.
     #[inline]
-    pub(super) fn wake(&mut self) {
+    pub(super) fn on_timer(&mut self) {
         if self.agent.crashes_at <= self.now {
             return self.crash_harness();
         }
@@ -37,16 +41,18 @@ impl<R: Recorder> Run<'_, R> {
         match self.agent.phase {
             Phase::Starting => self.start_attempt(),
             Phase::Attempting(_) | Phase::Resending if self.now >= self.attempt_ends_at() => self.time_out(),
-            // The attempt has time left, so the timer in the next three arms is that of the transport.
-            Phase::Attempting(call) if self.may_resend(RetryTrigger::Timeout) => self.resend(call, SimDuration::ZERO),
+            // The attempt has time left, so it is the transport's shorter timeout that has expired.
+            Phase::Attempting(call) if self.may_resend(RetryTrigger::Timeout) => {
+                self.schedule_resend(call, SimDuration::ZERO);
+            }
             Phase::Attempting(_) => self.time_out(),
             Phase::Resending => self.send_again(),
             Phase::Pausing => self.verify_or_retry(),
             Phase::LookingUp(lookup) => {
-                self.record(self.id, EventKind::LookupTimedOut { lookup });
+                self.log_event(self.agent_id, EventKind::LookupTimedOut { lookup });
                 self.on_unverified();
             }
-            Phase::Waiting => self.consult_record(),
+            Phase::WaitingForRecord => self.consult_record(),
             Phase::Down => self.resume(),
             Phase::Reported => self.repeat_turn(),
         }
@@ -57,16 +63,16 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn start_attempt(&mut self) {
         if let Some(rules) = self.rules {
-            return self.start_by_rules(rules);
+            return self.start_attempt_with_rules(rules);
         }
 
         let AgentSpec { strategy, args, drifted, .. } = *self.spec;
         // A strategy's `drift` changes the arguments from some attempt on, as a new timestamp would.
         self.agent.args = match &strategy.drift {
-            Some(drift) if self.agent.nth() + 1 >= drift.from_attempt.get() => drifted,
+            Some(drift) if self.agent.remembered_attempts() + 1 >= drift.from_attempt.get() => drifted,
             _ => args,
         };
-        if !self.reports_cached_success() {
+        if !self.try_report_cached_success() {
             self.send_attempt(self.key_of_strategy());
         }
     }
@@ -76,42 +82,41 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn key_of_strategy(&self) -> Option<Key> {
         let AgentSpec { strategy, args, .. } = *self.spec;
         let agent = &self.agent;
-        // The intent key is computed from the operation ID, the tool and arguments: those of this attempt with
-        // `key_follows`, and otherwise the original ones.
+        // The intent key is a hash of the operation ID, the tool and the original arguments. If the key follows a
+        // drift, this attempt's arguments are hashed instead.
         let intent = match &strategy.drift {
             Some(drift) if drift.key_follows => Key::Intent(agent.args),
             _ => Key::Intent(args),
         };
         match strategy.key {
             KeyPolicy::None => None,
-            KeyPolicy::PerAttempt => Some(Key::Attempt(self.id, agent.attempt + 1)),
-            // `nth` counts the attempts that the agent remembers, so at 0 the next one is its first.
-            KeyPolicy::AfterFirst if agent.nth() == 0 => None,
+            KeyPolicy::PerAttempt => Some(Key::Attempt(self.agent_id, agent.attempt + 1)),
+            KeyPolicy::AfterFirst if agent.remembered_attempts() == 0 => None,
             KeyPolicy::PerIntent | KeyPolicy::AfterFirst => Some(intent),
-            KeyPolicy::PerRun => Some(Key::Run(self.id, agent.run)),
+            KeyPolicy::PerRun => Some(Key::Run(self.agent_id, agent.run_number)),
         }
     }
 
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn send_attempt(&mut self, key: Option<Key>) {
-        let id = self.id;
+        let id = self.agent_id;
         let now = self.now;
         let agent = &mut self.agent;
         agent.attempt += 1;
         let attempt = agent.attempt;
-        if agent.nth() == 1 {
-            agent.began_at = now;
+        if agent.remembered_attempts() == 1 {
+            agent.first_attempt_at = now;
         }
         agent.key = key;
-        agent.resent = 0;
+        agent.resend_count = 0;
         agent.pauses_until = None;
         agent.resends_at = Time::ZERO;
         agent.attempt_started_at = now;
 
         let ends_at = self.attempt_ends_at();
-        self.record(id, EventKind::AttemptStarted { attempt, key, times_out_at: Some(ends_at) });
-        self.call(key, ends_at);
+        self.log_event(id, EventKind::AttemptStarted { attempt, key, times_out_at: Some(ends_at) });
+        self.start_call(key, ends_at);
     }
 
     #[inline]
@@ -122,35 +127,35 @@ impl<R: Recorder> Run<'_, R> {
     /// Sends a request and waits for its response, until `ends_at` at the latest.
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    fn call(&mut self, key: Option<Key>, ends_at: Time) {
+    fn start_call(&mut self, key: Option<Key>, ends_at: Time) {
         let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
-        let fault = self.faults.index_of_call(call);
+        let fault_index = self.faults.index_of_call(call);
         let deadline = match &self.spec.strategy.transport {
             None => ends_at,
             Some(transport) => ends_at.min(self.now + transport.timeout),
         };
         self.agent.wait(Phase::Attempting(call), deadline);
 
-        let pending = PendingCall { attempt: self.agent.attempt, call, key, args: self.agent.args, fault };
-        self.state.calls.push(pending);
-        self.send_request(self.id, pending);
+        let sent = SentCall { attempt: self.agent.attempt, call, key, args: self.agent.args, fault_index };
+        self.state.calls.push(sent);
+        self.send_request(self.agent_id, sent);
     }
 
     #[inline]
     pub(super) fn on_response(&mut self, message: MessageId, call: u32, answer: Response) {
         // The agent no longer waits for this call, as after a timeout or a crash.
         if self.agent.phase != Phase::Attempting(call) {
-            return self.record(self.id, EventKind::ArrivedToNobody(message));
+            return self.log_event(self.agent_id, EventKind::ArrivedToNobody(message));
         }
-        self.record(self.id, EventKind::Arrived(message));
+        self.log_event(self.agent_id, EventKind::Arrived(message));
 
-        // `reaction` is what the agent does about a failure. With a `trigger`, the transport (an SDK below the agent)
-        // may resend the request instead, and the agent does not see this failure.
+        // `reaction` is what the agent does about a failure. `trigger` is the kind of failure for the transport, and
+        // is `None` for those that no transport retries.
         let strategy = self.spec.strategy;
         let (reaction, trigger) = match answer {
             Response::Success { .. } => {
                 if self.rules.is_some() {
-                    self.store_result(Some(answer));
+                    self.store_response(answer);
                 }
                 return self.succeed();
             }
@@ -167,23 +172,23 @@ impl<R: Recorder> Run<'_, R> {
         };
 
         let refusal = if let Response::Refused(refusal) = answer { Some(refusal) } else { None };
+        // If the transport resends the request, the agent never sees this failure.
         if trigger.is_some_and(|trigger| self.may_resend(trigger)) {
-            return self.resend(call, retry_after(refusal));
+            return self.schedule_resend(call, retry_after(refusal));
         }
 
-        let is_completed = self.rules.is_some() && self.store_result(Some(answer));
-        if is_completed {
+        // With a pinned key, another agent may have completed the operation meanwhile.
+        if self.rules.is_some() && self.store_response(answer) == Some(RecordState::Completed) {
             return self.succeed();
         }
         self.react(reaction, refusal);
     }
 
     fn time_out(&mut self) {
-        self.record(self.id, EventKind::TimedOut { attempt: self.agent.attempt });
+        self.log_event(self.agent_id, EventKind::TimedOut { attempt: self.agent.attempt });
 
         // With a pinned key, another agent may have completed the operation meanwhile.
-        let is_completed = self.rules.is_some() && self.store_result(None);
-        if is_completed {
+        if self.rules.is_some() && self.store_timeout() == Some(RecordState::Completed) {
             return self.succeed();
         }
         self.react(self.spec.strategy.on_timeout, None);
@@ -193,31 +198,32 @@ impl<R: Recorder> Run<'_, R> {
 
     fn react(&mut self, reaction: Reaction, refusal: Option<Refusal>) {
         match reaction {
-            Reaction::Retry => self.pause(retry_after(refusal)),
+            Reaction::Retry => self.back_off(retry_after(refusal)),
             Reaction::Fail => self.report(refusal.map_or(Report::Failed, Report::FailedBecause)),
             Reaction::Escalate => self.report(Report::UnknownEscalate),
             Reaction::Completed => self.report(Report::Completed),
         }
     }
 
-    /// Backs off. If no attempt or lookup would follow, it reports at once instead.
+    /// Starts the wait before a retry. If no attempt or lookup would follow, it reports at once instead.
     #[inline]
-    fn pause(&mut self, at_least: SimDuration) {
+    fn back_off(&mut self, at_least: SimDuration) {
         let strategy = self.spec.strategy;
-        let nth = self.agent.nth();
-        if strategy.ends_after(nth) {
-            return self.next_attempt();
+        let attempts_made = self.agent.remembered_attempts();
+        if strategy.ends_after(attempts_made) {
+            return self.retry_or_give_up();
         }
 
         // Each attempt of each agent has its own random draw.
-        let number = u64::from(self.id.0) << 32 | u64::from(self.agent.attempt);
-        let draw = |shortest, longest| self.draw_pause(Stream::Pause, number, shortest, longest);
-        let pause = strategy.backoff.pause(nth - 1, draw);
+        let draw_id = u64::from(self.agent_id.0) << 32 | u64::from(self.agent.attempt);
+        let draw = |shortest, longest| self.draw_pause(Stream::Pause, draw_id, shortest, longest);
+        let pause = strategy.backoff.pause(attempts_made - 1, draw);
         let until = self.now + pause.max(at_least);
         self.pause_until(self.earliest_lookup(until));
     }
 
-    /// Postpones `at` by the waits that the strategy requires before a lookup.
+    /// The earliest time for a lookup, from `at` on. A strategy can give its request time to arrive (`verify_after`),
+    /// and then give the service's reads time to catch up (`verify_knows_lag`).
     #[inline]
     fn earliest_lookup(&self, at: Time) -> Time {
         let strategy = self.spec.strategy;
@@ -232,52 +238,52 @@ impl<R: Recorder> Run<'_, R> {
     fn pause_until(&mut self, until: Time) {
         self.agent.pauses_until = Some(until);
         self.agent.wait(Phase::Pausing, until);
-        self.record(self.id, EventKind::Paused { until });
+        self.log_event(self.agent_id, EventKind::Paused { until });
     }
 
     /// After the backoff, sends a lookup for the charge if the strategy verifies. Otherwise, tries again.
     #[inline]
     fn verify_or_retry(&mut self) {
-        let Agent { attempt, args, key, began_at, .. } = self.agent;
+        let Agent { attempt, args, key, first_attempt_at, .. } = self.agent;
+        // A look-alike is a charge with, for example, the same customer and amount.
         let look_alike = |since| Some(LookupQuery::LookAlike { class: self.classes.of(args).look_alike, since });
         let query = match self.spec.strategy.verify {
-            Verify::None => return self.next_attempt(),
+            Verify::None => return self.retry_or_give_up(),
             Verify::LookAlike => look_alike(None),
-            Verify::LookAlikeSince => look_alike(Some(began_at)),
+            Verify::LookAlikeSince => look_alike(Some(first_attempt_at)),
             // An attempt without a key leaves nothing to look up.
             Verify::ByKey => key.map(LookupQuery::Key),
         };
 
         let has_lookup = self.scenario.contract.reads.path != ReadPath::None;
         if has_lookup && let Some(query) = query {
-            let lookup = self.send_lookup(self.id, attempt, query);
+            let lookup = self.send_lookup(self.agent_id, attempt, query);
             self.agent.wait(Phase::LookingUp(lookup), self.now + self.spec.strategy.timeout);
         } else {
-            self.record(self.id, EventKind::NothingToRead { attempt });
+            self.log_event(self.agent_id, EventKind::NothingToRead { attempt });
             self.on_unverified();
         }
     }
 
     /// Handles the arrival of a lookup's result or error.
-    pub(super) fn on_lookup_result(&mut self, message: MessageId, to: MessageId, result: LookupResult) {
-        if self.agent.phase != Phase::LookingUp(to) {
-            return self.record(self.id, EventKind::ArrivedToNobody(message));
+    pub(super) fn on_lookup_result(&mut self, message: MessageId, lookup: MessageId, result: LookupResult) {
+        if self.agent.phase != Phase::LookingUp(lookup) {
+            return self.log_event(self.agent_id, EventKind::ArrivedToNobody(message));
         }
-        self.record(self.id, EventKind::Arrived(message));
+        self.log_event(self.agent_id, EventKind::Arrived(message));
         match result {
             LookupResult::Saw(Some(_)) => {
                 self.confirm_record();
                 self.succeed();
             }
-            LookupResult::Saw(None) => self.next_attempt(),
+            LookupResult::Saw(None) => self.retry_or_give_up(),
             LookupResult::Failed => self.on_unverified(),
         }
     }
 
-    /// Starts the next attempt, or reports if none is left.
-    fn next_attempt(&mut self) {
+    fn retry_or_give_up(&mut self) {
         let strategy = self.spec.strategy;
-        if self.agent.nth() < strategy.max_attempts.get() {
+        if self.agent.remembered_attempts() < strategy.max_attempts.get() {
             return self.start_attempt();
         }
         self.report(match strategy.on_exhausted {
@@ -290,7 +296,7 @@ impl<R: Recorder> Run<'_, R> {
     /// Reacts to a lookup that failed, timed out or was impossible. The backoff has passed, so a retry starts at once.
     fn on_unverified(&mut self) {
         match self.spec.strategy.on_unverified {
-            Reaction::Retry => self.next_attempt(),
+            Reaction::Retry => self.retry_or_give_up(),
             reaction => self.react(reaction, None),
         }
     }
@@ -300,7 +306,7 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn succeed(&mut self) {
         if self.spec.strategy.memo != SuccessCache::None {
-            self.state.memo.push((self.spec.task, self.agent.args));
+            self.state.cached_successes.push((self.spec.task, self.agent.args));
         }
         self.report(Report::Completed);
     }
@@ -323,7 +329,7 @@ impl<R: Recorder> Run<'_, R> {
             self.active_agents -= 1;
         }
         self.reported_at = self.now;
-        self.record(self.id, EventKind::Reported(report));
+        self.log_event(self.agent_id, EventKind::Reported(report));
         if self.rules.is_some() && report == Report::UnknownEscalate {
             self.ask_person();
         }
@@ -333,41 +339,41 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     fn may_resend(&self, after: RetryTrigger) -> bool {
-        let transport = self.spec.strategy.transport.as_ref();
-        transport.is_some_and(|transport| self.agent.resent < transport.retries.get() && transport.retry_on.has(after))
+        let Some(transport) = &self.spec.strategy.transport else { return false };
+        self.agent.resend_count < transport.retries.get() && transport.retry_on.has(after)
     }
 
     /// Abandons a call and schedules its resend.
     #[cold]
-    fn resend(&mut self, call: u32, at_least: SimDuration) {
+    fn schedule_resend(&mut self, call: u32, at_least: SimDuration) {
         let Some(transport) = &self.spec.strategy.transport else { return };
-        let resent = self.agent.resent;
+        let resend_count = self.agent.resend_count;
         let draw = |shortest, longest| self.draw_pause(Stream::Resend, u64::from(call), shortest, longest);
-        let pause = transport.backoff.pause(resent, draw);
+        let pause = transport.backoff.pause(resend_count, draw);
         let until = self.now + pause.max(at_least);
         let ends_at = self.attempt_ends_at();
 
-        self.agent.resent += 1;
+        self.agent.resend_count += 1;
         self.agent.resends_at = until;
         self.agent.wait(Phase::Resending, until.min(ends_at));
-        self.record(self.id, EventKind::Resending { attempt: self.agent.attempt, until });
+        self.log_event(self.agent_id, EventKind::Resending { attempt: self.agent.attempt, until });
     }
 
     #[cold]
     fn send_again(&mut self) {
         let repeats_key = self.spec.strategy.transport.as_ref().is_some_and(|transport| transport.repeats_key);
         let key = if repeats_key { self.agent.key } else { None };
-        self.call(key, self.attempt_ends_at());
+        self.start_call(key, self.attempt_ends_at());
     }
 
     // ── The success cache, jitter and crashes ────────────────────────────────────────────────────
 
     /// Reports success without sending if the client has cached one for this request. Returns whether it did.
     #[inline]
-    pub(super) fn reports_cached_success(&mut self) -> bool {
+    pub(super) fn try_report_cached_success(&mut self) -> bool {
         let is_cached = self.spec.strategy.memo != SuccessCache::None && self.has_cached_success();
         if is_cached {
-            self.record(self.id, EventKind::Remembered);
+            self.log_event(self.agent_id, EventKind::Remembered);
             self.report(Report::Completed);
         }
         is_cached
@@ -377,26 +383,26 @@ impl<R: Recorder> Run<'_, R> {
     /// says.
     #[cold]
     fn has_cached_success(&self) -> bool {
-        let AgentSpec { strategy, task: own, .. } = *self.spec;
+        let AgentSpec { strategy, task: own_task, .. } = *self.spec;
         let fingerprint = self.classes.of(self.agent.args).fingerprint;
-        self.state.memo.iter().any(|(task, args)| match strategy.memo {
+        self.state.cached_successes.iter().any(|(task, args)| match strategy.memo {
             SuccessCache::None => false,
-            SuccessCache::ByTask => *task == own,
+            SuccessCache::ByTask => *task == own_task,
             SuccessCache::ByArguments => self.classes.of(*args).fingerprint == fingerprint,
         })
     }
 
-    /// A jittered delay: fixed by the fault plan, or else random.
+    /// A jittered delay. It is random unless the fault plan fixes it. `stream` and `draw_id` select the random number.
     #[cold]
-    fn draw_pause(&mut self, stream: Stream, number: u64, shortest: SimDuration, longest: SimDuration) -> SimDuration {
-        self.state.drawn.push(DrawnPause { event: self.events, shortest, longest });
-        let nth = u32::try_from(self.state.drawn.len()).unwrap_or(u32::MAX);
-        if let Some(planned) = self.faults.pause(nth) {
+    fn draw_pause(&mut self, stream: Stream, draw_id: u64, shortest: SimDuration, longest: SimDuration) -> SimDuration {
+        self.state.drawn_pauses.push(DrawnPause { event: self.event_count, shortest, longest });
+        let pause_number = u32::try_from(self.state.drawn_pauses.len()).unwrap_or(u32::MAX);
+        if let Some(planned) = self.faults.pause(pause_number) {
             return planned.clamp(shortest, longest);
         }
 
         let spread = SimDuration::ms(longest.as_ms() - shortest.as_ms());
-        shortest + draw::uniform(draw::bits(self.seed, stream, number), spread)
+        shortest + draw::uniform(draw::bits(self.seed, stream, draw_id), spread)
     }
 
     /// Continues after a crash. An agent that has lost its progress starts again with its first attempt.
@@ -404,24 +410,30 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn resume_with(&mut self, key_kept: bool, progress_kept: bool) {
         let strategy = self.spec.strategy;
         if !key_kept {
-            self.agent.run += 1;
+            self.agent.run_number += 1;
             self.agent.key = None;
         }
         if !progress_kept {
-            self.agent.forgotten = self.agent.attempt;
+            self.agent.forgotten_attempts = self.agent.attempt;
         }
-        self.record(self.id, EventKind::HarnessResumed { key_kept, progress_kept });
+        self.log_event(self.agent_id, EventKind::HarnessResumed { key_kept, progress_kept });
 
-        let now = self.now;
-        let nth = self.agent.nth();
-        if nth == 0 {
+        let attempts_made = self.agent.remembered_attempts();
+        if attempts_made == 0 {
             return self.start_attempt();
         }
 
-        // Waits that were pending before the crash still apply. `pauses_until` is `None` if the crash came during an
-        // attempt, before its backoff had begun.
-        let until = self.agent.pauses_until.unwrap_or_else(|| self.earliest_lookup(now.max(self.agent.resends_at)));
-        if until > now && !strategy.ends_after(nth) { self.pause_until(until) } else { self.verify_or_retry() }
+        // Waits that were pending before the crash still apply.
+        let until = match self.agent.pauses_until {
+            Some(end_of_backoff) => end_of_backoff,
+            // The crash came during an attempt, perhaps while the transport was waiting to resend.
+            None => self.earliest_lookup(self.now.max(self.agent.resends_at)),
+        };
+        if until > self.now && !strategy.ends_after(attempts_made) {
+            self.pause_until(until);
+        } else {
+            self.verify_or_retry();
+        }
     }
 }
 

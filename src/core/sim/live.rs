@@ -7,13 +7,16 @@
 //! A *call* is one request of a client, numbered from 1. It goes to the mock service, or to a real one, the *upstream*.
 //! Real clients do not say which calls are retries, so the run groups calls into tasks. By default, the mock service
 //! takes two charges of the customer `acme` for one task that was charged twice.
+//!
+//! For example, an HTTP server passes a client's request to [`Live::request`], and keeps the connection open. It calls
+//! [`Live::advance`] at each [`Live::next_wake`], until [`Live::take_outgoing`] returns the call's response or loss.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::queue::PendingCall;
+use super::queue::SentCall;
 use super::store::{LedgerRow, Store};
 use super::{Run, Simulator};
-use crate::model::task::{Args, payee};
+use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, Participants, Scenario, SimDuration, TaskId, Text, Time};
 use crate::trace::{ChargeId, Event, EventKind, Key, MessageId, Observed, Payload, Recorder, Report, Response, Trace};
 
@@ -26,6 +29,7 @@ mod intents;
 mod journal;
 mod names;
 pub(crate) mod overwrites;
+mod tasks;
 mod upstream;
 
 pub use deprecated::aliases::*;
@@ -36,6 +40,7 @@ use journal::Journal;
 pub use journal::{Charge, Entry};
 use names::Interner;
 pub use names::{Newest, Query};
+use tasks::TaskName;
 pub use upstream::UpstreamOutcome;
 
 /// The maximum number of requests and lookups in a run.
@@ -53,7 +58,7 @@ pub const ARGS_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// The maximum number of charges in a lookup result.
 pub const LIST_MAX: usize = 100;
 
-const NOTES_MAX: usize = 20;
+const WARNINGS_MAX: usize = 20;
 
 /// The call number of a step that handles a lookup. Calls are numbered from 1.
 const NO_CALL: u32 = 0;
@@ -139,8 +144,7 @@ struct OpenCall {
     request: MessageId,
     /// Whether the client is due a progress notification when the request arrives.
     wants_progress: bool,
-    /// The response, if it was lost.
-    lost: Option<Payload>,
+    lost_response: Option<Payload>,
 }
 
 #[derive(Clone, Debug)]
@@ -150,19 +154,27 @@ struct OpenLookup {
     found: Found,
 }
 
+/// The contents of a [`Charge`], without copying them.
+struct ChargeRef<'a> {
+    args: &'a Args,
+    key: Option<Key>,
+    at: Time,
+}
+
 /// The state of a run with external clients.
 #[derive(Debug)]
 pub struct Live {
     scenario: Scenario,
     faults: Faults,
     state: Simulator,
-    names: Interner,
+    interner: Interner,
     journal: Journal,
+    /// How many requests each agent has sent.
     attempts: [u32; Scenario::AGENTS_MAX],
     /// The calls that a client waits for.
-    open: BTreeMap<u32, OpenCall>,
+    open_calls: BTreeMap<u32, OpenCall>,
     /// The lookups that a client waits for.
-    looking: BTreeMap<MessageId, OpenLookup>,
+    open_lookups: BTreeMap<MessageId, OpenLookup>,
     outgoing: VecDeque<Outgoing>,
     /// The call of each request that the upstream is handling, by message number. `None` for the mock service.
     upstream: Option<BTreeMap<u32, u32>>,
@@ -177,20 +189,12 @@ pub struct Live {
     is_next_charge_separate: bool,
     /// The calls that a fault has touched.
     faulted_calls: BTreeSet<u32>,
+    /// The payment intents, as in Stripe's API, that are charged or cancelled.
     closed_intents: BTreeMap<String, intents::ClosedIntent>,
     resources: overwrites::Resources,
-    /// The tasks that were charged.
-    tasks: BTreeMap<TaskName, TaskId>,
+    charged_tasks: BTreeMap<TaskName, TaskId>,
     now: Time,
-    messages: u32,
-}
-
-/// Calls that share a name belong to the same task.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum TaskName {
-    Assigned(usize),
-    Key(Key),
-    Customer(Option<String>),
+    message_count: u32,
 }
 
 impl Live {
@@ -202,11 +206,11 @@ impl Live {
         let mut live = Self {
             faults,
             state: Simulator { store: Store::indexed(), ..Simulator::default() },
-            names: Interner::new(scenario.task.effect().clone()),
+            interner: Interner::new(scenario.task.effect().clone()),
             journal: Journal::new(trace, events_kept),
             attempts: [0; Scenario::AGENTS_MAX],
-            open: BTreeMap::new(),
-            looking: BTreeMap::new(),
+            open_calls: BTreeMap::new(),
+            open_lookups: BTreeMap::new(),
             outgoing: VecDeque::new(),
             upstream: None,
             upstream_charges: BTreeMap::new(),
@@ -217,23 +221,28 @@ impl Live {
             faulted_calls: BTreeSet::new(),
             closed_intents: BTreeMap::new(),
             resources: overwrites::Resources::default(),
-            tasks: BTreeMap::new(),
+            charged_tasks: BTreeMap::new(),
             now: Time::ZERO,
-            messages: 0,
+            message_count: 0,
             scenario,
         };
+        live.classify_scenario_args();
         live.load_existing_charges();
         live
     }
 
-    fn load_existing_charges(&mut self) {
+    /// A new trace has already numbered the scenario's own arguments. The interner must use the same numbers.
+    fn classify_scenario_args(&mut self) {
         for n in 0..self.journal.trace.args_known() {
-            self.names.class_args(self.journal.trace.args(ArgsId(n)), ArgsId(n));
+            self.interner.classify_args(self.journal.trace.args(ArgsId(n)), ArgsId(n));
         }
+    }
+
+    fn load_existing_charges(&mut self) {
         for n in 0..self.scenario.contract.ledger.len() {
-            let look_alike = Some(self.names.look_alike(&self.scenario.contract.ledger[n].0));
+            let look_alike = Some(self.interner.intern_look_alike(&self.scenario.contract.ledger[n].0));
             let charge = self.state.store.commit(LedgerRow { look_alike, at: None, key: None });
-            self.record_event(AgentId(0), EventKind::Stood { charge });
+            self.log_event(AgentId(0), EventKind::Stood { charge });
         }
     }
 
@@ -244,7 +253,7 @@ impl Live {
 
     /// The number of events dropped from the trace.
     pub const fn dropped_events(&self) -> u64 {
-        self.journal.dropped
+        self.journal.dropped_events
     }
 
     /// The charges that were made in this run, in order.
@@ -254,40 +263,43 @@ impl Live {
 
     /// The number of charges per task. After the run ends, missing tasks are included as zeros.
     pub fn charged_each(&self) -> &[u32] {
-        &self.journal.charged
+        &self.journal.charges_per_task
     }
 
     /// A charge with its arguments.
     pub fn charge(&self, id: ChargeId) -> Option<Charge> {
-        let (args, key, at) = self.row(id)?;
+        let ChargeRef { args, key, at } = self.charge_ref(id)?;
         Some(Charge { id, args: args.clone(), key: key.map(|key| self.journal.trace.key_text(key)), at })
     }
 
-    /// A charge's arguments, key and time.
-    fn row(&self, id: ChargeId) -> Option<(&Args, Option<Key>, Time)> {
+    fn charge_ref(&self, id: ChargeId) -> Option<ChargeRef<'_>> {
+        // The charges from before the run have the lowest ids.
         let priors = &self.scenario.contract.ledger;
         if let Some(prior) = priors.get(id.index()) {
-            return Some((&prior.0, None, Time::ZERO));
+            return Some(ChargeRef { args: &prior.0, key: None, at: Time::ZERO });
         }
         let entry = self.journal.charges.get(id.index() - priors.len())?;
-        Some((self.journal.trace.args(self.state.calls[entry.call as usize - 1].args), entry.key, entry.at))
+        Some(ChargeRef { args: self.call_args(entry.call as usize), key: entry.key, at: entry.at })
     }
 
-    /// Runs a query against the first `seen` charges.
-    fn found(&self, query: &Query, seen: u32) -> Found {
-        let mut found =
-            self.state.store.found(&self.names.classes, seen, self.names.lookup_for(query)).collect::<Vec<_>>();
+    /// Runs a query against the first `visible_count` charges.
+    fn run_query(&self, query: &Query, visible_count: u32) -> Found {
+        let lookup = self.interner.lookup_for(query);
+        let mut matches: Vec<_> =
+            self.state.store.matching_charges(&self.interner.classes, visible_count, lookup).collect();
+
         if let Query::Newest(Newest { object, after, .. }) = query {
+            // Pages go from newest to oldest, so the charges after the previous page have lower ids.
             if let Some(after) = after {
-                found.retain(|id| id < after);
+                matches.retain(|id| id < after);
             }
-            found.retain(|id| {
-                let Some((args, ..)) = self.row(*id) else { return false };
-                object.is_none_or(|wanted| args.map().get("object").is_some_and(|own| own == wanted))
+            matches.retain(|id| {
+                let Some(charge) = self.charge_ref(*id) else { return false };
+                object.is_none_or(|wanted| charge.args.map().get("object").is_some_and(|actual| actual == wanted))
             });
-            found.reverse();
+            matches.reverse();
         }
-        Found { count: found.len(), first: found.into_iter().take(LIST_MAX).collect() }
+        Found { count: matches.len(), first: matches.into_iter().take(LIST_MAX).collect() }
     }
 
     /// The number of requests that clients have sent.
@@ -312,7 +324,7 @@ impl Live {
 
     /// The number of lookups that clients have sent.
     pub fn lookups(&self) -> usize {
-        self.state.queries.len()
+        self.state.lookups.len()
     }
 
     /// The number of calls with an idempotency key.
@@ -322,7 +334,7 @@ impl Live {
 
     /// How many different keys the calls carry.
     pub fn keys(&self) -> usize {
-        self.names.keys.len()
+        self.interner.keys.len()
     }
 
     /// The number of requests that the service deduplicated.
@@ -342,97 +354,62 @@ impl Live {
 
     /// How many calls and lookups a client waits for.
     pub fn waiting(&self) -> usize {
-        self.open.len() + self.looking.len()
+        self.open_calls.len() + self.open_lookups.len()
     }
 
-    /// Runs one simulator step for a call, and emits [`Outgoing::Lost`] if no response can arrive any more.
+    fn sent_call(&self, call: u32) -> SentCall {
+        self.state.calls[call as usize - 1]
+    }
+
+    /// Runs one *step*: lends the simulator's network and service to `action`, and attributes its events to `call`.
+    /// Emits [`Outgoing::Lost`] if no response to the call can arrive any more.
     #[expect(clippy::disallowed_methods, reason = "a live run is always a plain scenario")]
-    fn step(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>)) {
+    fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
         let participants = Participants::new(&self.scenario);
-        self.journal.call = call;
-        self.journal.lost = false;
-        self.journal.lost_answer = None;
         let task = self.task_of_next_charge(call);
         let charges_before = self.charges().len();
-        self.journal.task = task;
+        self.journal.begin_step(call, task);
 
         let faults = self.faults.plan();
         let seed = self.scenario.seed;
         let state = &mut self.state;
         let journal = &mut self.journal;
-        let mut run = Run::new(&participants, &self.names.classes, faults, seed, state, journal);
+        let mut run = Run::new(&participants, &self.interner.classes, faults, seed, state, journal);
         run.now = self.now;
-        run.messages = self.messages;
-        action(&mut run);
-        self.messages = run.messages;
+        run.message_count = self.message_count;
+        let result = action(&mut run);
+        self.message_count = run.message_count;
 
         // Later calls with any of these names belong to the task that was just charged.
         if self.charges().len() > charges_before {
-            for name in self.names_of(call) {
-                self.tasks.entry(name).or_insert(task);
+            for name in self.task_names(call) {
+                self.charged_tasks.entry(name).or_insert(task);
             }
         }
 
-        let Some(open) = self.open.get_mut(&call) else { return };
-        open.lost = self.journal.lost_answer.or(open.lost);
-        // After one lost response, a copy of the request may still bring another.
-        if self.journal.lost && !self.is_in_flight(call) {
-            self.outgoing.push_back(Outgoing::Lost { call });
+        if let Some(open) = self.open_calls.get_mut(&call) {
+            open.lost_response = self.journal.lost_response.or(open.lost_response);
+            // After one lost response, a copy of the request may still bring another.
+            if self.journal.has_lost_message && !self.is_in_flight(call) {
+                self.outgoing.push_back(Outgoing::Lost { call });
+            }
         }
-    }
-
-    fn task_of_next_charge(&self, call: u32) -> TaskId {
-        if let Some(task) = self.charged_task(call)
-            && !self.is_next_charge_separate
-        {
-            return task;
-        }
-        let tasks = self.charged_each().len();
-        match self.charges().last() {
-            // Every expected task has a charge already, so one more counts as a duplicate of the latest.
-            Some(latest) if self.tasks_max.is_some_and(|max| tasks >= max) => latest.task,
-            _ => TaskId(u32::try_from(tasks).unwrap_or(u32::MAX)),
-        }
-    }
-
-    /// The task of a call, if that task has a charge.
-    fn charged_task(&self, call: u32) -> Option<TaskId> {
-        self.names_of(call).find_map(|name| self.tasks.get(&name).copied())
-    }
-
-    /// The names of a call's task. A task that the caller has assigned comes first. Otherwise, calls to an upstream are
-    /// one task if they share a key or their arguments, and calls to the mock service if they share a customer.
-    fn names_of(&self, call: u32) -> impl Iterator<Item = TaskName> + use<> {
-        if call == NO_CALL {
-            return [None, None].into_iter().flatten();
-        }
-
-        let index = call as usize - 1;
-        let PendingCall { key, args, .. } = self.state.calls[index];
-        let names = if let Some(Some(task)) = self.assigned_tasks.get(index) {
-            [Some(TaskName::Assigned(*task)), None]
-        } else if self.upstream.is_some() {
-            // Here, `Key::Intent` only serves as a name for the arguments.
-            [key.map(TaskName::Key), Some(TaskName::Key(Key::Intent(args)))]
-        } else {
-            [Some(TaskName::Customer(payee(self.journal.trace.args(args).map()))), None]
-        };
-        names.into_iter().flatten()
+        result
     }
 
     fn emit_if_lookup_lost(&mut self, lookup: MessageId) {
-        if self.journal.lost && self.looking.contains_key(&lookup) {
+        if self.journal.has_lost_message && self.open_lookups.contains_key(&lookup) {
             self.outgoing.push_back(Outgoing::LookupLost { lookup });
         }
     }
 
-    fn record_event(&mut self, agent: AgentId, what: EventKind) {
+    fn log_event(&mut self, agent: AgentId, what: EventKind) {
         self.journal.record(Event { at: self.now, agent, what });
     }
 
     fn is_full(&self) -> bool {
-        self.state.calls.len() + self.state.queries.len() >= CALLS_MAX
+        self.state.calls.len() + self.state.lookups.len() >= CALLS_MAX
             || self.state.queue.len() + self.upstream_in_flight() >= UNDER_WAY_MAX
-            || self.names.args_bytes >= ARGS_BYTES_MAX
+            || self.interner.args_bytes >= ARGS_BYTES_MAX
     }
 }

@@ -11,46 +11,45 @@ pub(super) struct ScheduledEvent {
     pub(super) agent: AgentId,
     /// The message that arrives or is being processed.
     pub(super) message: MessageId,
-    pub(super) what: Step,
+    pub(super) what: Scheduled,
 }
 
 /// A scheduled action. Calls and lookups are identified by number. `repr(u8)` keeps the tag cheap to read at each step.
 #[derive(Clone, Copy, Debug)]
 #[repr(u8)]
-pub(super) enum Step {
+pub(super) enum Scheduled {
+    /// The request of this call reaches the service.
     Request(u32),
+    /// This lookup reaches the service.
     Lookup(u32),
     /// A response reaches the agent.
-    Response {
-        call: u32,
-        answer: Response,
-    },
+    Response { call: u32, answer: Response },
     /// A lookup's result reaches the agent.
-    Finding {
+    LookupResult {
+        /// The lookup that it answers.
         to: MessageId,
         result: LookupResult,
     },
     /// The service re-examines a request that had to wait for an earlier one with the same key.
-    Again(u32),
+    HoldEnds(u32),
     /// The service finishes processing a request.
-    Done(u32),
-    /// A request's lease expires, with `left` deliveries remaining.
-    LeaseEnds {
-        call: u32,
-        left: u32,
-    },
+    ProcessingEnds(u32),
+    /// A request's lease expires.
+    LeaseEnds { call: u32, deliveries_left: u32 },
     /// A person reads the ledger, and decides about the agent's operation.
     PersonLooks,
 }
 
+/// A request as its client sent it. All copies of the request share this.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct PendingCall {
+pub(super) struct SentCall {
     pub(super) attempt: u32,
+    /// Its number among all calls of the run, from 1.
     pub(super) call: u32,
     pub(super) key: Option<Key>,
     pub(super) args: ArgsId,
     /// The index of its entry in the fault plan. Out of range if it has none.
-    pub(super) fault: u32,
+    pub(super) fault_index: u32,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -84,20 +83,24 @@ pub(super) struct Queue {
 
 impl ScheduledEvent {
     /// Whether this is internal to the service rather than a message.
-    pub(super) const fn is_work(&self) -> bool {
-        matches!(self.what, Step::Again(_) | Step::Done(_))
+    pub(super) const fn is_service_work(&self) -> bool {
+        matches!(self.what, Scheduled::HoldEnds(_) | Scheduled::ProcessingEnds(_))
     }
 
     /// The sort key. At the same instant, work finishes first, then messages arrive, then lookups read and leases
     /// expire. So a lookup sees a simultaneous commit, and a simultaneous response still acknowledges its lease.
     #[inline]
     const fn rank(&self) -> u64 {
-        let among_equals = match self.what {
-            Step::Done(_) => 0,
-            Step::Request(_) | Step::Again(_) | Step::Response { .. } | Step::Finding { .. } => 1,
-            Step::Lookup(_) | Step::LeaseEnds { .. } | Step::PersonLooks => 2,
+        let order_in_instant = match self.what {
+            Scheduled::ProcessingEnds(_) => 0,
+            Scheduled::Request(_)
+            | Scheduled::HoldEnds(_)
+            | Scheduled::Response { .. }
+            | Scheduled::LookupResult { .. } => 1,
+            Scheduled::Lookup(_) | Scheduled::LeaseEnds { .. } | Scheduled::PersonLooks => 2,
         };
-        self.at.as_ms() << 2 | among_equals
+        // The order is below 4, so it fits in the two lowest bits.
+        self.at.as_ms() << 2 | order_in_instant
     }
 }
 
@@ -119,21 +122,22 @@ impl Queue {
     pub(super) fn holds_call(&self, call: u32) -> bool {
         self.latest_first.iter().any(|due| match due.what {
             // An expiring lease counts, because it redelivers the request.
-            Step::Request(of)
-            | Step::Again(of)
-            | Step::Done(of)
-            | Step::Response { call: of, .. }
-            | Step::LeaseEnds { call: of, .. } => of == call,
-            Step::Lookup(_) | Step::Finding { .. } | Step::PersonLooks => false,
+            Scheduled::Request(number)
+            | Scheduled::HoldEnds(number)
+            | Scheduled::ProcessingEnds(number)
+            | Scheduled::Response { call: number, .. }
+            | Scheduled::LeaseEnds { call: number, .. } => number == call,
+            Scheduled::Lookup(_) | Scheduled::LookupResult { .. } | Scheduled::PersonLooks => false,
         })
     }
 
     /// Keeps only the service's internal work. Returns the number of in-flight messages dropped.
     #[cold]
     pub(super) fn drop_messages(&mut self) -> u32 {
-        let is_message = |due: &&ScheduledEvent| !due.is_work() && !matches!(due.what, Step::LeaseEnds { .. });
+        let is_message =
+            |due: &&ScheduledEvent| !due.is_service_work() && !matches!(due.what, Scheduled::LeaseEnds { .. });
         let messages = self.latest_first.iter().filter(is_message).count();
-        self.latest_first.retain(ScheduledEvent::is_work);
+        self.latest_first.retain(ScheduledEvent::is_service_work);
         u32::try_from(messages).unwrap_or(u32::MAX)
     }
 
@@ -142,24 +146,26 @@ impl Queue {
     #[inline(always)]
     pub(super) fn push(&mut self, due: ScheduledEvent) {
         match self.latest_first.last() {
-            Some(soonest) if soonest.at <= due.at => *self.make_room(due.rank()) = due,
+            Some(soonest) if soonest.at <= due.at => *self.insert_slot(due.rank()) = due,
+            // The new item is the earliest, so it belongs at the end.
             _ => self.latest_first.push(due),
         }
     }
 
-    /// Inserts a placeholder for an item of this rank. The queue must not be empty.
+    /// Inserts a slot for an item of this rank, which the caller overwrites. The queue must not be empty.
     #[inline(never)]
-    fn make_room(&mut self, rank: u64) -> &mut ScheduledEvent {
-        let all = &mut self.latest_first;
-        let place = all.partition_point(|due| due.rank() > rank);
-        all.insert(place, all[0]);
-        &mut all[place]
+    fn insert_slot(&mut self, rank: u64) -> &mut ScheduledEvent {
+        let index = self.latest_first.partition_point(|due| due.rank() > rank);
+        let placeholder = self.latest_first[0];
+        self.latest_first.insert(index, placeholder);
+        &mut self.latest_first[index]
     }
 
     /// Cancels the lease timer of an acknowledged call.
     #[cold]
     pub(super) fn end_lease(&mut self, call: u32) {
-        self.latest_first.retain(|due| !matches!(due.what, Step::LeaseEnds { call: of, .. } if of == call));
+        self.latest_first
+            .retain(|due| !matches!(due.what, Scheduled::LeaseEnds { call: number, .. } if number == call));
     }
 
     #[inline]

@@ -7,9 +7,8 @@
 //! compares every decision with it. Tags such as S4 serve only to find the same rule in the table in `once.py`: S is
 //! for the start of a call, F for the finish of an attempt, and R for a person's resolution.
 //!
-//! In `once`, a person can also mark a record as failed while an attempt is in flight, so it has rules for an attempt
-//! that takes effect afterwards. This file needs none of those. Here, "failed" is refused if an attempt is in flight,
-//! or if the record has changed since the person *listed* it, that is, first looked at it.
+//! An attempt is *in flight* until its result is stored or its timeout passes. Unlike `once`, this record never lets a
+//! person choose "failed" during that time, so it omits the rules for an attempt that succeeds after that choice.
 
 use crate::model::{AgentId, ArgsId, SimDuration, Time};
 use crate::trace::Key;
@@ -21,7 +20,7 @@ pub(super) struct Record {
     pub(super) args: ArgsId,
     pub(super) state: RecordState,
     /// When the first attempt that may have had an effect was sent. The key's lifetime counts from then.
-    opened_at: Time,
+    key_first_sent_at: Time,
     /// The attempts whose result is not stored. One that a crash cut short stays here.
     pending: Vec<PendingAttempt>,
     /// Whether an attempt has had a success or an unclear result.
@@ -30,7 +29,7 @@ pub(super) struct Record {
     revision: u32,
 }
 
-/// What a person saw when they listed a record. It changes whenever an attempt begins, ends or stops being in flight.
+/// Shows whether a record has changed since a person saw it: an attempt has begun, ended or stopped being in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Version {
     key: Key,
@@ -70,10 +69,19 @@ pub(super) enum RecordDecision {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AttemptResult {
     Success,
+    /// It may have had an effect, as after a timeout.
     Unclear,
+    /// It had no effect, and the service will not accept this request.
     Rejected,
     /// It had no effect, and the same request may work later.
-    NotYet,
+    TryLater,
+}
+
+/// A person's decision about an operation with an unknown outcome.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Resolution {
+    Completed,
+    Failed,
 }
 
 /// How long a call waits for an earlier attempt's result before it sends its own: 10 s if attempts time out after 30 s.
@@ -91,20 +99,20 @@ impl Record {
             key,
             args,
             state: RecordState::Ready,
-            opened_at: Time::ZERO,
+            key_first_sent_at: Time::ZERO,
             pending: Vec::new(),
             has_possible_effect: false,
             revision: 0,
         }
     }
 
-    /// Whether a call must pin a new key (S2). A new call must after a failure, because the service may replay its
-    /// rejection under the old key. So must a call that corrects an amount before anything has taken effect, because
-    /// the service may refuse it. `is_same_write` means that the call has the record's material arguments.
+    /// Whether a call must pin a new key (S2). `is_same_write` means that the call has the record's material arguments.
     pub(super) fn needs_new_key(&self, call: OnceCall, is_same_write: bool) -> bool {
         match self.state {
-            // A call that has sent or waited for this key is not new, and gets the failure as its answer.
+            // Under the old key, the service may replay its rejection, so a new call needs a new key. A call that has
+            // sent or waited for the old key is not new, and gets the failure as its answer.
             RecordState::Failed => call.known_key != Some(self.key),
+            // Nothing has taken effect, so a call may correct the amount. The service may refuse that with the old key.
             RecordState::Ready => !is_same_write,
             RecordState::Sending | RecordState::Unknown | RecordState::Completed => false,
         }
@@ -124,31 +132,35 @@ impl Record {
             RecordState::Sending | RecordState::Unknown => {}
         }
 
-        let in_flight = || self.pending.iter().filter(|attempt| now < attempt.in_flight_until);
-        let expires_at = self.opened_at + lifetime;
+        let expires_at = self.key_first_sent_at + lifetime;
         if now >= expires_at {
             // S6: a resend could take effect again, so only an attempt in flight can still settle the outcome.
-            return match in_flight().map(|attempt| attempt.in_flight_until).max() {
+            return match self.in_flight(now).map(|attempt| attempt.in_flight_until).max() {
                 Some(until) => RecordDecision::Wait(until),
                 None => RecordDecision::Block,
             };
         }
 
         // S7: give an attempt in flight some time to finish, unless the key would expire meanwhile.
-        if let Some(newest_start) = in_flight().map(|attempt| attempt.started_at).max() {
+        if let Some(newest_start) = self.in_flight(now).map(|attempt| attempt.started_at).max() {
             // With a patience of 10 s, a call at 00:04 waits until 00:10 for an attempt from 00:00. If newer attempts
             // start meanwhile, it waits until 00:14 at most, which is 10 s after the call itself.
             let until = newest_start.min(call.called_at) + patience;
-            if now < until && until + SENDING_MARGIN < expires_at {
+            let leaves_time_to_send = until + SENDING_MARGIN < expires_at;
+            if now < until && leaves_time_to_send {
                 return RecordDecision::Wait(until);
             }
         }
         RecordDecision::Send // S8
     }
 
+    fn in_flight(&self, now: Time) -> impl Iterator<Item = &PendingAttempt> {
+        self.pending.iter().filter(move |attempt| now < attempt.in_flight_until)
+    }
+
     pub(super) fn begin(&mut self, attempt: PendingAttempt) {
         if self.state == RecordState::Ready {
-            self.opened_at = attempt.started_at;
+            self.key_first_sent_at = attempt.started_at;
         }
         self.pending.push(attempt);
         self.revision += 1;
@@ -170,30 +182,30 @@ impl Record {
         self.state = match result {
             AttemptResult::Success => RecordState::Completed, // F2
             AttemptResult::Unclear => RecordState::Unknown,   // F3
-            AttemptResult::NotYet | AttemptResult::Rejected if is_open => RecordState::Unknown, // F5
-            AttemptResult::NotYet => RecordState::Ready,      // F6
+            AttemptResult::TryLater | AttemptResult::Rejected if is_open => RecordState::Unknown, // F5
+            AttemptResult::TryLater => RecordState::Ready,    // F6
             AttemptResult::Rejected => RecordState::Failed,   // F6
         };
     }
 
     pub(super) fn version(&self, now: Time) -> Version {
-        let in_flight = self.pending.iter().filter(|attempt| now < attempt.in_flight_until).count();
-        Version { key: self.key, revision: self.revision, in_flight }
+        Version { key: self.key, revision: self.revision, in_flight: self.in_flight(now).count() }
     }
 
-    /// Applies a person's decision about the version that they listed. Returns whether it is accepted.
-    pub(super) fn resolve(&mut self, is_completed: bool, listed: Version, now: Time) -> bool {
-        if listed.key != self.key {
+    /// Applies a person's decision about the version that they saw. Returns whether it is accepted.
+    pub(super) fn resolve(&mut self, resolution: Resolution, version_seen: Version, now: Time) -> bool {
+        if version_seen.key != self.key {
             return false; // R1: the decision is about a key that has been replaced.
         }
-        if is_completed {
+        if resolution == Resolution::Completed {
             self.state = RecordState::Completed; // R2
             return true;
         }
 
-        // An attempt that times out at this instant has yet to store that.
+        // This uses `<=`, because an attempt that times out at this very instant has not stored its result yet.
         let is_in_flight = self.pending.iter().any(|attempt| now <= attempt.in_flight_until);
-        if self.state == RecordState::Completed || is_in_flight || listed != self.version(now) {
+        let has_changed = version_seen != self.version(now);
+        if self.state == RecordState::Completed || is_in_flight || has_changed {
             return false; // R3, R4: an attempt has taken effect, or may do so unseen by the person.
         }
         // A ready record already says that nothing has taken effect, so it stays as it is.

@@ -1,7 +1,8 @@
-//! The *rules* of a run, which are the parts that a `Scenario` cannot state: a pinned or hashed key, a reworded call,
-//! and a repeated turn. A run without such a key and without circumstances never gets here.
+//! Applies the *rules* of a run, which are the parts that a `Scenario` cannot state: a pinned or hashed key, a reworded
+//! call, and a repeated turn. A run without such a key and without circumstances never gets here.
 //!
-//! A *turn* repeats if a later step of the agent fails, so that it runs the operation again without its memory.
+//! A *turn* repeats if a later step of the agent fails. For example, an agent charges a customer, fails to send the
+//! receipt, and starts over with no memory of the charge.
 
 use super::Run;
 use super::agent::Phase;
@@ -15,11 +16,11 @@ use crate::trace::{ChargeId, EventKind, Key, KeyId, Recorder};
 
 /// What outlives an agent's restart.
 #[derive(Debug, Default)]
-pub(super) struct Shared {
-    /// By task.
+pub(super) struct DurableState {
+    /// Indexed by task.
     pub(super) operations: Vec<Operation>,
-    /// By agent: its current call of the code that pins keys (`once`), which spans all its attempts.
-    calls: Vec<Option<OnceCall>>,
+    /// Each agent's current call of `once`, the code that pins keys. One such call spans all the agent's retries.
+    once_calls: Vec<Option<OnceCall>>,
     has_repeated_turn: bool,
     pub(super) steps: Vec<HarnessStep>,
 }
@@ -29,18 +30,19 @@ pub(super) struct Operation {
     has_been_called: bool,
     pub(super) record: Option<Record>,
     /// The first effect in the ledger, which a person can find.
-    pub(super) effect: Option<ChargeId>,
+    pub(super) first_effect: Option<ChargeId>,
     /// The version of the record when a person was asked. They are asked only once.
-    pub(super) listed: Option<Version>,
+    pub(super) version_seen_by_person: Option<Version>,
 }
 
-impl Shared {
+impl DurableState {
     #[cold]
     pub(super) fn reset(&mut self, agents: usize) {
+        // Each agent has one task, so there are at most as many operations as agents.
         self.operations.clear();
         self.operations.resize_with(agents, Operation::default);
-        self.calls.clear();
-        self.calls.resize(agents, None);
+        self.once_calls.clear();
+        self.once_calls.resize(agents, None);
         self.has_repeated_turn = false;
         self.steps.clear();
     }
@@ -49,16 +51,17 @@ impl Shared {
 impl<'a, R: Recorder> Run<'a, R> {
     /// The model writes a call, and the harness gives it a key.
     #[cold]
-    pub(super) fn start_by_rules(&mut self, rules: &'a RunRules<'a>) {
-        let own = rules.of(self.id);
+    pub(super) fn start_attempt_with_rules(&mut self, rules: &'a RunRules<'a>) {
+        let agent_rules = rules.of(self.agent_id);
         let is_repeat = std::mem::replace(&mut self.operation().has_been_called, true);
-        self.agent.args = own.written(self.agent.nth() + 1, is_repeat);
-        self.step(StepKind::Called(self.agent.args));
-        if self.reports_cached_success() {
+        let next_attempt = self.agent.remembered_attempts() + 1;
+        self.agent.args = agent_rules.written(next_attempt, is_repeat);
+        self.log_step(StepKind::Called(self.agent.args));
+        if self.try_report_cached_success() {
             return;
         }
 
-        match own.key {
+        match agent_rules.key {
             KeySource::None
             | KeySource::PerAttempt
             | KeySource::PerIntent
@@ -79,19 +82,22 @@ impl<'a, R: Recorder> Run<'a, R> {
     #[cold]
     pub(super) fn time_of_repeated_turn(&self) -> Option<Time> {
         // Only the first agent repeats its turn, and only once.
-        let is_due = self.id == AgentId::default() && !self.state.shared.has_repeated_turn;
-        if is_due { Some(self.rules?.turn_repeats_at?.max(self.now)) } else { None }
+        if self.agent_id != AgentId(0) || self.state.durable.has_repeated_turn {
+            return None;
+        }
+        let earliest = self.rules?.turn_repeats_at?;
+        Some(earliest.max(self.now))
     }
 
-    /// Runs the operation again. The public events can only show this as a crash that takes no time.
+    /// Runs the operation again. `EventKind` has no variant for this, so it is logged as a crash that takes no time.
     #[cold]
     pub(super) fn repeat_turn(&mut self) {
-        self.state.shared.has_repeated_turn = true;
-        self.end_call(StepKind::RepeatsTurn);
-        // A crash that would have been harmless after the report can hit the new turn.
-        self.agent.crashes_at = self.next_crash(|_| true);
+        self.state.durable.has_repeated_turn = true;
+        self.end_once_call(StepKind::RepeatsTurn);
+        // The report cancelled the crashes that cannot harm a finished agent. They can interrupt the new turn.
+        self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, self.now);
-        self.record(self.id, EventKind::HarnessCrashed { until: self.now });
+        self.log_event(self.agent_id, EventKind::HarnessCrashed { until: self.now });
 
         // A repeated turn is a new run of the agent, so it generates a new `per-run` key.
         let key_kept = self.spec.strategy.key != KeyPolicy::PerRun;
@@ -101,21 +107,26 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// The agent forgets its call of `once`, but the record stays.
     #[cold]
-    pub(super) fn end_call(&mut self, why: StepKind) {
+    pub(super) fn end_once_call(&mut self, why: StepKind) {
         *self.once_call() = None;
-        self.step(why);
+        self.log_step(why);
     }
 
     pub(super) fn operation(&mut self) -> &mut Operation {
-        &mut self.state.shared.operations[self.spec.task.index()]
+        &mut self.state.durable.operations[self.spec.task.index()]
     }
 
     pub(super) fn once_call(&mut self) -> &mut Option<OnceCall> {
-        &mut self.state.shared.calls[self.id.index()]
+        &mut self.state.durable.once_calls[self.agent_id.index()]
     }
 
-    /// Records a step of the harness, which the trace keeps beside its events.
-    pub(super) fn step(&mut self, what: StepKind) {
-        self.state.shared.steps.push(HarnessStep { at: self.now, agent: self.id, after_events: self.events, what });
+    /// Logs a step of the harness, which the trace keeps beside its events.
+    pub(super) fn log_step(&mut self, what: StepKind) {
+        self.state.durable.steps.push(HarnessStep {
+            at: self.now,
+            agent: self.agent_id,
+            after_events: self.event_count,
+            what,
+        });
     }
 }

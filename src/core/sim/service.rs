@@ -11,7 +11,7 @@
 //! service's contract, and this file carries the decision out. Requests come first, then lookups, then injected faults.
 
 use super::Run;
-use super::queue::{LookupQuery, LookupResult, PendingCall, ScheduledEvent, Step};
+use super::queue::{LookupQuery, LookupResult, Scheduled, ScheduledEvent, SentCall};
 use super::store::{KeyEntry, KeyState, LedgerRow, StoreDecision};
 use crate::model::contract::{KeyRecording, ReadPath, StoredOutcomes};
 use crate::model::fault::{LookupOutcome, OutageResponse, ServiceOutcome};
@@ -24,23 +24,23 @@ const PAYMENT_REQUIRED: Refusal = Refusal::Status { status: 402 };
 impl<R: Recorder> Run<'_, R> {
     /// Handles a request: checks its key, commits its charge, and responds.
     ///
-    /// A request can come here again: after it was *held*, waiting for an earlier request with its key, and with
-    /// `is_done` when its processing time has passed.
+    /// A request can come here more than once. If it was *held* behind an earlier request with its key, it is checked
+    /// again. If it has finished its processing time, it has passed the checks, and only the commit is left.
     #[inline]
-    pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, is_done: bool) {
-        let pending = self.pending(call);
-        let outcome = self.service_outcome(pending);
-        let commits_now = is_done || self.admit(agent, request, pending, outcome);
+    pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, has_finished_processing: bool) {
+        let sent = self.sent_call(call);
+        let outcome = self.planned_outcome(sent);
+        let commits_now = has_finished_processing || self.admit(agent, request, sent, outcome);
         if !commits_now {
             return;
         }
 
         match self.outcome_at_commit(outcome) {
             ServiceOutcome::Works => {
-                let charge = self.commit(agent, request, pending);
-                self.settle(request, pending, KeyState::Charged(charge));
+                let charge = self.commit(agent, request, sent);
+                self.store_result(request, sent, KeyState::Charged(charge));
                 let success = Response::Success { charge: Some(charge), replayed: false };
-                self.send_response(agent, request, pending, success);
+                self.send_response(agent, request, sent, success);
             }
             fault => self.inject_commit_fault(agent, request, call, fault),
         }
@@ -49,9 +49,9 @@ impl<R: Recorder> Run<'_, R> {
     /// Returns whether a request is to be committed now. If not, this has answered it, held it or begun to process it.
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    fn admit(&mut self, agent: AgentId, request: MessageId, pending: PendingCall, outcome: ServiceOutcome) -> bool {
-        let call = pending.call;
-        if self.reject_if_unavailable(agent, request, pending, outcome) {
+    fn admit(&mut self, agent: AgentId, request: MessageId, sent: SentCall, outcome: ServiceOutcome) -> bool {
+        let call = sent.call;
+        if self.reject_if_unavailable(agent, request, sent, outcome) {
             return false;
         }
         if self.rules.is_some_and(|rules| rules.rejects_requests) {
@@ -59,25 +59,27 @@ impl<R: Recorder> Run<'_, R> {
             return false;
         }
 
-        let fingerprint = self.classes.of(pending.args).fingerprint;
-        match self.state.store.decide(&self.scenario.contract, self.now, pending.key, fingerprint) {
+        // Requests have the same fingerprint if they have the same tool and arguments.
+        let fingerprint = self.classes.of(sent.args).fingerprint;
+        match self.state.store.decide(&self.scenario.contract, self.now, sent.key, fingerprint) {
             StoreDecision::Run if self.scenario.contract.processing == SimDuration::ZERO => return true,
-            StoreDecision::Run => self.begin(agent, request, call),
+            StoreDecision::Run => self.begin_processing(agent, request, call),
             StoreDecision::Replay(charge) => {
-                self.record(agent, EventKind::Replayed { charge, request });
+                self.log_event(agent, EventKind::Replayed { charge, request });
                 self.respond(agent, request, call, Response::Success { charge, replayed: true });
             }
             StoreDecision::ReplayError => {
-                self.record(agent, EventKind::Failed { request, replayed: true });
+                self.log_event(agent, EventKind::Failed { request, replayed: true });
                 self.respond(agent, request, call, Response::Error { replayed: true });
             }
             StoreDecision::Refuse(refusal) => self.refuse(agent, request, call, refusal),
             StoreDecision::Hold(until) => {
                 // `None` if the earlier request has crashed and its lock never expires. This one then waits forever.
                 if let Some(at) = until {
-                    self.state.queue.push(ScheduledEvent { at, agent, message: request, what: Step::Again(call) });
+                    let what = Scheduled::HoldEnds(call);
+                    self.state.queue.push(ScheduledEvent { at, agent, message: request, what });
                 }
-                self.record(agent, EventKind::Held { request, until });
+                self.log_event(agent, EventKind::Held { request, until });
             }
         }
         false
@@ -86,63 +88,65 @@ impl<R: Recorder> Run<'_, R> {
     /// Adds a request's charge to the ledger.
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, pending: PendingCall) -> ChargeId {
-        // In a live run, a PUT that repeats an earlier one adds nothing.
-        if let Some(charge) = self.state.overwritten.take() {
+    pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, sent: SentCall) -> ChargeId {
+        // If a real client's PUT repeats the content of an earlier PUT, it gets the earlier effect and adds none.
+        if let Some(charge) = self.state.repeated_effect.take() {
             return charge;
         }
 
-        let look_alike = self.classes.of(pending.args).look_alike;
+        let look_alike = self.classes.of(sent.args).look_alike;
         let task = self.participants.spec(agent).task;
-        let key = self.key_to_store(pending);
+        let key = self.key_to_store(sent);
         let charge = self.state.store.commit(LedgerRow { look_alike: Some(look_alike), at: Some(self.now), key });
+
         // Note the first effect for a person who may look later. The list is empty in a run that has neither a
         // circumstance nor a pinned or hashed key.
-        if let Some(operation) = self.state.shared.operations.get_mut(task.index()) {
-            operation.effect.get_or_insert(charge);
+        if let Some(operation) = self.state.durable.operations.get_mut(task.index()) {
+            operation.first_effect.get_or_insert(charge);
         }
-        self.record(agent, EventKind::Committed { charge, request, key: pending.key, task, nth: None, earlier: false });
+        self.log_event(agent, EventKind::Committed { charge, request, key: sent.key, task, nth: None, earlier: false });
         charge
     }
 
     /// Stores the result of a request under its key, where a retry will find it.
     #[inline]
-    fn settle(&mut self, request: MessageId, pending: PendingCall, state: KeyState) {
-        if let Some(key) = self.key_to_store(pending) {
-            self.state.store.settle(self.entry(key, request, pending, state));
+    fn store_result(&mut self, request: MessageId, sent: SentCall, state: KeyState) {
+        if let Some(key) = self.key_to_store(sent) {
+            self.state.store.store_result(self.key_entry(key, request, sent, state));
         }
     }
 
     /// The request's idempotency key, if the service stores keys.
     #[inline]
-    fn key_to_store(&self, pending: PendingCall) -> Option<Key> {
-        if self.scenario.contract.stores_keys() { pending.key } else { None }
+    fn key_to_store(&self, sent: SentCall) -> Option<Key> {
+        if self.scenario.contract.stores_keys() { sent.key } else { None }
     }
 
-    fn entry(&self, key: Key, request: MessageId, pending: PendingCall, state: KeyState) -> KeyEntry {
-        KeyEntry { key, request, fingerprint: self.classes.of(pending.args).fingerprint, at: self.now, state }
+    fn key_entry(&self, key: Key, request: MessageId, sent: SentCall, state: KeyState) -> KeyEntry {
+        KeyEntry { key, request, fingerprint: self.classes.of(sent.args).fingerprint, at: self.now, state }
     }
 
     /// Starts processing a request that takes time.
-    fn begin(&mut self, agent: AgentId, request: MessageId, call: u32) {
-        let pending = self.pending(call);
+    fn begin_processing(&mut self, agent: AgentId, request: MessageId, call: u32) {
+        let sent = self.sent_call(call);
         let until = self.now + self.scenario.contract.processing;
-        if let Some(key) = self.key_to_store(pending) {
-            self.state.store.insert_key(self.entry(key, request, pending, KeyState::Running { until }));
+        if let Some(key) = self.key_to_store(sent) {
+            self.state.store.insert_key(self.key_entry(key, request, sent, KeyState::Running { until }));
         }
-        self.state.queue.push(ScheduledEvent { at: until, agent, message: request, what: Step::Done(call) });
-        self.record(agent, EventKind::Began { request, until });
+        let what = Scheduled::ProcessingEnds(call);
+        self.state.queue.push(ScheduledEvent { at: until, agent, message: request, what });
+        self.log_event(agent, EventKind::Began { request, until });
     }
 
     pub(super) fn refuse(&mut self, agent: AgentId, request: MessageId, call: u32, refusal: Refusal) {
-        self.record(agent, EventKind::Refused { refusal, request });
+        self.log_event(agent, EventKind::Refused { refusal, request });
         self.respond(agent, request, call, Response::Refused(refusal));
     }
 
     /// Sends any response other than a new charge, which has its own inlined fast path.
     #[inline(never)]
     fn respond(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Response) {
-        self.send_response(agent, request, self.pending(call), answer);
+        self.send_response(agent, request, self.sent_call(call), answer);
     }
 
     /// Records the charges that exist before the run.
@@ -150,7 +154,7 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn record_prior_charges(&mut self) {
         for look_alike in self.participants.priors() {
             let charge = self.state.store.commit(LedgerRow { look_alike: *look_alike, at: None, key: None });
-            self.record(AgentId(0), EventKind::Stood { charge });
+            self.log_event(AgentId(0), EventKind::Stood { charge });
         }
     }
 
@@ -158,33 +162,31 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Reads the ledger for a lookup, and responds with the first matching charge.
     pub(super) fn serve_lookup(&mut self, agent: AgentId, lookup: MessageId, number: u32) {
-        let query = self.state.queries[number as usize - 1];
-        self.record(agent, EventKind::Arrived(lookup));
+        let query = self.state.lookups[number as usize - 1];
+        self.log_event(agent, EventKind::Arrived(lookup));
         let outage = self.faults.outage(self.now);
         if outage == Some(OutageResponse::Nothing) {
-            return self.record(agent, EventKind::Unheard { message: lookup });
+            return self.log_event(agent, EventKind::Unheard { message: lookup });
         }
 
         let reads = self.scenario.contract.reads;
         let outcome = self.lookup_outcome(number);
-        let lag = self.lag_of(number);
-        let fails = outage.is_some()
-            || outcome == LookupOutcome::Error
-            || reads.path != ReadPath::Works
-            || (matches!(query, LookupQuery::Key(_)) && !reads.by_key);
-        if fails {
-            self.record(agent, EventKind::ReadFailed { lookup });
+        let lag = self.lookup_lag(number);
+        let has_injected_error = outage.is_some() || outcome == LookupOutcome::Error;
+        let is_unsupported_query = matches!(query, LookupQuery::Key(_)) && !reads.by_key;
+        if has_injected_error || reads.path != ReadPath::Works || is_unsupported_query {
+            self.log_event(agent, EventKind::ReadFailed { lookup });
             return self.send_lookup_result(agent, lookup, number, LookupResult::Failed);
         }
 
-        let seen = self.state.store.visible_count(self.now, lag);
-        let found = self.state.store.found(self.classes, seen, query).next();
-        self.record(agent, EventKind::Read { lookup, found, lag });
+        let visible_count = self.state.store.visible_count(self.now, lag);
+        let found = self.state.store.matching_charges(self.classes, visible_count, query).next();
+        self.log_event(agent, EventKind::Read { lookup, found, lag });
         self.send_lookup_result(agent, lookup, number, LookupResult::Saw(found));
     }
 
     /// How far behind the ledger a lookup reads.
-    pub(super) fn lag_of(&self, number: u32) -> SimDuration {
+    pub(super) fn lookup_lag(&self, number: u32) -> SimDuration {
         match self.lookup_outcome(number) {
             LookupOutcome::Lag(lag) => lag,
             _ => self.scenario.contract.reads.lag,
@@ -199,11 +201,11 @@ impl<R: Recorder> Run<'_, R> {
 
     /// What the fault plan makes the service do with a call.
     #[inline]
-    pub(super) fn service_outcome(&self, pending: PendingCall) -> ServiceOutcome {
-        self.faults.call_at_index(pending.fault).map_or(ServiceOutcome::Works, |fault| fault.service)
+    pub(super) fn planned_outcome(&self, sent: SentCall) -> ServiceOutcome {
+        self.faults.call_at_index(sent.fault_index).map_or(ServiceOutcome::Works, |fault| fault.service)
     }
 
-    /// The `planned` outcome, unless a circumstance lets an error follow the run's first effect.
+    /// The `planned` outcome, unless a circumstance makes the service respond to its first commit with an error.
     #[inline]
     fn outcome_at_commit(&self, planned: ServiceOutcome) -> ServiceOutcome {
         let is_error_due = planned == ServiceOutcome::Works
@@ -219,24 +221,24 @@ impl<R: Recorder> Run<'_, R> {
         &mut self,
         agent: AgentId,
         request: MessageId,
-        pending: PendingCall,
+        sent: SentCall,
         outcome: ServiceOutcome,
     ) -> bool {
         if !self.faults.outages.is_empty()
-            && let Some(sees) = self.faults.outage(self.now)
+            && let Some(outage_response) = self.faults.outage(self.now)
         {
-            match sees {
-                OutageResponse::Unavailable => self.refuse(agent, request, pending.call, Refusal::Unavailable),
-                OutageResponse::Nothing => self.record(agent, EventKind::Unheard { message: request }),
+            match outage_response {
+                OutageResponse::Unavailable => self.refuse(agent, request, sent.call, Refusal::Unavailable),
+                OutageResponse::Nothing => self.log_event(agent, EventKind::Unheard { message: request }),
             }
             return true;
         }
         match outcome {
-            ServiceOutcome::Unavailable => self.refuse(agent, request, pending.call, Refusal::Unavailable),
+            ServiceOutcome::Unavailable => self.refuse(agent, request, sent.call, Refusal::Unavailable),
             ServiceOutcome::RateLimited { retry_after } => {
                 let secs = retry_after.as_ms().div_ceil(1_000);
                 let retry_after_s = u16::try_from(secs).unwrap_or(u16::MAX);
-                self.refuse(agent, request, pending.call, Refusal::RateLimited { retry_after_s });
+                self.refuse(agent, request, sent.call, Refusal::RateLimited { retry_after_s });
             }
             _ => return false,
         }
@@ -246,35 +248,40 @@ impl<R: Recorder> Run<'_, R> {
     /// Injects an error or a crash at the commit.
     #[cold]
     fn inject_commit_fault(&mut self, agent: AgentId, request: MessageId, call: u32, outcome: ServiceOutcome) {
-        let pending = self.pending(call);
+        let sent = self.sent_call(call);
         let stores_errors = self.scenario.contract.stores == StoredOutcomes::Everything;
         match outcome {
-            ServiceOutcome::Crash => return self.crash(agent, request, pending),
+            ServiceOutcome::Crash => return self.crash(agent, request, sent),
             ServiceOutcome::ErrorAfter => {
-                let charge = self.commit(agent, request, pending);
+                let charge = self.commit(agent, request, sent);
                 let stored = if stores_errors { KeyState::Failed } else { KeyState::Charged(charge) };
-                self.settle(request, pending, stored);
+                self.store_result(request, sent, stored);
             }
-            // The error comes before the commit.
-            _ if stores_errors => self.settle(request, pending, KeyState::Failed),
-            _ => self.state.store.forget(self.key_to_store(pending), request),
+            // The error comes before the commit. Unless the service stores the error, the key is free for a retry.
+            _ => {
+                if stores_errors {
+                    self.store_result(request, sent, KeyState::Failed);
+                } else {
+                    self.state.store.release_key(self.key_to_store(sent), request);
+                }
+            }
         }
-        self.record(agent, EventKind::Failed { request, replayed: false });
+        self.log_event(agent, EventKind::Failed { request, replayed: false });
         self.respond(agent, request, call, Response::Error { replayed: false });
     }
 
-    /// Crashes at the commit. If key and effect are stored separately, only the first of them survives.
-    fn crash(&mut self, agent: AgentId, request: MessageId, pending: PendingCall) {
-        let key_recorded =
-            self.scenario.contract.recorded == KeyRecording::Before && self.key_to_store(pending).is_some();
+    /// Crashes at the commit. A service that records the key `Before` the effect is left with only the key. One that
+    /// records it `After` is left with only the effect. With a single transaction, neither survives.
+    fn crash(&mut self, agent: AgentId, request: MessageId, sent: SentCall) {
+        let key_recorded = self.scenario.contract.recorded == KeyRecording::Before && self.key_to_store(sent).is_some();
         if key_recorded {
-            self.settle(request, pending, KeyState::Stuck);
+            self.store_result(request, sent, KeyState::Stuck);
         } else {
-            self.state.store.forget(self.key_to_store(pending), request);
+            self.state.store.release_key(self.key_to_store(sent), request);
         }
         if self.scenario.contract.recorded == KeyRecording::After {
-            self.commit(agent, request, pending);
+            self.commit(agent, request, sent);
         }
-        self.record(agent, EventKind::ServiceCrashed { request, key_recorded });
+        self.log_event(agent, EventKind::ServiceCrashed { request, key_recorded });
     }
 }

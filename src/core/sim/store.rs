@@ -2,20 +2,24 @@
 //!
 //! `Store::decide` applies the contract to a request. Under the default contract, a new key runs. A known key is
 //! replayed if the request has the same *fingerprint*, which is a number for its tool and arguments, and else refused.
+//!
+//! A contract sets two time limits. Its *retention* is how long the service remembers a key. Its *lock* is how long an
+//! unfinished request reserves its key. For example, a request crashes under a lock of 60 s, and leaves its key behind.
+//! A retry after 30 s finds the request in progress, but a retry after 90 s runs as new.
 
 use std::collections::BTreeMap;
 
 use super::queue::LookupQuery;
 use crate::model::contract::{Contract, InProgress, Keys, Mismatch, Repeat, Retention, UnfinishedKey};
 use crate::model::participants::ArgsClasses;
-use crate::model::{SimDuration, Time};
+use crate::model::{ArgsId, SimDuration, Time};
 use crate::trace::{ChargeId, Key, MessageId, Refusal, Response};
 
 #[derive(Debug, Default)]
 pub(super) struct Store {
     charges: Vec<LedgerRow>,
     keys: Vec<KeyEntry>,
-    /// Replaces `keys` in live runs, which can have very many.
+    /// Replaces `keys` in a run with real clients, which can send too many keys for a linear search.
     by_key: Option<BTreeMap<Key, Vec<KeyEntry>>>,
 }
 
@@ -28,6 +32,13 @@ pub(super) struct LedgerRow {
     /// The commit time, or `None` for a pre-existing charge.
     pub(super) at: Option<Time>,
     pub(super) key: Option<Key>,
+}
+
+impl LedgerRow {
+    #[inline]
+    fn is_committed_since(&self, since: Time) -> bool {
+        self.at.is_some_and(|at| at >= since)
+    }
 }
 
 /// A stored idempotency key.
@@ -76,6 +87,17 @@ impl KeyEntry {
             KeyState::Charged(_) | KeyState::Failed => false,
         }
     }
+
+    /// Whether the key has outlived its retention, or its request is in progress and has outlived its lock.
+    #[inline]
+    fn has_expired(&self, contract: &Contract, now: Time) -> bool {
+        let age = now.since(self.at);
+        if !contract.retention.holds(age) {
+            return true;
+        }
+        let has_lock_expired = contract.lock != Retention::Forever && !contract.lock.holds(age);
+        has_lock_expired && self.is_in_progress(contract)
+    }
 }
 
 impl Store {
@@ -94,23 +116,6 @@ impl Store {
         Self { by_key: Some(BTreeMap::new()), ..Self::default() }
     }
 
-    /// The bucket that contains the entries for `key`, possibly among others.
-    #[inline]
-    fn bucket(&self, key: Key) -> &[KeyEntry] {
-        match &self.by_key {
-            None => &self.keys,
-            Some(by_key) => indexed_bucket(by_key, key),
-        }
-    }
-
-    #[inline]
-    fn bucket_mut(&mut self, key: Key) -> &mut Vec<KeyEntry> {
-        match &mut self.by_key {
-            None => &mut self.keys,
-            Some(by_key) => indexed_bucket_mut(by_key, key),
-        }
-    }
-
     /// Decides how to handle a request under the contract.
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
@@ -119,7 +124,7 @@ impl Store {
             (None, Keys::Required) => return StoreDecision::Refuse(Refusal::KeyMissing),
             (Some(_), Keys::Refused) => return StoreDecision::Refuse(Refusal::KeyNotTaken),
             (None, _) | (_, Keys::Ignored) => None,
-            (Some(key), Keys::Stored | Keys::Required) => Self::known(self.bucket(key), contract, now, key),
+            (Some(key), Keys::Stored | Keys::Required) => self.unexpired_entry(contract, now, key),
         };
         let Some(known) = known else { return StoreDecision::Run };
 
@@ -145,23 +150,17 @@ impl Store {
     #[inline(always)]
     fn decide_in_progress(contract: &Contract, known: &KeyEntry, ends_at: Option<Time>) -> StoreDecision {
         // A held request is re-examined when the first finishes or its lock expires.
-        let unlocked = contract.lock.limit().map(|locked| known.at + locked);
+        let lock_expires_at = contract.lock.limit().map(|duration| known.at + duration);
         match contract.in_progress {
             InProgress::Conflict => StoreDecision::Refuse(Refusal::InProgress),
-            InProgress::Wait => StoreDecision::Hold(ends_at.into_iter().chain(unlocked).min()),
+            InProgress::Wait => StoreDecision::Hold(ends_at.into_iter().chain(lock_expires_at).min()),
             InProgress::BothRun => StoreDecision::Run,
         }
     }
 
-    /// The entry for `key`, unless the key has expired, or its request is in progress and has outlived its lock.
     #[inline]
-    fn known<'a>(entries: &'a [KeyEntry], contract: &Contract, now: Time, key: Key) -> Option<&'a KeyEntry> {
-        entries.iter().find(|entry| {
-            let age = now.since(entry.at);
-            entry.key == key
-                && contract.retention.holds(age)
-                && (contract.lock == Retention::Forever || contract.lock.holds(age) || !entry.is_in_progress(contract))
-        })
+    fn unexpired_entry(&self, contract: &Contract, now: Time, key: Key) -> Option<&KeyEntry> {
+        self.bucket(key).iter().find(|entry| entry.key == key && !entry.has_expired(contract, now))
     }
 
     #[inline]
@@ -174,33 +173,34 @@ impl Store {
     /// Stores a key, replacing any entry that a crash left behind.
     pub(super) fn insert_key(&mut self, entry: KeyEntry) {
         let keys = self.bucket_mut(entry.key);
-        keys.retain(|left| left.key != entry.key || !matches!(left.state, KeyState::Stuck));
+        keys.retain(|old| old.key != entry.key || !matches!(old.state, KeyState::Stuck));
         keys.push(entry);
     }
 
     /// Stores a request's result, updating its entry if it has one.
     #[inline]
-    pub(super) fn settle(&mut self, settled: KeyEntry) {
-        let keys = self.bucket_mut(settled.key);
-        keys.push(settled);
+    pub(super) fn store_result(&mut self, result: KeyEntry) {
+        let keys = self.bucket_mut(result.key);
+        keys.push(result);
         if keys.len() > 1 {
-            self.settle_last(settled.key);
+            self.merge_last_entry(result.key);
         }
     }
 
     /// Merges the entry just pushed with earlier entries for its key. Separate, so that the common case is a single
     /// push.
     #[inline(never)]
-    fn settle_last(&mut self, key: Key) {
+    fn merge_last_entry(&mut self, key: Key) {
         let keys = self.bucket_mut(key);
-        let Some(settled) = keys.pop() else { return };
-        match keys.iter_mut().find(|entry| entry.key == key && entry.request == settled.request) {
-            Some(entry) => entry.state = settled.state,
-            None => self.insert_key(settled),
+        let Some(result) = keys.pop() else { return };
+        match keys.iter_mut().find(|entry| entry.key == key && entry.request == result.request) {
+            Some(entry) => entry.state = result.state,
+            None => self.insert_key(result),
         }
     }
 
-    pub(super) fn forget(&mut self, key: Option<Key>, request: MessageId) {
+    /// Removes the entry that a request has stored under its key, if it has a key.
+    pub(super) fn release_key(&mut self, key: Option<Key>, request: MessageId) {
         let Some(key) = key else { return };
         self.bucket_mut(key).retain(|entry| entry.request != request);
     }
@@ -211,13 +211,18 @@ impl Store {
         u32::try_from(seen).unwrap_or(u32::MAX)
     }
 
-    /// The matches for `query` among the first `seen` charges.
-    pub(super) fn found(&self, classes: &ArgsClasses, seen: u32, query: LookupQuery) -> impl Iterator<Item = ChargeId> {
+    /// The matches for `query` among the first `visible_count` charges.
+    pub(super) fn matching_charges(
+        &self,
+        classes: &ArgsClasses,
+        visible_count: u32,
+        query: LookupQuery,
+    ) -> impl Iterator<Item = ChargeId> {
         let is_sought = move |id: &ChargeId| {
             let row = &self.charges[id.index()];
             match query {
                 LookupQuery::LookAlike { class, since } => {
-                    row.look_alike == Some(class) && since.is_none_or(|since| row.at.is_some_and(|at| at >= since))
+                    row.look_alike == Some(class) && since.is_none_or(|since| row.is_committed_since(since))
                 }
                 LookupQuery::Key(key) => row.key == Some(key),
                 LookupQuery::Customer(customer) => {
@@ -227,7 +232,24 @@ impl Store {
                 LookupQuery::All => true,
             }
         };
-        (0..seen).take(self.charges.len()).map(ChargeId::from_index).filter(is_sought)
+        (0..visible_count).take(self.charges.len()).map(ChargeId::from_index).filter(is_sought)
+    }
+
+    /// The bucket that contains the entries for `key`, possibly among others.
+    #[inline]
+    fn bucket(&self, key: Key) -> &[KeyEntry] {
+        match &self.by_key {
+            None => &self.keys,
+            Some(by_key) => indexed_bucket(by_key, key),
+        }
+    }
+
+    #[inline]
+    fn bucket_mut(&mut self, key: Key) -> &mut Vec<KeyEntry> {
+        match &mut self.by_key {
+            None => &mut self.keys,
+            Some(by_key) => indexed_bucket_mut(by_key, key),
+        }
     }
 }
 
@@ -257,29 +279,27 @@ pub struct KeyReuse {
 /// Requests a charge, waits for it, then requests a different amount with the same idempotency key.
 pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
     let mut store = Store::default();
-    let key = Key::Intent(crate::model::ArgsId::default());
-    let mut ask = |fingerprint| match store.decide(contract, Time::ZERO, Some(key), fingerprint) {
+    // The store compares only fingerprints, so any two stand for the two amounts.
+    let [first, second] = [0, 1].map(|fingerprint| request_with_same_key(&mut store, contract, fingerprint));
+    let charges = u32::try_from(store.charges.len()).unwrap_or(u32::MAX);
+    KeyReuse { amounts_cents: [4_900, 9_900], first, second, charges }
+}
+
+/// Handles one request of [`key_reuse_under`], with no network and no processing time.
+fn request_with_same_key(store: &mut Store, contract: &Contract, fingerprint: u32) -> Response {
+    let key = Key::Intent(ArgsId::default());
+    let at = Time::ZERO;
+    match store.decide(contract, at, Some(key), fingerprint) {
         StoreDecision::Run => {
-            let charge =
-                store.commit(LedgerRow { look_alike: Some(fingerprint), at: Some(Time::ZERO), key: Some(key) });
+            let charge = store.commit(LedgerRow { look_alike: Some(fingerprint), at: Some(at), key: Some(key) });
             if contract.stores_keys() {
                 let request = MessageId::from_index(0);
-                store.insert_key(KeyEntry {
-                    key,
-                    request,
-                    fingerprint,
-                    at: Time::ZERO,
-                    state: KeyState::Charged(charge),
-                });
+                store.insert_key(KeyEntry { key, request, fingerprint, at, state: KeyState::Charged(charge) });
             }
             Response::Success { charge: Some(charge), replayed: false }
         }
         StoreDecision::Replay(charge) => Response::Success { charge, replayed: true },
         StoreDecision::Refuse(refusal) => Response::Refused(refusal),
         StoreDecision::ReplayError | StoreDecision::Hold(_) => Response::Error { replayed: true },
-    };
-    let first = ask(0);
-    let second = ask(1);
-    let charges = u32::try_from(store.charges.len()).unwrap_or(u32::MAX);
-    KeyReuse { amounts_cents: [4_900, 9_900], first, second, charges }
+    }
 }

@@ -1,6 +1,6 @@
 //! The things that can happen to a message, and the delivery that a fault plan states for each.
 //!
-//! In each function, `present` is the message's delivery in the current run, and `late` is the delay of a late message.
+//! `current` is the message's delivery in the current run, and `late_delay` is how long a late message takes.
 
 use strum::VariantArray;
 
@@ -23,30 +23,33 @@ pub(super) enum AlternativeKind {
 
 impl AlternativeKind {
     /// The new delivery of a call's request. An existing fault of the same kind keeps its parameters.
-    pub(super) fn of_request(self, present: RequestDelivery, late: SimDuration) -> RequestDelivery {
-        match (self, present) {
+    pub(super) fn request_delivery(self, current: RequestDelivery, late_delay: SimDuration) -> RequestDelivery {
+        match (self, current) {
+            // Copies and leases already repeat the request, and a refusal is already a connection error.
             (Self::Twice, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. })
-            | (Self::Reset, RequestDelivery::Refused) => present,
+            | (Self::Reset, RequestDelivery::Refused) => current,
             (Self::Twice, _) => RequestDelivery::Copied { copies: Copies::new(2), apart: SimDuration::secs(1) },
-            (_, RequestDelivery::Once(one)) => RequestDelivery::Once(self.of_message(one, late)),
-            _ => RequestDelivery::Once(self.of_message(MessageDelivery::Delivered, late)),
+            (_, RequestDelivery::Once(delivery)) => RequestDelivery::Once(self.message_delivery(delivery, late_delay)),
+            // Any other alternative replaces the copies, the lease or the refusal.
+            _ => RequestDelivery::Once(self.message_delivery(MessageDelivery::Delivered, late_delay)),
         }
     }
 
     /// The new delivery of a single message. An existing delay is never shortened.
-    pub(super) fn of_message(self, present: MessageDelivery, late: SimDuration) -> MessageDelivery {
-        match (self, present) {
+    pub(super) fn message_delivery(self, current: MessageDelivery, late_delay: SimDuration) -> MessageDelivery {
+        match (self, current) {
             (Self::Lost, _) => MessageDelivery::Lost,
             (Self::Reset, _) => MessageDelivery::Reset,
-            (Self::Late, MessageDelivery::Drawn { .. }) => present,
-            (Self::Late, MessageDelivery::Delayed(by)) => MessageDelivery::Delayed(by.max(late)),
-            (Self::Late, _) => MessageDelivery::Delayed(late),
+            // A random delay already counts as late.
+            (Self::Late, MessageDelivery::Drawn { .. }) => current,
+            (Self::Late, MessageDelivery::Delayed(by)) => MessageDelivery::Delayed(by.max(late_delay)),
+            (Self::Late, _) => MessageDelivery::Delayed(late_delay),
             (Self::OnTime | Self::ResponseLost | Self::Twice, _) => MessageDelivery::Delivered,
         }
     }
 
     /// The new delivery of the response to a request or lookup that is changed.
-    pub(super) const fn of_response(self) -> MessageDelivery {
+    pub(super) const fn response_delivery(self) -> MessageDelivery {
         match self {
             Self::ResponseLost => MessageDelivery::Lost,
             Self::OnTime | Self::Lost | Self::Reset | Self::Late | Self::Twice => MessageDelivery::Delivered,

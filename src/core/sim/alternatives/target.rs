@@ -1,4 +1,7 @@
 //! Finds, changes and describes the part of a fault plan that controls one message.
+//!
+//! A plan has entries for calls and lookups, by number. For example, "response 2" is controlled by the `response` field
+//! of the entry for call 2. Its target is `Response(2)`, and the alternative `Lost` sets that field to "lose".
 
 use super::kind::AlternativeKind;
 use crate::model::fault::{Call, Copies, MessageDelivery, RequestDelivery};
@@ -13,22 +16,21 @@ pub(super) enum FaultTarget {
     Copy {
         call: Call,
         /// How often the request was sent before this copy.
-        earlier: u32,
+        sent_before: u32,
         is_last: bool,
     },
     Response(Call),
     Lookup(Call),
-    /// The result of a lookup.
-    Finding(Call),
+    LookupResult(Call),
 }
 
 impl FaultTarget {
     /// `None` if a plan cannot address the message.
     pub(super) fn of(trace: &Trace, message: &Message) -> Option<Self> {
         match message.payload {
-            Payload::Request { call, copy_of: None, .. } => in_plan(call).map(Self::Request),
+            Payload::Request { call, copy_of: None, .. } => plan_number(call).map(Self::Request),
             Payload::Request { call, copy_of: Some(original), .. } => Self::of_copy(trace, message, call, original),
-            Payload::Lookup { number, .. } => in_plan(number).map(Self::Lookup),
+            Payload::Lookup { number, .. } => plan_number(number).map(Self::Lookup),
             Payload::Notice { .. } => None,
             Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => {
                 Self::of_reply_to(trace, trace.message(to))
@@ -37,17 +39,18 @@ impl FaultTarget {
     }
 
     fn of_copy(trace: &Trace, copy: &Message, call: u32, original: MessageId) -> Option<Self> {
-        let (RequestDelivery::Copied { copies: total, .. } | RequestDelivery::Leased { deliveries: total, .. }) =
-            trace.scenario().fault.plan.call(call)?.request
-        else {
-            return None;
+        let total = match trace.scenario().fault.plan.call(call)?.request {
+            RequestDelivery::Copied { copies, .. } => copies,
+            RequestDelivery::Leased { deliveries, .. } => deliveries,
+            RequestDelivery::Once(_) | RequestDelivery::Refused => return None,
         };
 
-        let is_of_call = |one: &&Message| matches!(one.payload, Payload::Request { call: other, .. } if other == call);
+        let is_of_call =
+            |sent: &&Message| matches!(sent.payload, Payload::Request { call: other, .. } if other == call);
         let since_original = trace.sent_since(trace.message(original).sent_at);
-        let earlier = since_original.take_while(|one| one.id < copy.id).filter(is_of_call).count();
-        let earlier = u32::try_from(earlier).ok()?;
-        Some(Self::Copy { call: in_plan(call)?, earlier, is_last: earlier + 1 >= total.get() })
+        let sent_before = since_original.take_while(|sent| sent.id < copy.id).filter(is_of_call).count();
+        let sent_before = u32::try_from(sent_before).ok()?;
+        Some(Self::Copy { call: plan_number(call)?, sent_before, is_last: sent_before + 1 >= total.get() })
     }
 
     fn of_reply_to(trace: &Trace, request: &Message) -> Option<Self> {
@@ -56,8 +59,8 @@ impl FaultTarget {
             return Self::of(trace, request);
         }
         match request.payload {
-            Payload::Request { call, .. } => in_plan(call).map(Self::Response),
-            Payload::Lookup { number, .. } => in_plan(number).map(Self::Finding),
+            Payload::Request { call, .. } => plan_number(call).map(Self::Response),
+            Payload::Lookup { number, .. } => plan_number(number).map(Self::LookupResult),
             _ => None,
         }
     }
@@ -73,27 +76,28 @@ impl FaultTarget {
         }
     }
 
-    /// Writes an alternative that this target [allows](Self::allows) into `plan`. A late message takes at least `late`.
-    pub(super) fn apply(self, kind: AlternativeKind, late: SimDuration, plan: &mut FaultPlan) {
+    /// Writes an alternative that this target [allows](Self::allows) into `plan`.
+    /// A late message takes at least `late_delay`.
+    pub(super) fn apply(self, kind: AlternativeKind, late_delay: SimDuration, plan: &mut FaultPlan) {
         match self {
             Self::Request(call) => {
                 let fault = plan.call_mut(call);
-                fault.request = kind.of_request(fault.request, late);
-                fault.response = kind.of_response();
+                fault.request = kind.request_delivery(fault.request, late_delay);
+                fault.response = kind.response_delivery();
             }
-            Self::Copy { call, earlier, .. } => limit_deliveries(&mut plan.call_mut(call).request, earlier),
+            Self::Copy { call, sent_before, .. } => limit_deliveries(&mut plan.call_mut(call).request, sent_before),
             Self::Response(call) => {
                 let fault = plan.call_mut(call);
-                fault.response = kind.of_message(fault.response, late);
+                fault.response = kind.message_delivery(fault.response, late_delay);
             }
             Self::Lookup(number) => {
                 let fault = plan.lookup_mut(number);
-                fault.request = kind.of_message(fault.request, late);
-                fault.response = kind.of_response();
+                fault.request = kind.message_delivery(fault.request, late_delay);
+                fault.response = kind.response_delivery();
             }
-            Self::Finding(number) => {
+            Self::LookupResult(number) => {
                 let fault = plan.lookup_mut(number);
-                fault.response = kind.of_message(fault.response, late);
+                fault.response = kind.message_delivery(fault.response, late_delay);
             }
         }
     }
@@ -127,14 +131,14 @@ impl FaultTarget {
             Self::Copy { .. } => return None,
             Self::Response(call) => plan.call(call.get())?.response,
             Self::Lookup(number) => plan.lookup(number.get())?.request,
-            Self::Finding(number) => plan.lookup(number.get())?.response,
+            Self::LookupResult(number) => plan.lookup(number.get())?.response,
         };
         if let MessageDelivery::Delayed(delay) = delivery { Some(delay) } else { None }
     }
 }
 
 /// The number of a call or lookup, unless it is too high for a plan.
-fn in_plan(number: u32) -> Option<Call> {
+fn plan_number(number: u32) -> Option<Call> {
     Call::try_from(u64::from(number)).ok()
 }
 
@@ -146,6 +150,7 @@ fn limit_deliveries(request: &mut RequestDelivery, count: u32) {
         {
             *total = Copies::new(count);
         }
+        // A single delivery is an ordinary request.
         _ => *request = RequestDelivery::default(),
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! Tries every change of one field, then of two. Results are ranked by outcome, by the number of other faults they
 //! survive, by report time, and finally by field order.
+//!
+//! For example, `naive-retry` charges twice under `lost-ack`. One remedy is the single change `key: per-intent`.
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
@@ -81,18 +83,19 @@ pub fn search(scenario: &Scenario, faults: &[Fault]) -> Result<Search, TooManyEv
     let trace = simulate(scenario)?;
     let changes = candidates(&trace);
     let mut trial = Trial { simulator: Simulator::default(), scenario, faults };
+
     let singles: Vec<Vec<Change>> = changes.iter().map(|change| vec![*change]).collect();
-    let remedies = trial.all(&singles);
+    let remedies = trial.ranked_remedies(&singles);
     if !remedies.is_empty() {
         return Ok(Search { tried: singles.len(), fields: 1, faults: faults.len(), remedies });
     }
-    let pairs: Vec<Vec<Change>> = changes
-        .iter()
-        .enumerate()
-        .flat_map(|(n, first)| changes[n + 1..].iter().map(move |second| vec![*first, *second]))
-        .filter(|pair| pair[0].field() != pair[1].field())
-        .collect();
-    let remedies = trial.all(&pairs);
+
+    let mut pairs = Vec::new();
+    for (index, first) in changes.iter().enumerate() {
+        let to_other_fields = changes[index + 1..].iter().filter(|second| second.field() != first.field());
+        pairs.extend(to_other_fields.map(|second| vec![*first, *second]));
+    }
+    let remedies = trial.ranked_remedies(&pairs);
     Ok(Search { tried: singles.len() + pairs.len(), fields: 2, faults: faults.len(), remedies })
 }
 
@@ -104,8 +107,8 @@ struct Trial<'a> {
 
 impl Trial<'_> {
     /// The candidates that work, best first.
-    fn all(&mut self, sets: &[Vec<Change>]) -> Vec<Remedy> {
-        let mut remedies: Vec<Remedy> = sets.iter().filter_map(|changes| self.one(changes)).collect();
+    fn ranked_remedies(&mut self, sets: &[Vec<Change>]) -> Vec<Remedy> {
+        let mut remedies: Vec<Remedy> = sets.iter().filter_map(|changes| self.try_changes(changes)).collect();
         // The sort is stable, so ties stay in field order.
         remedies.sort_by_key(|remedy| {
             let reported_at = remedy.outcome.report.map(|(at, _)| at);
@@ -114,25 +117,29 @@ impl Trial<'_> {
         remedies
     }
 
-    fn one(&mut self, changes: &[Change]) -> Option<Remedy> {
-        let mut other = self.scenario.clone();
+    /// Simulates the changed scenario. `None` if it is invalid, too long or still wrong.
+    fn try_changes(&mut self, changes: &[Change]) -> Option<Remedy> {
+        let mut candidate = self.scenario.clone();
         for change in changes {
-            change.apply(&mut other.strategy);
+            change.apply(&mut candidate.strategy);
         }
-        // Skip invalid combinations.
-        other.check().ok()?;
-        let prepared = Prepared::new(&other);
-        let tally = self.simulator.count(&other).ok()?;
+        candidate.check().ok()?;
+
+        let prepared = Prepared::new(&candidate);
+        let tally = self.simulator.count(&candidate).ok()?;
         let kind = tally.worst(prepared.cast());
-        // An honest unknown does no harm, so it counts as a remedy.
+        // Outcomes are ordered from best to worst. An honest unknown does no harm, so it still counts as a remedy.
         if kind > OutcomeKind::HonestUnknown {
             return None;
         }
+
         let mut holds_under = 0;
         for fault in self.faults {
             let mut tally = Tally::default();
-            let ended = self.simulator.run_under(&prepared, &fault.plan, other.seed, &mut tally);
-            holds_under += usize::from(ended.is_ok() && tally.worst(prepared.cast()) == OutcomeKind::Right);
+            let ended = self.simulator.run_under(&prepared, &fault.plan, candidate.seed, &mut tally);
+            if ended.is_ok() && tally.worst(prepared.cast()) == OutcomeKind::Right {
+                holds_under += 1;
+            }
         }
         Some(Remedy { changes: changes.to_vec(), kind, outcome: tally.outcome(), holds_under })
     }
@@ -217,12 +224,13 @@ fn candidates(trace: &Trace) -> Vec<Change> {
     let strategy = &trace.scenario().strategy;
     let attempts = strategy.max_attempts.get();
     let attempts = [1, 2, attempts.saturating_sub(1), attempts + 1, attempts.saturating_mul(2)];
-    let mut changes: Vec<Change> = Vec::new();
     // Longer-lived keys come first, so that they win ties.
     let keys = [KeyPolicy::PerIntent, KeyPolicy::PerRun, KeyPolicy::AfterFirst, KeyPolicy::PerAttempt, KeyPolicy::None];
     let reactions = [Reaction::Retry, Reaction::Fail, Reaction::Escalate];
-    changes.extend(keys.map(Change::Key));
     let verify = [Verify::ByKey, Verify::LookAlikeSince, Verify::LookAlike, Verify::None];
+
+    let mut changes: Vec<Change> = Vec::new();
+    changes.extend(keys.map(Change::Key));
     changes.extend(verify.map(Change::Verify));
     changes.extend(attempts.iter().filter_map(|n| Attempts::try_from(u64::from(*n)).ok()).map(Change::MaxAttempts));
     changes.extend(timeouts(trace).into_iter().map(Change::Timeout));
@@ -237,6 +245,7 @@ fn candidates(trace: &Trace) -> Vec<Change> {
     changes.extend([true, false].map(Change::TransportRepeatsKey));
     changes.extend([Survival::Kept, Survival::Lost].map(Change::CrashKey));
     changes.extend([Survival::Kept, Survival::Lost].map(Change::CrashProgress));
+
     // Drop no-ops and repeats.
     let mut tried: Vec<Change> = Vec::new();
     for change in changes {
@@ -252,46 +261,47 @@ fn candidates(trace: &Trace) -> Vec<Change> {
 /// Half and double the timeout, and just long enough for each arrival.
 fn timeouts(trace: &Trace) -> Vec<SimDuration> {
     let timeout = trace.scenario().strategy.timeout.as_ms();
-    let starts: Vec<Time> = instants(trace, |what| matches!(what, EventKind::AttemptStarted { .. })).collect();
-    let answers = instants(trace, |what| matches!(what, EventKind::Arrived(_) | EventKind::ArrivedToNobody(_)));
-    let waits = answers.flat_map(|at| starts.iter().filter(move |start| **start < at).map(move |start| at - *start));
-    sensible([SimDuration::ms(timeout / 2), SimDuration::ms(timeout.saturating_mul(2))].into_iter().chain(waits))
-        .into_iter()
-        .filter(|span| *span > SimDuration::ZERO)
-        .collect()
+    let starts = times_of(trace, |what| matches!(what, EventKind::AttemptStarted { .. }));
+    let arrivals = times_of(trace, |what| matches!(what, EventKind::Arrived(_) | EventKind::ArrivedToNobody(_)));
+    let waits = ordered_pairs(&starts, &arrivals).map(|(start, arrival)| arrival - start);
+
+    let half_and_double = [SimDuration::ms(timeout / 2), SimDuration::ms(timeout.saturating_mul(2))];
+    let mut timeouts = sample(half_and_double.into_iter().chain(waits));
+    timeouts.retain(|span| *span > SimDuration::ZERO);
+    timeouts
 }
 
-/// Zero, double, and delays that line the next message up with each late commit.
+/// Zero, double, and the delays with which the next message arrives, or is sent, exactly at a late commit.
 fn backoffs(trace: &Trace) -> Vec<SimDuration> {
-    let scenario = trace.scenario();
-    let backoff = scenario.strategy.backoff.first.as_ms();
-    let timeouts: Vec<Time> = instants(trace, |what| matches!(what, EventKind::TimedOut { .. })).collect();
-    let charges = instants(trace, |what| matches!(what, EventKind::Committed { .. }));
-    let pauses = charges.flat_map(|at| {
-        let latency = scenario.network.latency;
-        let after = timeouts.iter().filter(move |out| **out < at);
-        after.flat_map(move |out| [at.back(latency).since(*out), at - *out])
-    });
-    sensible([SimDuration::ZERO, SimDuration::ms(backoff.saturating_mul(2))].into_iter().chain(pauses))
+    let backoff = trace.scenario().strategy.backoff.first.as_ms();
+    let latency = trace.scenario().network.latency;
+    let timeouts = times_of(trace, |what| matches!(what, EventKind::TimedOut { .. }));
+    let commits = times_of(trace, |what| matches!(what, EventKind::Committed { .. }));
+    let pauses = ordered_pairs(&timeouts, &commits)
+        .flat_map(|(timeout, commit)| [commit.back(latency).since(timeout), commit - timeout]);
+    sample([SimDuration::ZERO, SimDuration::ms(backoff.saturating_mul(2))].into_iter().chain(pauses))
 }
 
 /// Waits that make a lookup arrive exactly at a commit.
 fn verify_afters(trace: &Trace) -> Vec<SimDuration> {
     let latency = trace.scenario().network.latency;
-    let starts: Vec<Time> = instants(trace, |what| matches!(what, EventKind::AttemptStarted { .. })).collect();
-    let charges = instants(trace, |what| matches!(what, EventKind::Committed { .. }));
-    let waits = charges.flat_map(|at| {
-        starts.iter().filter(move |start| **start < at).map(move |start| at.back(latency).since(*start))
-    });
-    sensible(waits)
+    let starts = times_of(trace, |what| matches!(what, EventKind::AttemptStarted { .. }));
+    let commits = times_of(trace, |what| matches!(what, EventKind::Committed { .. }));
+    sample(ordered_pairs(&starts, &commits).map(|(start, commit)| commit.back(latency).since(start)))
 }
 
-fn instants(trace: &Trace, is: impl Fn(EventKind) -> bool) -> impl Iterator<Item = Time> {
-    trace.events().iter().filter(move |event| is(event.what)).map(|event| event.at)
+fn times_of(trace: &Trace, is_wanted: impl Fn(EventKind) -> bool) -> Vec<Time> {
+    trace.events().iter().filter(|event| is_wanted(event.what)).map(|event| event.at).collect()
+}
+
+/// Every pair of a start and a later end.
+fn ordered_pairs(starts: &[Time], ends: &[Time]) -> impl Iterator<Item = (Time, Time)> {
+    let pairs = ends.iter().flat_map(move |end| starts.iter().map(move |start| (*start, *end)));
+    pairs.filter(|(start, end)| start < end)
 }
 
 /// Sorts, deduplicates and limits the candidate durations.
-fn sensible(spans: impl Iterator<Item = SimDuration>) -> Vec<SimDuration> {
+fn sample(spans: impl Iterator<Item = SimDuration>) -> Vec<SimDuration> {
     let mut spans: Vec<SimDuration> = spans.filter(|span| *span <= SimDuration::MAX).collect();
     spans.sort_unstable();
     spans.dedup();

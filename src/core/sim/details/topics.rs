@@ -1,4 +1,7 @@
 //! The paragraphs of a run's description, each with its topic.
+//!
+//! An *observed* run comes from a real client or a log. Built-in sentences speak of charges, and `reword` adapts them
+//! to a task with another effect, such as an e-mail.
 
 use super::{key_reuse, sources};
 use crate::model::Scenario;
@@ -58,7 +61,7 @@ impl Topic {
     }
 }
 
-/// The paragraphs of [`of`](super::of). `with_future` adds those that give away the end: the outcome, the fault, and
+/// Describes a run. `with_future` adds the paragraphs that give away its end: the outcome, the fault, and
 /// the warnings about the finished run.
 pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
     let scenario = trace.scenario();
@@ -124,42 +127,50 @@ fn outcome(trace: &Trace) -> String {
     if let Some(outcome) = trace.incomplete_outcome() {
         return capital(&outcome) + ".";
     }
-    let of_one = |kind: OutcomeKind| {
-        format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().reword(kind.meaning()))
-    };
     match trace.kinds().as_slice() {
-        [kind] => of_one(*kind),
+        [kind] => explain_outcome(trace, *kind),
         kinds => {
-            let each = kinds.iter().zip(1..).map(|(kind, n)| format!("Agent {n}: {}", of_one(*kind)));
-            each.collect::<Vec<_>>().join(" ")
+            let by_agent =
+                kinds.iter().zip(1..).map(|(kind, n)| format!("Agent {n}: {}", explain_outcome(trace, *kind)));
+            by_agent.collect::<Vec<_>>().join(" ")
         }
     }
 }
 
+/// An outcome's name, followed by its meaning.
+fn explain_outcome(trace: &Trace, kind: OutcomeKind) -> String {
+    format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().reword(kind.meaning()))
+}
+
+/// Each agent's task, followed by its strategy. A later agent may share the first one's, which is not repeated.
 fn agents(trace: &Trace) -> Vec<(Topic, String)> {
     let scenario = trace.scenario();
     let mut all = Vec::new();
     for agent in trace.agents() {
-        let task = trace.task_of(agent);
         // `None` for the first agent, which has no entry in `others`.
-        let other = agent.index().checked_sub(1).map(|n| &scenario.others[n]);
-        let who = capital(&agent.to_string());
-        let starts = other.map_or_else(String::new, |other| format!("{who} starts at {}: ", other.starts_at.human()));
+        let later_agent = agent.index().checked_sub(1).map(|n| &scenario.others[n]);
+        let name = capital(&agent.to_string());
+        let start = match later_agent {
+            Some(later) => format!("{name} starts at {}: ", later.starts_at.human()),
+            None => String::new(),
+        };
+
+        let task = trace.task_of(agent);
         let (tool, args) = trace.tool_call_of(agent);
-        let asked = task.effect().asked(args);
+        let request = task.effect().asked(args);
         let id = shown(&task.id);
         let tool = shown(&tool);
-        all.push((Topic::Task, format!("{starts}{asked} ({id}, tool {tool}). Goal: exactly once.")));
+        all.push((Topic::Task, format!("{start}{request} ({id}, tool {tool}). Goal: exactly once.")));
 
-        let has_own_strategy = other.is_none_or(|other| other.strategy.is_some());
+        let has_own_strategy = later_agent.is_none_or(|later| later.strategy.is_some());
         if let Some(observed) = trace.observed() {
             // A real client's strategy is unknown.
             all.push((Topic::Observed, format!("{}. This run was not simulated.", observed.source)));
         } else if has_own_strategy {
-            let whose = if other.is_some() { format!("{who}: ") } else { String::new() };
+            let prefix = if later_agent.is_some() { format!("{name}: ") } else { String::new() };
             let title = capital(&shown(&names::of_strategy(trace.strategy_of(agent))));
             let description = task.effect().reword(&trace.spec().describe_strategy(agent));
-            all.push((Topic::Strategy, format!("{whose}{title}. {description}")));
+            all.push((Topic::Strategy, format!("{prefix}{title}. {description}")));
         }
     }
     all

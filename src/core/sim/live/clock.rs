@@ -1,11 +1,13 @@
 //! Advances the time of a run with real clients, and processes the events that fall due. A message *lands* when it
-//! arrives. The *upstream* is a real service that replaces the mock one.
+//! arrives. The *upstream* is a real service that replaces the mock one. A call or lookup is *open* while its client
+//! waits for the response.
 
 use std::collections::BTreeSet;
 
+use super::journal::LookupSummary;
 use super::{Live, NO_CALL, Outgoing, TaskName};
 use crate::model::{AgentId, Time};
-use crate::sim::queue::{LookupResult, ScheduledEvent, Step};
+use crate::sim::queue::{LookupResult, Scheduled, ScheduledEvent};
 use crate::trace::{EventKind, MessageId, Notice, Response};
 
 impl Live {
@@ -17,10 +19,12 @@ impl Live {
     /// When the last request in flight, or the next redelivery, is due. `None` if none is pending.
     pub fn last_request_due(&self) -> Option<Time> {
         let next = self.state.queue.soonest()?;
-        let due = self.journal.last_request_due;
-        // When a lease ends, a queue delivers its request again. That copy is not sent yet, so `due` lacks it.
-        let is_pending = next.at <= due || matches!(next.what, Step::LeaseEnds { .. });
-        if is_pending { Some(due.max(next.at)) } else { None }
+        let last_arrival = self.journal.last_request_due;
+        if next.at <= last_arrival {
+            return Some(last_arrival);
+        }
+        // Every request that was sent has arrived. But when a lease ends, a message broker sends its request again.
+        if matches!(next.what, Scheduled::LeaseEnds { .. }) { Some(next.at) } else { None }
     }
 
     /// The next item for the caller to act on.
@@ -41,8 +45,8 @@ impl Live {
             // With the mock service, a task is missing if a call has asked for it and it has no charge.
             if live.upstream.is_none() {
                 let calls = (1..).take(live.calls());
-                let requested: BTreeSet<TaskName> = calls.flat_map(|call| live.names_of(call)).collect();
-                live.mark_missing(requested.iter().filter(|name| !live.tasks.contains_key(name)).count());
+                let requested: BTreeSet<TaskName> = calls.flat_map(|call| live.task_names(call)).collect();
+                live.mark_missing(requested.iter().filter(|name| !live.charged_tasks.contains_key(name)).count());
             }
         });
     }
@@ -64,7 +68,7 @@ impl Live {
         }
 
         judge(self);
-        self.record_event(AgentId(0), EventKind::Ended { never_landed });
+        self.log_event(AgentId(0), EventKind::Ended { never_landed });
     }
 
     /// Fast-forwards through the events up to and including `until`.
@@ -78,13 +82,13 @@ impl Live {
 
     fn process(&mut self, due: ScheduledEvent) {
         match due.what {
-            Step::Request(call) => self.on_request(call, due),
-            Step::Again(call) | Step::Done(call) => self.serve(call, due),
-            Step::Response { call, answer } => self.on_response(due.agent, due.message, call, answer),
-            Step::Lookup(number) => self.on_lookup(number, due),
-            Step::Finding { to, result } => self.on_lookup_result(due.agent, due.message, to, result),
-            Step::LeaseEnds { call, .. } => self.step(call, |run| run.dispatch(due)),
-            Step::PersonLooks => unreachable!("only a simulated harness asks a person"),
+            Scheduled::Request(call) => self.on_request(call, due),
+            Scheduled::HoldEnds(call) | Scheduled::ProcessingEnds(call) => self.serve(call, due),
+            Scheduled::Response { call, answer } => self.on_response(due.agent, due.message, call, answer),
+            Scheduled::Lookup(number) => self.on_lookup(number, due),
+            Scheduled::LookupResult { to, result } => self.on_lookup_result(due.agent, due.message, to, result),
+            Scheduled::LeaseEnds { call, .. } => self.run_step(call, |run| run.dispatch(due)),
+            Scheduled::PersonLooks => unreachable!("only a simulated harness asks a person"),
         }
     }
 
@@ -100,7 +104,7 @@ impl Live {
             self.serve(call, due);
         }
 
-        if let Some(open) = self.open.get_mut(&call)
+        if let Some(open) = self.open_calls.get_mut(&call)
             && open.wants_progress
         {
             open.wants_progress = false;
@@ -109,14 +113,14 @@ impl Live {
     }
 
     fn on_response(&mut self, agent: AgentId, message: MessageId, call: u32, answer: Response) {
-        self.step(call, |run| run.acknowledge(call, answer));
+        self.run_step(call, |run| run.acknowledge(call, answer));
 
         let was_awaited = self.close(call, answer).is_some();
         if was_awaited {
-            self.record_event(agent, EventKind::Arrived(message));
+            self.log_event(agent, EventKind::Arrived(message));
             self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
         } else {
-            self.record_event(agent, EventKind::ArrivedToNobody(message));
+            self.log_event(agent, EventKind::ArrivedToNobody(message));
         }
         self.emit_if_complete(call);
     }
@@ -124,28 +128,31 @@ impl Live {
     /// The simulator finds only the first match, but a real client gets a list. So this runs the client's query first,
     /// and the journal writes that result into the simulator's events.
     fn on_lookup(&mut self, number: u32, due: ScheduledEvent) {
-        let mut visible = 0;
-        self.step(NO_CALL, |run| visible = run.state.store.visible_count(run.now, run.lag_of(number)));
+        let visible_count =
+            self.run_step(NO_CALL, |run| run.state.store.visible_count(run.now, run.lookup_lag(number)));
 
-        let found = self.looking.get(&due.message).map(|open| self.found(&open.query, visible));
-        self.journal.lookup_result = found.as_ref().map(|found| (found.first.first().copied(), found.count > 1));
-        if let (Some(open), Some(found)) = (self.looking.get_mut(&due.message), found) {
-            open.found = found;
+        // If the client has disconnected, its query is gone, and the simulator's own result stays.
+        self.journal.latest_lookup = None;
+        if let Some(mut open) = self.open_lookups.remove(&due.message) {
+            open.found = self.run_query(&open.query, visible_count);
+            let first_match = open.found.first.first().copied();
+            self.journal.latest_lookup = Some(LookupSummary { first_match, has_more: open.found.count > 1 });
+            self.open_lookups.insert(due.message, open);
         }
 
-        self.step(NO_CALL, |run| run.dispatch(due));
+        self.run_step(NO_CALL, |run| run.dispatch(due));
         self.emit_if_lookup_lost(due.message);
     }
 
-    fn on_lookup_result(&mut self, agent: AgentId, message: MessageId, to: MessageId, result: LookupResult) {
-        let Some(open) = self.looking.remove(&to) else {
-            return self.record_event(agent, EventKind::ArrivedToNobody(message));
+    fn on_lookup_result(&mut self, agent: AgentId, message: MessageId, lookup: MessageId, result: LookupResult) {
+        let Some(open) = self.open_lookups.remove(&lookup) else {
+            return self.log_event(agent, EventKind::ArrivedToNobody(message));
         };
-        self.record_event(agent, EventKind::Arrived(message));
+        self.log_event(agent, EventKind::Arrived(message));
         let found = match result {
             LookupResult::Saw(_) => Some(open.found),
             LookupResult::Failed => None,
         };
-        self.outgoing.push_back(Outgoing::Found { at: self.now, lookup: to, found });
+        self.outgoing.push_back(Outgoing::Found { at: self.now, lookup, found });
     }
 }

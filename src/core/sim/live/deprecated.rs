@@ -4,8 +4,6 @@
 //! times out, so an effect may still be *owed* for it. If the service's count of effects later grows by one,
 //! `made_late` attributes that effect to the request.
 
-#![expect(deprecated, reason = "the old entry points call each other")]
-
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::{Entry, Live, TaskName, UpstreamOutcome};
@@ -25,24 +23,38 @@ const OTHERS_MAY_ORDER: &str = "The count grew while no request was pending. Wri
 const MAY_BE_TRIED_AGAIN: &str = "A failed request took effect, and so did a different one that may be its retry.";
 const MAY_BE_OF_OTHERS: &str = "A late effect may belong to either of two tasks.";
 
-/// A request, its call, and whether its response was ambiguous.
-type Candidate = (MessageId, u32, bool);
+/// A request to which a late effect can be attributed.
+#[derive(Clone, Copy, Debug)]
+struct Candidate {
+    request: MessageId,
+    call: u32,
+    /// Whether its response left open how many effects it had.
+    is_ambiguous: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct EndedCall {
+    call: u32,
+    has_succeeded: bool,
+    /// The number of calls that had been sent when this one ended.
+    calls_at_end: usize,
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Heuristics {
     /// Whether the caller counts the upstream's effects. Otherwise, they are inferred from its responses.
     is_counted: bool,
-    latest: Option<Candidate>,
-    /// Requests that may have an uncounted effect.
+    /// Requests that may have an uncounted effect. They are the first choice for a late effect.
     owed: Vec<Candidate>,
-    /// Successes that may be replays.
-    repeats: VecDeque<Candidate>,
+    /// Successes that may be replays. They are the second choice.
+    possible_replays: VecDeque<Candidate>,
+    /// The last choice: the latest request with a response or, until there is one, the first that was forwarded.
+    fallback: Option<Candidate>,
     /// Hashes of the successful responses to each task.
-    said: BTreeSet<(TaskName, u64)>,
+    response_hashes: BTreeSet<(TaskName, u64)>,
     /// Hashes of the object ids returned to each call.
-    named: BTreeSet<(u32, u64)>,
-    /// Each finished call, whether it succeeded, and the number of calls at that time.
-    ended: Vec<(u32, bool, usize)>,
+    object_ids: BTreeSet<(u32, u64)>,
+    ended_calls: Vec<EndedCall>,
 }
 
 impl Live {
@@ -102,35 +114,47 @@ impl Live {
     /// Whether further effects may appear.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn may_grow(&self) -> bool {
-        !(self.heuristics.owed.is_empty() && self.heuristics.repeats.is_empty())
+        !(self.heuristics.owed.is_empty() && self.heuristics.possible_replays.is_empty())
     }
 
-    /// Records the hashes of a response and its object id. Returns whether the task had this response before.
+    /// Records the hash of a response (`said`) and of the object id in it (`named`). Returns whether the request's task
+    /// has had this response before.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn said_before(&mut self, request: MessageId, said: u64, named: Option<u64>) -> bool {
-        let Some(call) = self.upstream.as_ref().and_then(|at_work| at_work.get(&request.number()).copied()) else {
-            return false;
-        };
-        self.heuristics.named.extend(named.map(|named| (call, named)));
-        self.names_of(call).fold(false, |before, name| before | !self.heuristics.said.insert((name, said)))
+        let Some(call) = self.forwarded_call(request) else { return false };
+        if let Some(object_id) = named {
+            self.heuristics.object_ids.insert((call, object_id));
+        }
+
+        let mut is_repeated = false;
+        for task_name in self.task_names(call) {
+            let is_new = self.heuristics.response_hashes.insert((task_name, said));
+            is_repeated |= !is_new;
+        }
+        is_repeated
     }
 
     /// Whether responses name more objects than were counted.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn tells_of_more(&self) -> bool {
-        let mut named: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
-        for (call, name) in &self.heuristics.named {
+        // For example, one route has returned two order ids to a task that has only one counted effect.
+        let mut ids_by_task_and_route: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
+        for (call, object_id) in &self.heuristics.object_ids {
             if let Some(task) = self.charged_task(*call) {
-                named.entry((task, self.kind(*call))).or_default().insert(*name);
+                ids_by_task_and_route.entry((task, self.route(*call))).or_default().insert(*object_id);
             }
         }
-        named.iter().any(|((task, _), names)| names.len() > self.charged_each()[task.index()] as usize)
-            || (self.charges().is_empty() && self.heuristics.owed.iter().any(|(.., is_ambiguous)| !is_ambiguous))
+        if ids_by_task_and_route.iter().any(|((task, _), ids)| ids.len() > self.charged_each()[task.index()] as usize) {
+            return true;
+        }
+
+        // A request has succeeded, and yet no effect was counted at all.
+        self.charges().is_empty() && self.heuristics.owed.iter().any(|candidate| !candidate.is_ambiguous)
     }
 
-    /// A call's tool or route, without ids.
-    fn kind(&self, call: u32) -> String {
-        let tool = self.journal.trace.args(self.state.calls[call as usize - 1].args).map().get("tool").map(plain);
+    /// A call's tool or route, without ids. `/orders/17/pay` and `/orders/18/pay` give the same text.
+    fn route(&self, call: u32) -> String {
+        let tool = self.call_args(call as usize).map().get("tool").map(plain);
         let has_no_digit = |part: &&str| !part.contains(|letter: char| letter.is_ascii_digit());
         tool.unwrap_or_default().split('/').filter(has_no_digit).collect()
     }
@@ -138,136 +162,170 @@ impl Live {
     /// Marks the verdict unknown if a failed call may have been retried with another payload.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn mind_new_words(&mut self) {
-        let task_of = |(call, is_done, _): &(u32, bool, usize)| if *is_done { self.charged_task(*call) } else { None };
-        let done: BTreeSet<TaskId> = self.heuristics.ended.iter().filter_map(task_of).collect();
-        // The last call of each kind that began a task.
-        let mut began = BTreeMap::new();
-        let mut tasks = BTreeSet::new();
-        for (place, call) in (1..=self.calls()).zip(1..) {
-            if self.charged_task(call).is_some_and(|task| tasks.insert(task)) {
-                began.insert(self.kind(call), place);
+        let successes = self.heuristics.ended_calls.iter().filter(|ended| ended.has_succeeded);
+        let succeeded_tasks: BTreeSet<TaskId> = successes.filter_map(|ended| self.charged_task(ended.call)).collect();
+
+        // For each route, the last call that began a task.
+        let mut last_task_start = BTreeMap::new();
+        let mut seen_tasks = BTreeSet::new();
+        for call in (1..).take(self.calls()) {
+            let Some(task) = self.charged_task(call) else { continue };
+            if seen_tasks.insert(task) {
+                last_task_start.insert(self.route(call), call as usize);
             }
         }
-        // A call took effect, its task never saw a success, and a new task for the same tool began after it ended.
-        let may_be_retried = |(call, _, then): &(u32, bool, usize)| {
-            let task = self.charged_task(*call).filter(|task| !done.contains(task));
-            task.is_some() && began.get(&self.kind(*call)).is_some_and(|last| last > then)
-        };
-        if self.heuristics.ended.iter().any(may_be_retried) {
-            self.mind(MAY_BE_TRIED_AGAIN, true);
+
+        // A call took effect, its task never saw a success, and a new task on the same route began after it ended.
+        let may_be_retried = self.heuristics.ended_calls.iter().any(|ended| {
+            let Some(task) = self.charged_task(ended.call) else { return false };
+            !succeeded_tasks.contains(&task)
+                && last_task_start.get(&self.route(ended.call)).is_some_and(|start| *start > ended.calls_at_end)
+        });
+        if may_be_retried {
+            self.mark_unknown_because(MAY_BE_TRIED_AGAIN);
         }
     }
 
-    /// Records an upstream response and its number of effects, if known. Returns whether the client gets this response
-    /// instead of an injected one.
+    /// Records an upstream response and its number of effects (`made`), if known. Returns whether the client gets this
+    /// response instead of an injected one.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn served(&mut self, request: MessageId, made: Option<u32>, served: UpstreamOutcome) -> bool {
-        let Some(call) = self.upstream.as_mut().and_then(|upstream| upstream.remove(&request.number())) else {
-            return false;
-        };
-        let is_done = served.is_success();
-        // A success under a known key may be an unmarked replay.
-        let may_repeat = is_done && self.has_charged_key(call);
-        let known =
-            made.or((is_done && served != UpstreamOutcome::Unclear && !may_repeat && !self.heuristics.is_counted)
-                .then_some(1));
-        if known.is_none() && !self.heuristics.is_counted {
-            let failed = if is_done { UNCLEAR } else { MAY_HAVE_DONE };
-            self.mind(if may_repeat { MAY_REPEAT } else { failed }, true);
+        let Some(call) = self.end_forwarding(request) else { return false };
+        let is_counted = self.heuristics.is_counted;
+        let known_effects = if made.is_some() || is_counted { made } else { self.infer_effects(call, served) };
+        let is_ambiguous = known_effects.is_none();
+        let new_effects = known_effects.unwrap_or_default();
+
+        for _ in 0..new_effects {
+            self.commit_new_effect(request, call);
         }
-        let made = known.unwrap_or_default();
-        self.made(request, call, made, false);
-        if made == 0 && served == UpstreamOutcome::Replayed && self.was_made_unseen(call) {
-            self.made(request, call, 1, true);
-            self.mind("The service replayed an earlier response. The earlier effect is counted.", false);
+        if new_effects == 0 && served == UpstreamOutcome::Replayed && self.was_made_unseen(call) {
+            let earlier = true;
+            self.commit_upstream(request, call, earlier);
+            self.warn("The service replayed an earlier response. The earlier effect is counted.");
         }
-        let charge =
-            if known.is_some() || self.heuristics.is_counted { self.reported_charge(call, served) } else { None };
-        // An effect is owed for a success that has no charge yet, and for a failure whose effects were not counted.
-        if self.heuristics.is_counted && if is_done { charge.is_none() } else { known.is_none() } {
-            self.heuristics.owed.push((request, call, known.is_none()));
-        } else if self.heuristics.is_counted && is_done && made == 0 {
-            self.heuristics.repeats.push_back((request, call, true));
+        let charge = if is_ambiguous && !is_counted { None } else { self.reported_charge(call, served) };
+
+        if is_counted {
+            // An effect is owed for a success without a charge, and for any other response with uncounted effects.
+            let is_owed = if served.is_success() { charge.is_none() } else { is_ambiguous };
+            if is_owed {
+                self.heuristics.owed.push(Candidate { request, call, is_ambiguous });
+            } else if served.is_success() && new_effects == 0 {
+                self.heuristics.possible_replays.push_back(Candidate { request, call, is_ambiguous: true });
+            }
         }
-        // A new response is no replay; its effect may still appear.
-        let charge = if made == 0 && served == UpstreamOutcome::New { None } else { charge };
-        self.heuristics.latest = Some((request, call, false));
-        self.send_upstream_response(request, call, served.response(charge, made == 0 && charge.is_some()))
+        self.heuristics.fallback = Some(Candidate { request, call, is_ambiguous: false });
+
+        // A response that is new to its task does not replay an earlier charge. Its own effect may still appear.
+        let charge = if new_effects == 0 && served == UpstreamOutcome::New { None } else { charge };
+        let replayed = new_effects == 0 && charge.is_some();
+        self.send_upstream_response(request, call, served.response(charge, replayed))
     }
 
-    /// Attributes effects that were counted late, giving each task one before any gets two.
+    /// The number of effects that a response proves by itself. If it proves nothing, this marks the verdict unknown.
+    fn infer_effects(&mut self, call: u32, outcome: UpstreamOutcome) -> Option<u32> {
+        let doubt = if !outcome.is_success() {
+            MAY_HAVE_DONE
+        } else if self.has_charged_key(call) {
+            MAY_REPEAT
+        } else if outcome == UpstreamOutcome::Unclear {
+            UNCLEAR
+        } else {
+            return Some(1);
+        };
+        self.mark_unknown_because(doubt);
+        None
+    }
+
+    /// Attributes `made` effects that were counted late, giving each task one before any gets two.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn made_late(&mut self, made: u32) {
-        let Some(last) = self.heuristics.latest else { return };
-        let mut late = BTreeSet::new();
-        let mut is_doubtful = false;
+        let Some(fallback) = self.heuristics.fallback else { return };
+        let mut credited_tasks = BTreeSet::new();
+        let mut may_hide_duplicate = false;
         for _ in 0..made {
-            // Prefer a task without a charge, and then a request with an ambiguous response (`false` sorts first).
-            let owed = (0..self.heuristics.owed.len()).min_by_key(|place| {
-                let (_, call, is_ambiguous) = self.heuristics.owed[*place];
-                (self.charged_task(call).is_some(), !is_ambiguous)
-            });
-            let owed =
-                owed.map(|place| self.heuristics.owed.remove(place)).or_else(|| self.heuristics.repeats.pop_front());
-            if owed.is_none() {
-                self.mind(OTHERS_MAY_ORDER, false);
+            let candidate = self.take_likeliest_candidate();
+            if candidate.is_none() {
+                self.warn(OTHERS_MAY_ORDER);
             }
-            let (request, call, is_ambiguous) = owed.unwrap_or(last);
-            // It could also be another task's second effect.
-            is_doubtful |= !is_ambiguous && self.charged_task(call).is_none() && !self.charges().is_empty();
-            self.made(request, call, 1, false);
-            late.extend(self.charged_task(call));
+            let Candidate { request, call, is_ambiguous } = candidate.unwrap_or(fallback);
+
+            // What is taken for this task's first effect could also be another task's second.
+            let are_only_others_charged = self.charged_task(call).is_none() && !self.charges().is_empty();
+            may_hide_duplicate |= !is_ambiguous && are_only_others_charged;
+            self.commit_new_effect(request, call);
+            credited_tasks.extend(self.charged_task(call));
         }
-        let mut left = self.heuristics.owed.iter().filter_map(|(_, call, _)| self.charged_task(*call));
-        if is_doubtful || left.any(|task| late.iter().any(|other| *other != task)) {
-            self.mind(MAY_BE_OF_OTHERS, true);
+
+        // A charged task that is still owed an effect may be the true source of one that went to another task.
+        let mut owed_tasks = self.heuristics.owed.iter().filter_map(|candidate| self.charged_task(candidate.call));
+        if may_hide_duplicate || owed_tasks.any(|owed| credited_tasks.iter().any(|credited| *credited != owed)) {
+            self.mark_unknown_because(MAY_BE_OF_OTHERS);
         }
     }
 
-    /// Records `charges` effects of a request. `earlier` means that they happened unseen, before this request.
-    fn made(&mut self, request: MessageId, call: u32, charges: u32, earlier: bool) {
-        for _ in 0..charges {
-            self.commit_upstream(request, call, earlier);
+    fn take_likeliest_candidate(&mut self) -> Option<Candidate> {
+        // Prefer a task without a charge, and then a request with an ambiguous response (`false` sorts first).
+        let owed = self.heuristics.owed.iter().enumerate();
+        match owed.min_by_key(|(_, candidate)| (self.charged_task(candidate.call).is_some(), !candidate.is_ambiguous)) {
+            Some((index, _)) => Some(self.heuristics.owed.remove(index)),
+            None => self.heuristics.possible_replays.pop_front(),
         }
+    }
+
+    fn commit_new_effect(&mut self, request: MessageId, call: u32) {
+        let earlier = false;
+        self.commit_upstream(request, call, earlier);
+    }
+
+    fn mark_unknown_because(&mut self, warning: &str) {
+        self.warn(warning);
+        self.mark_unknown();
+    }
+
+    /// The call of a request that the upstream is handling.
+    fn forwarded_call(&self, request: MessageId) -> Option<u32> {
+        self.upstream.as_ref()?.get(&request.number()).copied()
     }
 
     /// Whether two calls have the same key or, without one, the same arguments.
     fn is_repeat(&self, call: u32, other: u32) -> bool {
-        let [call, other] = [call, other].map(|call| self.state.calls[call as usize - 1]);
+        let [call, other] = [call, other].map(|call| self.sent_call(call));
         call.key == other.key && (call.key.is_some() || call.args == other.args)
     }
 
     /// Whether a replay refers to an effect that this run has not seen and will not see.
     fn was_made_unseen(&self, call: u32) -> bool {
-        let at_work = self.upstream.iter().flat_map(BTreeMap::values).copied();
-        !self.charges().iter().map(|entry| entry.call).chain(at_work).any(|other| self.is_repeat(call, other))
+        let forwarded = self.upstream.iter().flat_map(BTreeMap::values).copied();
+        !self.charges().iter().map(|entry| entry.call).chain(forwarded).any(|other| self.is_repeat(call, other))
     }
 
-    /// The charge that a response refers to.
+    /// The latest charge that a response can refer to: the call's own, or that of a call which it may replay.
     fn reported_charge(&self, call: u32, served: UpstreamOutcome) -> Option<ChargeId> {
-        let is_known = served == UpstreamOutcome::Replayed || self.state.calls[call as usize - 1].key.is_some();
-        let is_told = |entry: &&Entry| entry.call == call || (is_known && self.is_repeat(call, entry.call));
-        self.charges().iter().rev().find(is_told).map(|entry| entry.charge)
+        let may_be_replay = served == UpstreamOutcome::Replayed || self.sent_call(call).key.is_some();
+        let is_match = |entry: &&Entry| entry.call == call || (may_be_replay && self.is_repeat(call, entry.call));
+        self.charges().iter().rev().find(is_match).map(|entry| entry.charge)
     }
 
     /// Whether a request's key already has a charge.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn may_repeat(&self, request: MessageId) -> bool {
-        let call = self.upstream.as_ref().and_then(|at_work| at_work.get(&request.number()));
-        call.is_some_and(|call| self.has_charged_key(*call))
+        self.forwarded_call(request).is_some_and(|call| self.has_charged_key(call))
     }
 
     fn has_charged_key(&self, call: u32) -> bool {
-        self.state.calls[call as usize - 1].key.is_some_and(|key| self.tasks.contains_key(&TaskName::Key(key)))
+        self.sent_call(call).key.is_some_and(|key| self.charged_tasks.contains_key(&TaskName::Key(key)))
     }
 
     pub(super) fn remember_ending(&mut self, call: u32, answer: Response) {
         if self.assigned_tasks.is_empty() {
-            self.heuristics.ended.push((call, matches!(answer, Response::Success { .. }), self.calls()));
+            let has_succeeded = matches!(answer, Response::Success { .. });
+            self.heuristics.ended_calls.push(EndedCall { call, has_succeeded, calls_at_end: self.calls() });
         }
     }
 
     pub(super) fn remember_forwarding(&mut self, request: MessageId, call: u32) {
-        self.heuristics.latest.get_or_insert((request, call, false));
+        self.heuristics.fallback.get_or_insert(Candidate { request, call, is_ambiguous: false });
     }
 }

@@ -1,11 +1,17 @@
-//! Decides which calls of a live run get a fault.
+//! Decides which calls of real clients get a fault.
 //!
 //! A fault comes from the scenario's plan, or is *armed*: chosen during the run, for the next call only.
+//!
+//! The trace shows the faults that were really *injected*. For example, the plan `lost-ack` loses the response to
+//! call 1. Under the schedule `Every(3)`, calls 3 and 6 get that entry instead, so the trace lists those two calls.
 
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{Call, CallFault, Outage};
 use crate::model::number::place;
 use crate::model::{Fault, FaultPlan, Scenario, SimDuration, Text};
+
+/// An index that is beyond every plan.
+const NO_FAULT: u32 = u32::MAX;
 
 /// Selects the calls that get a fault.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -23,31 +29,41 @@ pub enum FaultSchedule {
 #[derive(Debug)]
 pub(super) struct Faults {
     plan: FaultPlan,
-    /// The number of entries from the scenario.
-    planned: usize,
-    when: FaultSchedule,
+    /// How many of `plan.calls` come from the scenario.
+    scenario_entries: usize,
+    schedule: FaultSchedule,
     /// The number of calls that precede the plan's call 1. `None` while the plan is suspended.
     calls_before: Option<u32>,
     /// A fault whose first entry overrides the plan for the next call.
     pub(super) armed: Option<Fault>,
     /// The faults that were actually injected, for the trace.
     injected: Fault,
+    /// Whether the trace needs a new copy of `injected`.
     changed: bool,
 }
 
 impl Faults {
-    pub(super) fn new(scenario: &Scenario, when: FaultSchedule) -> Self {
+    pub(super) fn new(scenario: &Scenario, schedule: FaultSchedule) -> Self {
         let mut plan = scenario.fault.plan.clone();
         let mut injected = scenario.fault.clone();
-        // Such a schedule uses only the first entry, and which calls get it is known only as they come.
-        if when != FaultSchedule::AsPlanned {
+        // `Every` and `Chance` use only the plan's first entry. Its calls are added to `injected` as they come.
+        let repeats_first_entry = schedule != FaultSchedule::AsPlanned;
+        if repeats_first_entry {
             plan.calls.truncate(1);
             injected.plan.calls.clear();
         }
-        let changed = when != FaultSchedule::AsPlanned;
-        Self { planned: plan.calls.len(), plan, when, calls_before: Some(0), armed: None, injected, changed }
+        Self {
+            scenario_entries: plan.calls.len(),
+            plan,
+            schedule,
+            calls_before: Some(0),
+            armed: None,
+            injected,
+            changed: repeats_first_entry,
+        }
     }
 
+    /// Stops the plan's outages, and its faults for numbered calls, until `restart`.
     pub(super) fn suspend(&mut self) {
         self.calls_before = None;
         self.plan.outages.clear();
@@ -59,7 +75,8 @@ impl Faults {
     /// Applies the plan as if the run had started after `calls` calls and `elapsed` time.
     pub(super) fn restart(&mut self, outages: &[Outage], calls: u32, elapsed: SimDuration) {
         self.calls_before = Some(calls);
-        for outage in outages.iter().take(Fault::LONGEST_PLAN.saturating_sub(self.injected.plan.len())) {
+        let free_entries = Fault::LONGEST_PLAN.saturating_sub(self.injected.plan.len());
+        for outage in outages.iter().take(free_entries) {
             let outage = Outage { from: outage.from + elapsed, until: outage.until + elapsed, ..*outage };
             self.plan.outages.push(outage);
             self.injected.plan.outages.push(outage);
@@ -71,7 +88,7 @@ impl Faults {
         &self.plan
     }
 
-    /// The injected faults, if they have changed since the last call.
+    /// The injected faults, if they have changed since they were last taken.
     pub(super) fn take_change(&mut self) -> Option<Fault> {
         if !self.changed {
             return None;
@@ -80,47 +97,56 @@ impl Faults {
         Some(self.injected.clone())
     }
 
-    /// The index of the plan entry for a call, or `u32::MAX` if it gets no fault.
-    pub(super) fn index_of(&mut self, call: u32, seed: u32) -> u32 {
-        if let Some(fault) = self.armed.take() {
-            // `None` if the armed fault has no entry for a call, as with `none`. This call is then spared.
-            let entry = fault.plan.calls.first();
-            self.record(call, entry);
-            let has_no_other_fault = self.injected.plan.len() == usize::from(entry.is_some());
-            if has_no_other_fault {
-                self.injected.name.clone_from(&fault.name);
-            } else if entry.is_some() {
-                self.injected.name = Text::new("several faults");
-            }
-            return entry.map_or(u32::MAX, |entry| self.index_for(entry));
-        }
-
-        let applies = |fault: &CallFault| match self.when {
-            FaultSchedule::AsPlanned => self.calls_before.is_some_and(|before| fault.call.get() + before == call),
-            FaultSchedule::Every(n) => call.is_multiple_of(n.max(1)),
-            FaultSchedule::Chance(p) => {
-                draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call))) < p
-            }
+    /// Chooses a call's fault, and returns the index of its entry in the plan, or [`NO_FAULT`].
+    pub(super) fn choose_for_call(&mut self, call: u32, seed: u32) -> u32 {
+        let index = match self.armed.take() {
+            Some(fault) => self.inject_armed(&fault, call),
+            None => self.inject_scheduled(call, seed),
         };
-        let Some(place) = self.plan.calls[..self.planned].iter().position(applies) else { return u32::MAX };
+        index.and_then(|index| u32::try_from(index).ok()).unwrap_or(NO_FAULT)
+    }
 
-        // A plan that runs as it is written has been in `injected` from the start.
-        let is_recorded = self.when == FaultSchedule::AsPlanned && self.calls_before == Some(0);
-        if !is_recorded {
-            let entry = self.plan.calls[place];
-            self.record(call, Some(&entry));
+    /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in the plan.
+    fn inject_scheduled(&mut self, call: u32, seed: u32) -> Option<usize> {
+        let index = self.plan.calls[..self.scenario_entries].iter().position(|entry| match self.schedule {
+            FaultSchedule::AsPlanned => self.calls_before.is_some_and(|before| entry.call.get() + before == call),
+            FaultSchedule::Every(n) => call.is_multiple_of(n.max(1)),
+            FaultSchedule::Chance(probability) => {
+                draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call))) < probability
+            }
+        })?;
+
+        // If the plan runs as it is written, `new` has already copied its entries to `injected`.
+        let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.calls_before == Some(0);
+        if !runs_as_written {
+            let entry = self.plan.calls[index];
+            self.set_injected(call, Some(&entry));
         }
-        u32::try_from(place).unwrap_or(u32::MAX)
+        Some(index)
     }
 
-    /// The index of an equivalent entry, which is added if necessary.
-    fn index_for(&mut self, entry: &CallFault) -> u32 {
-        let like = |other: &CallFault| CallFault { call: entry.call, ..*other } == *entry;
-        u32::try_from(place(&mut self.plan.calls, like, || *entry)).unwrap_or(u32::MAX)
+    /// Gives a call the first entry of an armed fault. Returns its index in the plan.
+    fn inject_armed(&mut self, fault: &Fault, call: u32) -> Option<usize> {
+        let entry = fault.plan.calls.first();
+        self.set_injected(call, entry);
+
+        // A fault without an entry, such as `none`, spares this call. It names a run that has no other fault.
+        let Some(entry) = entry else {
+            if self.injected.plan.is_empty() {
+                self.injected.name.clone_from(&fault.name);
+            }
+            return None;
+        };
+        let is_only_fault = self.injected.plan.len() == 1;
+        self.injected.name = if is_only_fault { fault.name.clone() } else { Text::new("several faults") };
+
+        // Reuse an entry that differs only in its call number, or else append this one.
+        let is_equivalent = |other: &CallFault| CallFault { call: entry.call, ..*other } == *entry;
+        Some(place(&mut self.plan.calls, is_equivalent, || *entry))
     }
 
-    /// Records a call's fault, within the limits of a plan.
-    fn record(&mut self, call: u32, entry: Option<&CallFault>) {
+    /// Replaces a call's entry in `injected`, or removes it for `None`. An entry beyond a plan's limits is left out.
+    fn set_injected(&mut self, call: u32, entry: Option<&CallFault>) {
         let Ok(call) = Call::try_from(u64::from(call)) else { return };
         self.injected.plan.calls.retain(|other| other.call != call);
         if self.injected.plan.len() < Fault::LONGEST_PLAN {

@@ -1,23 +1,22 @@
-//! What can become of a response between the service and the client of a live run.
+//! Handles a response that is lost or cut off on its way to a real client.
 
 use super::Live;
 use crate::trace::{MessageId, Payload, Response};
 
-/// Ends a call whose response was lost with a gateway's server error.
+/// Sends the client a server error in place of a call's lost response, as a gateway in front of the service would.
 pub fn fail_at_gateway(live: &mut Live, call: u32) {
     live.replace_lost_response(call, Response::Error { replayed: false });
 }
 
-/// The response that the service sent for an open call, if it was lost.
+/// The response that the service sent for a call, if it was lost and the client still waits.
 pub fn lost_response(live: &Live, call: u32) -> Option<Response> {
-    let Payload::Response { answer, .. } = live.open.get(&call)?.lost? else { return None };
+    let Payload::Response { answer, .. } = live.open_calls.get(&call)?.lost_response? else { return None };
     Some(answer)
 }
 
-/// Like [`Live::respond_upstream`], for a response that broke off in its body.
+/// Records that a real service's response broke off in its body. Returns whether the client gets that broken response,
+/// and not an injected error or crash.
 pub fn break_off_upstream(live: &mut Live, request: MessageId) -> bool {
-    let Some(call) = live.upstream.as_mut().and_then(|in_flight| in_flight.remove(&request.number())) else {
-        return false;
-    };
+    let Some(call) = live.end_forwarding(request) else { return false };
     live.send_upstream_response(request, call, Response::Broken { refused: false })
 }

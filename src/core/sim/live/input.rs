@@ -1,19 +1,23 @@
-//! Input from the client: requests, lookups, disconnects and reports.
+//! The inputs of a run with real clients: their requests, lookups, disconnects and reports, then warnings and faults.
 //!
 //! A call is *open* while its client waits for the response. An *armed* fault is one that was chosen during the run,
 //! for the next call only.
 
-use super::{Found, Full, KEYS_MAX, Live, NO_CALL, NOTES_MAX, OpenCall, OpenLookup, Outgoing, Query};
+use super::{Found, Full, KEYS_MAX, Live, NO_CALL, OpenCall, OpenLookup, Outgoing, Query, WARNINGS_MAX};
 use crate::model::fault::CallFault;
 use crate::model::task::Args;
 use crate::model::{AgentId, Fault, Text, Time};
-use crate::sim::queue::PendingCall;
+use crate::sim::queue::SentCall;
 use crate::trace::{Delivery, EventKind, Message, MessageId, Notice, Observed, Payload, Report, Response};
 
 impl Live {
     /// Whether the run has room for a request with this key.
     pub fn accepts(&self, key: Option<&str>) -> bool {
-        !self.is_full() && (self.keys() < KEYS_MAX || key.is_none_or(|key| self.names.keys.contains_key(key)))
+        if self.is_full() {
+            return false;
+        }
+        // At the limit of keys, only a request with a new key is refused.
+        self.keys() < KEYS_MAX || key.is_none_or(|key| self.interner.keys.contains_key(key))
     }
 
     /// Assigns the next call to a task. Without this, each customer is one task.
@@ -40,26 +44,28 @@ impl Live {
             return Err(Full);
         }
 
-        let key = key.map(|text| self.names.key(text, &mut self.journal.trace));
-        let args = self.names.number_args(args, &mut self.journal.trace);
+        let key = key.map(|text| self.interner.intern_key(text, &mut self.journal.trace));
+        let args = self.interner.intern_args(args, &mut self.journal.trace);
         let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
         self.attempts[agent.index()] += 1;
         let attempt = self.attempts[agent.index()];
 
-        let fault = self.faults.index_of(call, self.scenario.seed);
+        let fault_index = self.faults.choose_for_call(call, self.scenario.seed);
         if let Some(fault) = self.faults.take_change() {
             self.journal.trace.set_fault(fault);
         }
-        if self.faults.plan().call_at_index(fault).is_some_and(|entry| *entry != CallFault::none(entry.call)) {
+        // A plan can have an entry that injects nothing.
+        if self.faults.plan().call_at_index(fault_index).is_some_and(|entry| *entry != CallFault::none(entry.call)) {
             self.faulted_calls.insert(call);
         }
 
-        let pending = PendingCall { attempt, call, key, args, fault };
-        self.state.calls.push(pending);
-        let request = MessageId::from_index(self.messages);
-        self.open.insert(call, OpenCall { agent, attempt, request, wants_progress, lost: None });
-        self.record_event(agent, EventKind::AttemptStarted { attempt, key, times_out_at: None });
-        self.step(call, |run| run.send_request(agent, pending));
+        let sent = SentCall { attempt, call, key, args, fault_index };
+        self.state.calls.push(sent);
+        let request = MessageId::from_index(self.message_count);
+        self.open_calls.insert(call, OpenCall { agent, attempt, request, wants_progress, lost_response: None });
+        self.log_event(agent, EventKind::AttemptStarted { attempt, key, times_out_at: None });
+        self.run_step(call, |run| run.send_request(agent, sent));
+        // Without latency, the request arrives at once.
         self.land(self.now);
         Ok(call)
     }
@@ -69,11 +75,10 @@ impl Live {
         if self.is_full() {
             return Err(Full);
         }
-        let lookup_query = self.names.lookup_for(query);
+        let lookup_query = self.interner.lookup_for(query);
         let attempt = self.attempts[agent.index()];
-        let mut lookup = MessageId::from_index(self.messages);
-        self.step(NO_CALL, |run| lookup = run.send_lookup(agent, attempt, lookup_query));
-        self.looking.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
+        let lookup = self.run_step(NO_CALL, |run| run.send_lookup(agent, attempt, lookup_query));
+        self.open_lookups.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
         self.emit_if_lookup_lost(lookup);
         self.land(self.now);
         Ok(lookup)
@@ -84,9 +89,11 @@ impl Live {
         self.notify(call, Notice::Cancel);
     }
 
-    /// Resends a lost response to a client that has resumed. Returns whether there was one.
+    /// Resends a lost response to a client that has reconnected. Returns whether there was one.
     pub fn resend_response(&mut self, call: u32) -> bool {
-        let Some(OpenCall { agent, lost: Some(payload), .. }) = self.open.get(&call).copied() else { return false };
+        let Some(OpenCall { agent, lost_response: Some(payload), .. }) = self.open_calls.get(&call).copied() else {
+            return false;
+        };
         let Payload::Response { answer, .. } = payload else { return false };
         self.close(call, answer);
         self.send_at_once(agent, payload);
@@ -96,23 +103,23 @@ impl Live {
 
     /// Sends a notification about an open call.
     pub(super) fn notify(&mut self, call: u32, notice: Notice) {
-        if let Some(OpenCall { agent, attempt, .. }) = self.open.get(&call).copied() {
+        if let Some(OpenCall { agent, attempt, .. }) = self.open_calls.get(&call).copied() {
             self.send_at_once(agent, Payload::Notice { attempt, call, notice });
         }
     }
 
     /// Sends a message without latency.
     fn send_at_once(&mut self, agent: AgentId, payload: Payload) {
-        let id = MessageId::from_index(self.messages);
-        self.messages += 1;
+        let id = MessageId::from_index(self.message_count);
+        self.message_count += 1;
         let message = Message { id, agent, sent_at: self.now, delivery: Delivery::Arrives(self.now), payload };
-        self.record_event(agent, EventKind::Sent(message));
-        self.record_event(agent, EventKind::Arrived(id));
+        self.log_event(agent, EventKind::Sent(message));
+        self.log_event(agent, EventKind::Arrived(id));
     }
 
     /// Stops waiting for a call.
     pub(super) fn close(&mut self, call: u32, answer: Response) -> Option<OpenCall> {
-        let open = self.open.remove(&call)?;
+        let open = self.open_calls.remove(&call)?;
         self.remember_ending(call, answer);
         Some(open)
     }
@@ -120,7 +127,7 @@ impl Live {
     /// Records a client disconnect, which the trace shows as a timeout.
     pub fn hang_up(&mut self, call: u32) {
         if let Some(OpenCall { agent, attempt, .. }) = self.close(call, Response::Broken { refused: false }) {
-            self.record_event(agent, EventKind::TimedOut { attempt });
+            self.log_event(agent, EventKind::TimedOut { attempt });
         }
         self.emit_if_complete(call);
     }
@@ -132,33 +139,35 @@ impl Live {
 
     /// Ends a call with `answer`, because the service's own response will never arrive.
     pub(crate) fn replace_lost_response(&mut self, call: u32, answer: Response) {
-        if let Some(OpenCall { attempt, request, lost, .. }) = self.open.get_mut(&call) {
-            *lost = Some(Payload::Response { to: *request, attempt: *attempt, call, answer });
+        if let Some(OpenCall { attempt, request, lost_response, .. }) = self.open_calls.get_mut(&call) {
+            *lost_response = Some(Payload::Response { to: *request, attempt: *attempt, call, answer });
             self.resend_response(call);
         }
     }
 
     /// Records a client disconnect during a lookup.
     pub fn hang_up_lookup(&mut self, lookup: MessageId) {
-        if let Some(OpenLookup { agent, .. }) = self.looking.remove(&lookup) {
-            self.record_event(agent, EventKind::LookupTimedOut { lookup });
+        if let Some(OpenLookup { agent, .. }) = self.open_lookups.remove(&lookup) {
+            self.log_event(agent, EventKind::LookupTimedOut { lookup });
         }
     }
 
     /// Resets a lookup's connection.
     pub fn reset_lookup_connection(&mut self, to: MessageId) {
-        if let Some(OpenLookup { agent, .. }) = self.looking.remove(&to) {
+        if let Some(OpenLookup { agent, .. }) = self.open_lookups.remove(&to) {
             self.send_at_once(agent, Payload::LookupFailed { to });
         }
     }
 
-    /// Adds a warning to the trace, unless it is there already.
+    /// Adds a warning to the trace, unless it is there already or the trace has too many.
     pub fn warn(&mut self, warning: &str) {
         let warning = Text::new(warning);
-        let is_new = |observed: &Observed| observed.notes.len() < NOTES_MAX && !observed.notes.contains(&warning);
-        if self.trace().observed().is_none_or(is_new) {
-            self.journal.trace.amend(|observed| observed.notes.push(warning));
+        if let Some(Observed { notes, .. }) = self.trace().observed()
+            && (notes.len() >= WARNINGS_MAX || notes.contains(&warning))
+        {
+            return;
         }
+        self.journal.trace.amend(|observed| observed.notes.push(warning));
     }
 
     /// Marks the ledger as incomplete. The verdict is then unknown, unless a duplicate was seen.
@@ -168,18 +177,18 @@ impl Live {
 
     /// Records how many tasks never took effect. Call it once, after the last charge.
     pub fn mark_missing(&mut self, missing: usize) {
-        let tasks = self.journal.charged.len() + missing;
+        let tasks = self.journal.charges_per_task.len() + missing;
         // With a single task, the empty ledger shows already that it is missing.
         if missing > 0 && tasks > 1 {
             self.warn(&format!("{missing} of {tasks} tasks never took effect."));
-            self.journal.charged.resize(tasks, 0);
+            self.journal.charges_per_task.resize(tasks, 0);
             self.journal.trace.amend(|observed| observed.tasks_missing = missing);
         }
     }
 
     /// Records the client's reported status.
     pub fn report(&mut self, agent: AgentId, report: Report) {
-        self.record_event(agent, EventKind::Reported(report));
+        self.log_event(agent, EventKind::Reported(report));
     }
 
     /// Applies the first entry of `fault` to the next call.

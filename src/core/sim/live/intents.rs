@@ -4,7 +4,7 @@
 //! The rule applies when a confirmation arrives, because a fault may delay or copy it.
 
 use super::Live;
-use crate::sim::queue::{ScheduledEvent, Step};
+use crate::sim::queue::{Scheduled, ScheduledEvent};
 use crate::sim::store::StoreDecision;
 use crate::trace::{ChargeId, EventKind, Refusal};
 
@@ -26,7 +26,8 @@ impl Live {
 
     /// Refuses all further confirmations of a payment intent. Returns false if it is already charged.
     pub fn cancel_intent(&mut self, intent: &str) -> bool {
-        *self.closed_intents.entry(intent.to_owned()).or_insert(ClosedIntent::Cancelled) == ClosedIntent::Cancelled
+        let state = self.closed_intents.entry(intent.to_owned()).or_insert(ClosedIntent::Cancelled);
+        *state == ClosedIntent::Cancelled
     }
 
     /// Lets the mock service start or finish its work on a request.
@@ -42,6 +43,7 @@ impl Live {
         }
     }
 
+    /// The id of the intent that a call confirms. `None` for any other call.
     fn confirmed_intent(&self, call: u32) -> Option<String> {
         let args = self.call_args(call as usize).map();
         if args.get("object")? == CONFIRMATION { args.get("payment_intent")?.as_str().map(str::to_owned) } else { None }
@@ -49,18 +51,21 @@ impl Live {
 
     /// A known key is still replayed. A request that would create a charge is refused.
     fn serve_closed_intent(&mut self, call: u32, due: ScheduledEvent) {
-        let request = self.state.calls[call as usize - 1];
-        let fingerprint = self.names.classes.of(request.args).fingerprint;
+        let request = self.sent_call(call);
+        let fingerprint = self.interner.classes.of(request.args).fingerprint;
         let decision = self.state.store.decide(&self.scenario.contract, self.now, request.key, fingerprint);
-        let would_charge = matches!(due.what, Step::Done(_)) || decision == StoreDecision::Run;
+        // A request that finishes processing has passed the key check earlier, and would commit now.
+        let would_charge = matches!(due.what, Scheduled::ProcessingEnds(_)) || decision == StoreDecision::Run;
         if !would_charge {
-            return self.step(call, |run| run.dispatch(due));
+            return self.run_step(call, |run| run.dispatch(due));
         }
 
-        self.step(call, |run| {
+        self.run_step(call, |run| {
             match due.what {
-                Step::Done(_) => run.state.store.forget(request.key, due.message),
-                Step::Request(_) => run.record(due.agent, EventKind::Arrived(due.message)),
+                // Release the key that the request reserved when its processing began.
+                Scheduled::ProcessingEnds(_) => run.state.store.release_key(request.key, due.message),
+                // This path skips `dispatch`, which normally logs the arrival.
+                Scheduled::Request(_) => run.log_event(due.agent, EventKind::Arrived(due.message)),
                 _ => {}
             }
             run.refuse(due.agent, due.message, call, Refusal::Status { status: 400 });

@@ -1,4 +1,4 @@
-//! Records a live run: a bounded trace, and a ledger that keeps counting after the trace is full.
+//! Records a *live* run, which has real clients. The trace is bounded, but the ledger counts every charge.
 //!
 //! A *step* is one use of the simulator by the live run. The simulator knows neither a real client's tasks nor its
 //! queries, so the live run puts them here before a step, and the journal writes them into that step's events.
@@ -38,59 +38,84 @@ pub struct Charge {
 /// Extra room in a full trace for reports and the final event.
 const RESERVED_EVENTS: usize = 100;
 
+/// What the trace shows of a lookup's result.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LookupSummary {
+    pub(super) first_match: Option<ChargeId>,
+    pub(super) has_more: bool,
+}
+
 #[derive(Debug)]
 pub(super) struct Journal {
     pub(super) trace: Trace,
-    pub(super) charges: Vec<Entry>,
-    /// The number of charges per task.
-    pub(super) charged: Vec<u32>,
-    /// The task of the current step.
-    pub(super) task: TaskId,
-    /// Whether the current step's charge happened earlier, unseen.
-    pub(super) earlier: bool,
+    /// The most events that the trace keeps, apart from `RESERVED_EVENTS`.
+    events_max: usize,
+    pub(super) dropped_events: u64,
     /// Totals over all events, including dropped ones.
     pub(super) tally: Tally,
-    /// The number of events dropped from the trace.
-    pub(super) dropped: u64,
-    /// The call of the current step.
-    pub(super) call: u32,
-    /// Whether the current step lost a message.
-    pub(super) lost: bool,
-    /// That message, if it was a response.
-    pub(super) lost_answer: Option<Payload>,
-    /// The latest lookup's first match, and whether it has more.
-    pub(super) lookup_result: Option<(Option<ChargeId>, bool)>,
+    pub(super) charges: Vec<Entry>,
+    pub(super) charges_per_task: Vec<u32>,
     pub(super) last_request_due: Time,
     pub(super) longest_request_delay: SimDuration,
-    /// The most events that the trace keeps, apart from `RESERVED_EVENTS`.
-    kept: usize,
+
+    // The live run sets these before a step.
+    call: u32,
+    task: TaskId,
+    /// Whether the step's charge happened unseen, before its request.
+    pub(super) is_earlier_charge: bool,
+    pub(super) latest_lookup: Option<LookupSummary>,
+
+    // The live run reads these after a step.
+    /// Whether the step lost a message, or left a request without a response for good.
+    pub(super) has_lost_message: bool,
+    /// The lost message, if it was a response.
+    pub(super) lost_response: Option<Payload>,
 }
 
 impl Journal {
-    pub(super) fn new(trace: Trace, kept: usize) -> Self {
+    pub(super) fn new(trace: Trace, events_max: usize) -> Self {
         Self {
             trace,
-            charges: Vec::new(),
-            charged: Vec::new(),
-            task: TaskId::default(),
-            earlier: false,
+            events_max,
+            dropped_events: 0,
             tally: Tally::default(),
-            dropped: 0,
-            call: 0,
-            lost: false,
-            lost_answer: None,
-            lookup_result: None,
+            charges: Vec::new(),
+            charges_per_task: Vec::new(),
             last_request_due: Time::ZERO,
             longest_request_delay: SimDuration::ZERO,
-            kept,
+            call: 0,
+            task: TaskId::default(),
+            is_earlier_charge: false,
+            latest_lookup: None,
+            has_lost_message: false,
+            lost_response: None,
         }
+    }
+
+    /// Starts a step. Any charge in it belongs to this call and task.
+    pub(super) const fn begin_step(&mut self, call: u32, task: TaskId) {
+        self.call = call;
+        self.task = task;
+        self.has_lost_message = false;
+        self.lost_response = None;
+    }
+
+    /// Counts a charge of the step's task, and returns how many that task now has.
+    fn count_charge(&mut self) -> u32 {
+        let index = self.task.index();
+        if index >= self.charges_per_task.len() {
+            self.charges_per_task.resize(index + 1, 0);
+        }
+        self.charges_per_task[index] += 1;
+        self.charges_per_task[index]
     }
 
     fn on_sent(&mut self, message: &mut Message) {
         if let Payload::Finding { found, more, .. } = &mut message.payload
-            && let Some(result) = self.lookup_result
+            && let Some(lookup) = self.latest_lookup
         {
-            (*found, *more) = result;
+            *found = lookup.first_match;
+            *more = lookup.has_more;
         }
 
         match (message.payload, message.delivery) {
@@ -101,10 +126,10 @@ impl Journal {
             // No client waits for a copy, so its loss does not count.
             (_, Delivery::Arrives(_)) | (Payload::Request { copy_of: Some(_), .. }, Delivery::Lost) => {}
             (Payload::Response { .. }, Delivery::Lost) => {
-                self.lost = true;
-                self.lost_answer = Some(message.payload);
+                self.has_lost_message = true;
+                self.lost_response = Some(message.payload);
             }
-            (_, Delivery::Lost) => self.lost = true,
+            (_, Delivery::Lost) => self.has_lost_message = true,
         }
     }
 }
@@ -119,34 +144,31 @@ impl Recorder for Journal {
         match &mut event.what {
             EventKind::Committed { charge, key, task, nth, earlier, .. } => {
                 *task = self.task;
-                *earlier = self.earlier;
-                self.charged.resize(self.charged.len().max(task.index() + 1), 0);
-                let charged = &mut self.charged[task.index()];
-                *charged += 1;
-                *nth = Some(*charged);
+                *earlier = self.is_earlier_charge;
+                *nth = Some(self.count_charge());
                 self.charges.push(Entry { charge: *charge, at: event.at, call: self.call, key: *key, task: *task });
             }
             EventKind::Read { found, .. } => {
-                if let Some((first, _)) = self.lookup_result {
-                    *found = first;
+                if let Some(lookup) = self.latest_lookup {
+                    *found = lookup.first_match;
                 }
             }
             EventKind::Sent(message) => self.on_sent(message),
             // No response will come: the service has crashed, is down, or holds the request forever.
             EventKind::ServiceCrashed { .. } | EventKind::Unheard { .. } | EventKind::Held { until: None, .. } => {
-                self.lost = true;
+                self.has_lost_message = true;
             }
             _ => {}
         }
         self.tally.record(event);
 
-        let room = match event.what {
-            EventKind::Reported(_) | EventKind::Ended { .. } => self.kept + RESERVED_EVENTS,
-            _ => self.kept,
+        let limit = match event.what {
+            EventKind::Reported(_) | EventKind::Ended { .. } => self.events_max + RESERVED_EVENTS,
+            _ => self.events_max,
         };
         // Drop everything after the first dropped event, so that no event refers to a missing one.
-        if self.trace.event_count() >= room {
-            self.dropped += 1;
+        if self.trace.event_count() >= limit {
+            self.dropped_events += 1;
         } else {
             self.trace.record(event);
         }

@@ -1,7 +1,9 @@
 //! Interns the keys, arguments and customers that clients send.
 //!
-//! The simulator compares numbers, so each distinct value gets one. A query for an unknown value uses `u32::MAX`, which
-//! matches nothing. Arguments *look alike* if they agree in the fields that a lookup compares, such as the amount.
+//! The simulator compares numbers, so each distinct value gets one. Arguments get two more numbers. Equal arguments
+//! share a *fingerprint*. Arguments share a *look-alike class* if they agree in the fields that a lookup compares.
+//!
+//! For example, two charges of $49.00 to `acme` with different descriptions have two fingerprints, but one class.
 
 use std::collections::BTreeMap;
 
@@ -11,6 +13,9 @@ use crate::model::task::Args;
 use crate::model::{ArgsId, Text, Time, key};
 use crate::sim::queue::LookupQuery;
 use crate::trace::{ChargeId, Key, KeyId, Trace};
+
+/// Stands in a query for a value that no client has sent, and so matches nothing.
+const UNKNOWN_ID: u32 = u32::MAX;
 
 /// A client's ledger query.
 #[derive(Clone, Debug)]
@@ -46,6 +51,7 @@ pub(super) struct Interner {
     pub(super) classes: ArgsClasses,
     /// Says which arguments look alike.
     effect: Effect,
+    /// Arguments by their canonical JSON.
     args: BTreeMap<String, ArgsId>,
     latest_args: Option<ArgsId>,
     /// Look-alike classes, by the canonical form of their shared fields.
@@ -70,7 +76,7 @@ impl Interner {
         }
     }
 
-    pub(super) fn key(&mut self, text: &str, trace: &mut Trace) -> Key {
+    pub(super) fn intern_key(&mut self, text: &str, trace: &mut Trace) -> Key {
         if let Some(id) = self.keys.get(text) {
             return Key::Given(*id);
         }
@@ -79,39 +85,41 @@ impl Interner {
         Key::Given(id)
     }
 
-    pub(super) fn number_args(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
+    pub(super) fn intern_args(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
         // Retries repeat the newest arguments, and comparing is far cheaper than canonicalising.
         if let Some(id) = self.latest_args.filter(|id| *trace.args(*id) == args) {
             return id;
         }
-        let id = self.intern_args(args, trace);
-        *self.latest_args.insert(id)
+        let id = self.intern_canonical_args(args, trace);
+        self.latest_args = Some(id);
+        id
     }
 
-    fn intern_args(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
+    fn intern_canonical_args(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
         let canonical = key::canonical(&args.to_value());
         if let Some(id) = self.args.get(&canonical) {
             return *id;
         }
         self.args_bytes += canonical.len();
         let id = trace.learn_args(args);
-        self.class_args(trace.args(id), id);
+        self.classify_args(trace.args(id), id);
         id
     }
 
     /// Registers the fingerprint and look-alike class of these arguments.
-    pub(super) fn class_args(&mut self, args: &Args, id: ArgsId) {
-        // The same arguments have the same fingerprint, whatever task they are for.
-        let fingerprint = self.args.entry(key::canonical(&args.to_value())).or_insert(id).0;
-        let look_alike = self.look_alike(args);
+    pub(super) fn classify_args(&mut self, args: &Args, id: ArgsId) {
+        // Equal arguments of two tasks can have two ids. The first of those ids is the fingerprint of both.
+        let ArgsId(fingerprint) = *self.args.entry(key::canonical(&args.to_value())).or_insert(id);
+        let look_alike = self.intern_look_alike(args);
         self.classes.learn(ArgsClass { look_alike, fingerprint });
     }
 
-    pub(super) fn look_alike(&mut self, args: &Args) -> u32 {
+    /// Returns the look-alike class of these arguments, and notes which customer that class belongs to.
+    pub(super) fn intern_look_alike(&mut self, args: &Args) -> u32 {
         let customer = args.customer().map_or_else(String::new, |customer| customer.to_string());
-        let customer = number(&mut self.customers, customer);
+        let customer = intern(&mut self.customers, customer);
         let fields = self.shared_fields(args);
-        let look_alike = number(&mut self.look_alikes, fields);
+        let look_alike = intern(&mut self.look_alikes, fields);
         self.classes.learn_customer(look_alike, customer);
         look_alike
     }
@@ -129,20 +137,21 @@ impl Interner {
             Query::Customer(name) | Query::Newest(Newest { customer: Some(name), .. }) => {
                 // The empty name is reserved for charges without a customer.
                 let known = if name.is_empty() { None } else { self.customers.get(name) };
-                LookupQuery::Customer(known.copied().unwrap_or(u32::MAX))
+                LookupQuery::Customer(known.copied().unwrap_or(UNKNOWN_ID))
             }
             Query::Like(args, since) => {
-                let class = self.look_alikes.get(&self.shared_fields(args)).copied().unwrap_or(u32::MAX);
+                let class = self.look_alikes.get(&self.shared_fields(args)).copied().unwrap_or(UNKNOWN_ID);
                 // Time zero means no limit. `Some` would exclude the charges from before the run.
-                LookupQuery::LookAlike { class, since: Some(*since).filter(|since| *since > Time::ZERO) }
+                let since = if *since == Time::ZERO { None } else { Some(*since) };
+                LookupQuery::LookAlike { class, since }
             }
-            Query::Key(text) => LookupQuery::Key(Key::Given(self.keys.get(text).copied().unwrap_or(KeyId(u32::MAX)))),
+            Query::Key(text) => LookupQuery::Key(Key::Given(self.keys.get(text).copied().unwrap_or(KeyId(UNKNOWN_ID)))),
         }
     }
 }
 
 /// Interns a string. Ids count from 0.
-fn number(known: &mut BTreeMap<String, u32>, text: String) -> u32 {
+fn intern(known: &mut BTreeMap<String, u32>, text: String) -> u32 {
     let next = u32::try_from(known.len()).unwrap_or(u32::MAX);
     *known.entry(text).or_insert(next)
 }

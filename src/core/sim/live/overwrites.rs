@@ -20,25 +20,26 @@ pub struct ResourceWrite {
 
 #[derive(Debug, Default)]
 pub(super) struct Resources {
-    writes: BTreeMap<u32, ResourceWrite>,
+    writes_by_call: BTreeMap<u32, ResourceWrite>,
     /// The latest write that each resource has had, with its effect.
     latest: BTreeMap<u64, (ResourceWrite, ChargeId)>,
     overwrites: usize,
 }
 
 impl Resources {
-    /// The effect that gave a resource the content that this call has.
+    /// If this call would write the content that its resource already has, returns the effect that wrote it.
     fn effect_repeated_by(&self, call: u32) -> Option<ChargeId> {
-        let write = self.writes.get(&call)?;
+        let write = self.writes_by_call.get(&call)?;
         let (latest, charge) = self.latest.get(&write.resource)?;
-        (write.content.is_some() && latest == write).then_some(*charge)
+        let repeats_content = write.content.is_some() && latest == write;
+        if repeats_content { Some(*charge) } else { None }
     }
 }
 
 /// Says what the next call writes.
 pub fn declare_next_write(live: &mut Live, write: ResourceWrite) {
     let call = u32::try_from(live.calls() + 1).unwrap_or(u32::MAX);
-    live.resources.writes.insert(call, write);
+    live.resources.writes_by_call.insert(call, write);
 }
 
 /// How many requests have overwritten a resource with the same content.
@@ -50,16 +51,19 @@ impl Live {
     /// Lets the mock service work on a request. Returns the charge, if it has made a new one.
     pub(super) fn carry_out(&mut self, call: u32, due: ScheduledEvent) -> Option<ChargeId> {
         let charges_before = self.charges().len();
-        let repeated = self.resources.effect_repeated_by(call);
-        self.state.overwritten = repeated;
-        self.step(call, |run| run.dispatch(due));
-        // If the service got as far as a commit, it has cleared `overwritten` instead of adding a charge. If it refused
-        // or replayed the request, the value is still there.
-        let has_overwritten = self.state.overwritten.take() != repeated;
-        self.resources.overwrites += usize::from(has_overwritten);
+
+        // At its commit, the service takes `repeated_effect` instead of adding a charge. If it refuses or replays the
+        // request, it leaves the value there.
+        let repeated_effect = self.resources.effect_repeated_by(call);
+        self.state.repeated_effect = repeated_effect;
+        self.run_step(call, |run| run.dispatch(due));
+        let unused_effect = self.state.repeated_effect.take();
+        if repeated_effect.is_some() && unused_effect.is_none() {
+            self.resources.overwrites += 1;
+        }
 
         let charge = self.charges().get(charges_before)?.charge;
-        if let Some(write) = self.resources.writes.get(&call) {
+        if let Some(write) = self.resources.writes_by_call.get(&call) {
             self.resources.latest.insert(write.resource, (*write, charge));
         }
         Some(charge)

@@ -1,12 +1,23 @@
 //! A run between real clients and a real service, the *upstream*. The run injects the faults. Its caller forwards the
 //! requests, and reports their effects and responses.
+//!
+//! For example, this is a request under `lost-ack`:
+//!
+//! 1. `forward` emits `Outgoing::Work`, and the caller sends the request to the upstream.
+//! 2. The caller sees that it took effect, and calls `commit_upstream`.
+//! 3. The caller passes the response to `respond_upstream`, and the simulated network loses it.
+//! 4. The client disconnects. Nothing of its call is left, so the run emits `Outgoing::Over`.
 
 use std::collections::BTreeMap;
 
-use super::{Live, Outgoing};
+use super::{Journal, Live, Outgoing};
 use crate::model::AgentId;
 use crate::model::fault::ServiceOutcome;
+use crate::sim::Run;
+use crate::sim::queue::SentCall;
 use crate::trace::{ChargeId, EventKind, MessageId, Refusal, Response};
+
+const SERVER_ERROR: Response = Response::Error { replayed: false };
 
 /// How the upstream responded to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,7 +47,7 @@ impl UpstreamOutcome {
         match self {
             Self::Done | Self::New | Self::Unclear | Self::Replayed => Response::Success { charge, replayed },
             Self::Refused(refusal) => Response::Refused(refusal),
-            Self::Failed => Response::Error { replayed: false },
+            Self::Failed => SERVER_ERROR,
         }
     }
 }
@@ -45,6 +56,7 @@ impl Live {
     /// Replaces the mock service with an upstream, which receives requests through [`Outgoing::Work`].
     #[must_use]
     pub fn with_upstream(mut self) -> Self {
+        // The scenario's contract describes only the mock service.
         self.journal.trace.amend(|observed| observed.promise_known = false);
         Self { upstream: Some(BTreeMap::new()), ..self }
     }
@@ -54,27 +66,54 @@ impl Live {
         self.upstream.as_ref().map_or(0, BTreeMap::len)
     }
 
+    /// Forwards a request that has arrived, unless a fault intercepts it.
+    pub(super) fn forward(&mut self, agent: AgentId, request: MessageId, call: u32) {
+        let sent = self.sent_call(call);
+        let is_forwarded = self.run_step(call, |run| {
+            run.log_event(agent, EventKind::Arrived(request));
+            let outcome = run.planned_outcome(sent);
+            if run.reject_if_unavailable(agent, request, sent, outcome) {
+                return false;
+            }
+            if outcome == ServiceOutcome::ErrorBefore {
+                run.log_and_respond(agent, request, sent, SERVER_ERROR);
+                return false;
+            }
+            true
+        });
+
+        if is_forwarded && let Some(upstream) = &mut self.upstream {
+            upstream.insert(request.number(), call);
+            self.remember_forwarding(request, call);
+            self.outgoing.push_back(Outgoing::Work { call, request });
+        }
+        self.emit_if_complete(call);
+    }
+
     /// Records an effect of a forwarded request. `earlier` means that it happened unseen, before this request.
     pub fn commit_upstream(&mut self, request: MessageId, call: u32, earlier: bool) {
-        let pending = self.state.calls[call as usize - 1];
-        self.journal.earlier = earlier;
-        self.step(call, |run| _ = run.commit(AgentId::default(), request, pending));
-        self.upstream_charges.extend(self.journal.charges.last().map(|entry| ((entry.task, entry.key), entry.charge)));
+        let sent = self.sent_call(call);
+        self.journal.is_earlier_charge = earlier;
+        self.run_step(call, |run| run.commit(AgentId::default(), request, sent));
+        if let Some(entry) = self.journal.charges.last() {
+            self.upstream_charges.insert((entry.task, entry.key), entry.charge);
+        }
     }
 
     /// Records a further effect of a bulk request, as a task of its own.
     pub fn commit_upstream_item(&mut self, request: MessageId, call: u32) {
         self.is_next_charge_separate = true;
-        self.commit_upstream(request, call, false);
+        let earlier = false;
+        self.commit_upstream(request, call, earlier);
         self.is_next_charge_separate = false;
     }
 
     /// Records the upstream's response. Returns whether the client gets it instead of an injected error or crash.
     pub fn respond_upstream(&mut self, request: MessageId, outcome: UpstreamOutcome) -> bool {
-        let Some(call) = self.upstream.as_mut().and_then(|in_flight| in_flight.remove(&request.number())) else {
-            return false;
-        };
-        let key = self.state.calls[call as usize - 1].key;
+        let Some(call) = self.end_forwarding(request) else { return false };
+
+        // A success with an effect, or its replay, names the task's latest charge under this key.
+        let key = self.sent_call(call).key;
         let charge = match (outcome, self.charged_task(call)) {
             (UpstreamOutcome::Done | UpstreamOutcome::Replayed, Some(task)) => {
                 self.upstream_charges.get(&(task, key)).copied()
@@ -88,65 +127,57 @@ impl Live {
     /// Sends `response`, unless a fault replaces it. Returns whether it was sent.
     pub(super) fn send_upstream_response(&mut self, request: MessageId, call: u32, response: Response) -> bool {
         let agent = AgentId::default();
-        let pending = self.state.calls[call as usize - 1];
-        let mut is_forwarded = false;
-        self.step(call, |run| {
-            let fault = run.service_outcome(pending);
-            is_forwarded = !matches!(fault, ServiceOutcome::Crash | ServiceOutcome::ErrorAfter);
-            match (fault, response) {
-                (ServiceOutcome::Crash, _) => {
-                    run.record(agent, EventKind::ServiceCrashed { request, key_recorded: false });
-                }
-                (ServiceOutcome::ErrorAfter, _) | (_, Response::Error { .. }) => {
-                    run.record(agent, EventKind::Failed { request, replayed: false });
-                    run.send_response(agent, request, pending, Response::Error { replayed: false });
-                }
-                (_, Response::Refused(refusal)) => run.refuse(agent, request, call, refusal),
-                (_, Response::Success { charge, replayed: true }) => {
-                    run.record(agent, EventKind::Replayed { charge, request });
-                    run.send_response(agent, request, pending, response);
-                }
-                _ => run.send_response(agent, request, pending, response),
+        let sent = self.sent_call(call);
+        let is_sent = self.run_step(call, |run| match run.planned_outcome(sent) {
+            ServiceOutcome::Crash => {
+                run.log_event(agent, EventKind::ServiceCrashed { request, key_recorded: false });
+                false
+            }
+            ServiceOutcome::ErrorAfter => {
+                run.log_and_respond(agent, request, sent, SERVER_ERROR);
+                false
+            }
+            _ => {
+                run.log_and_respond(agent, request, sent, response);
+                true
             }
         });
+        // Without latency, the response arrives at once.
         self.land(self.now);
         self.emit_if_complete(call);
-        is_forwarded
+        is_sent
     }
 
-    /// Forwards a request that has arrived, unless a fault intercepts it.
-    pub(super) fn forward(&mut self, agent: AgentId, message: MessageId, call: u32) {
-        let pending = self.state.calls[call as usize - 1];
-        let mut is_forwarded = false;
-        self.step(call, |run| {
-            run.record(agent, EventKind::Arrived(message));
-            let outcome = run.service_outcome(pending);
-            if run.reject_if_unavailable(agent, message, pending, outcome) {
-                return;
-            }
-            if outcome == ServiceOutcome::ErrorBefore {
-                run.record(agent, EventKind::Failed { request: message, replayed: false });
-                return run.send_response(agent, message, pending, Response::Error { replayed: false });
-            }
-            is_forwarded = true;
-        });
-        if is_forwarded && let Some(upstream) = &mut self.upstream {
-            upstream.insert(message.number(), call);
-            self.remember_forwarding(message, call);
-            self.outgoing.push_back(Outgoing::Work { call, request: message });
-        }
-        self.emit_if_complete(call);
+    /// Removes a request from those that the upstream is handling. Returns its call, if it was among them.
+    pub(super) fn end_forwarding(&mut self, request: MessageId) -> Option<u32> {
+        self.upstream.as_mut()?.remove(&request.number())
     }
 
     /// Whether any message of a call is in flight or being processed.
     pub(super) fn is_in_flight(&self, call: u32) -> bool {
-        self.state.queue.holds_call(call) || self.upstream.as_ref().is_some_and(|at| at.values().any(|of| *of == call))
+        let mut forwarded_calls = self.upstream.iter().flat_map(BTreeMap::values);
+        self.state.queue.holds_call(call) || forwarded_calls.any(|forwarded| *forwarded == call)
     }
 
     /// Emits [`Outgoing::Over`] if an upstream call is complete.
     pub(super) fn emit_if_complete(&mut self, call: u32) {
-        if self.upstream.is_some() && !self.open.contains_key(&call) && !self.is_in_flight(call) {
+        if self.upstream.is_some() && !self.open_calls.contains_key(&call) && !self.is_in_flight(call) {
             self.outgoing.push_back(Outgoing::Over { call });
         }
+    }
+}
+
+impl Run<'_, Journal> {
+    /// Logs the failure, refusal or replay that a response shows, and sends the response.
+    fn log_and_respond(&mut self, agent: AgentId, request: MessageId, sent: SentCall, response: Response) {
+        match response {
+            Response::Error { replayed } => self.log_event(agent, EventKind::Failed { request, replayed }),
+            Response::Refused(refusal) => self.log_event(agent, EventKind::Refused { refusal, request }),
+            Response::Success { charge, replayed: true } => {
+                self.log_event(agent, EventKind::Replayed { charge, request });
+            }
+            Response::Success { replayed: false, .. } | Response::Broken { .. } => {}
+        }
+        self.send_response(agent, request, sent, response);
     }
 }

@@ -1,0 +1,67 @@
+//! Groups the calls of real clients into tasks. A second charge in one task is a duplicate.
+//!
+//! Real clients do not say which calls are retries. So each call gets one or two *names*, and calls that share a name
+//! belong to one task. A task gets its id with its first charge.
+//!
+//! For example, the mock service names calls by their customer. Charges of `acme`, `globex` and `acme` belong to the
+//! tasks 0, 1 and 0, so the third is a duplicate.
+
+use super::{Live, NO_CALL};
+use crate::model::task::payee;
+use crate::model::{ArgsId, TaskId};
+use crate::sim::queue::SentCall;
+use crate::trace::Key;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum TaskName {
+    /// The number that was passed to [`Live::assign_next_call`].
+    Assigned(usize),
+    Key(Key),
+    Args(ArgsId),
+    /// All calls without a customer share the name `Customer(None)`.
+    Customer(Option<String>),
+}
+
+impl Live {
+    /// The task that gets the charge, if this call causes one now.
+    pub(super) fn task_of_next_charge(&self, call: u32) -> TaskId {
+        if let Some(task) = self.charged_task(call)
+            && !self.is_next_charge_separate
+        {
+            return task;
+        }
+
+        // If every expected task has a charge already, one more charge counts as a duplicate of the latest.
+        let task_count = self.charged_each().len();
+        let has_all_tasks = self.tasks_max.is_some_and(|max| task_count >= max);
+        if has_all_tasks && let Some(latest) = self.charges().last() {
+            return latest.task;
+        }
+        TaskId(u32::try_from(task_count).unwrap_or(u32::MAX))
+    }
+
+    /// The task of a call, if that task has a charge.
+    pub(super) fn charged_task(&self, call: u32) -> Option<TaskId> {
+        self.task_names(call).find_map(|name| self.charged_tasks.get(&name).copied())
+    }
+
+    pub(super) fn task_names(&self, call: u32) -> impl Iterator<Item = TaskName> + use<> {
+        // A lookup is not a call, and belongs to no task.
+        if call == NO_CALL {
+            return [None, None].into_iter().flatten();
+        }
+
+        let SentCall { key, args, .. } = self.sent_call(call);
+        let assigned_task = self.assigned_tasks.get(call as usize - 1).copied().flatten();
+        let names = if let Some(task) = assigned_task {
+            [Some(TaskName::Assigned(task)), None]
+        } else if self.upstream.is_some() {
+            // Calls to a real service are one task if they share either their key or their arguments.
+            [key.map(TaskName::Key), Some(TaskName::Args(args))]
+        } else {
+            let customer = payee(self.journal.trace.args(args).map());
+            [Some(TaskName::Customer(customer)), None]
+        };
+        names.into_iter().flatten()
+    }
+}
