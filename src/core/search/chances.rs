@@ -7,15 +7,15 @@ use serde::Deserialize;
 use serde::de::Error as _;
 
 use super::bounds::{Bounds, FaultKind};
+use crate::model::SimDuration;
 use crate::model::fault::DelayFields;
 use crate::model::json;
-use crate::model::{SimDuration, Time};
 
 /// The probability of each fault kind. Each call and lookup fails independently of the others.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Chances {
     /// Indexed like [`FaultKind::ALL`]. Call faults sum to at most 1, and so do lookup faults.
-    pub(super) of: [f64; FaultKind::ALL.len()],
+    pub(super) by_kind: [f64; FaultKind::ALL.len()],
     /// The delay distribution of late messages.
     pub lateness: Lateness,
     /// The delay between a request and its copy.
@@ -41,8 +41,12 @@ pub enum Lateness {
 /// Rounding tolerance for a sum of probabilities.
 pub(super) const ROUNDING: f64 = 1e-9;
 
+// The two values of an `of_lookup` parameter.
+const OF_CALLS: bool = false;
+const OF_LOOKUPS: bool = true;
+
 impl Default for Chances {
-    /// Plausible assumptions, not measurements. Delays follow the heavy tail of LIMBO (arXiv 2609.29095):
+    /// Plausible assumptions, not measurements. Delays follow the heavy tail of the LIMBO benchmark (arXiv 2609.29095):
     /// log-uniform from 40 s to 2 h.
     fn default() -> Self {
         Self::new([
@@ -61,7 +65,7 @@ impl Default for Chances {
 
 impl Chances {
     pub(super) const NO_FAULTS: Self = Self {
-        of: [0.0; FaultKind::ALL.len()],
+        by_kind: [0.0; FaultKind::ALL.len()],
         lateness: Lateness::Tail { from: SimDuration::secs(40), to: SimDuration::secs(7_200) },
         copies_apart: SimDuration::secs(1),
         calls: Bounds::CALLS_MAX,
@@ -71,7 +75,7 @@ impl Chances {
     pub fn new(likely: impl IntoIterator<Item = (FaultKind, f64)>) -> Self {
         let mut chances = Self::NO_FAULTS;
         for (kind, probability) in likely {
-            chances.of[kind as usize] = probability;
+            chances.by_kind[kind as usize] = probability;
         }
         chances
     }
@@ -85,7 +89,7 @@ impl Chances {
 
     /// The probability of `kind`, 0 to 1.
     pub const fn of(&self, kind: FaultKind) -> f64 {
-        self.of[kind as usize]
+        self.by_kind[kind as usize]
     }
 
     /// The total probability of a fault per lookup if `of_lookup` is set, otherwise per call.
@@ -110,24 +114,24 @@ impl Chances {
     ///
     /// Invalid JSON, an unknown field, or probabilities that are out of range.
     pub fn from_json(text: &str) -> Result<Self, json::Errors> {
-        json::from_str::<File>(text).map(Self::from)
+        json::from_str::<OddsFile>(text).map(Self::from)
     }
 
     /// Three lines of text: call faults, lookup faults and delays.
     pub fn describe(&self) -> String {
-        let list = |of_lookup| {
-            let each: Vec<String> =
-                self.likely(of_lookup).map(|(kind, probability)| format!("{kind} {probability}")).collect();
-            if each.is_empty() { "none".to_owned() } else { each.join(", ") }
-        };
         format!(
             "per call: {}\nper lookup: {}\ndelay: {}; a copy arrives {} later",
-            list(false),
-            list(true),
+            describe_faults(self.likely(OF_CALLS)),
+            describe_faults(self.likely(OF_LOOKUPS)),
             self.lateness.describe(),
             self.copies_apart.human()
         )
     }
+}
+
+fn describe_faults(faults: impl Iterator<Item = (FaultKind, f64)>) -> String {
+    let entries: Vec<String> = faults.map(|(kind, probability)| format!("{kind} {probability}")).collect();
+    if entries.is_empty() { "none".to_owned() } else { entries.join(", ") }
 }
 
 impl Lateness {
@@ -157,20 +161,6 @@ impl Lateness {
             Self::Tail { to, .. } => *to,
         }
     }
-
-    /// The probability that a delay from the tail is within `first` to `last` milliseconds, both included.
-    pub(super) fn tail_within((from, to): (SimDuration, SimDuration), first: Time, last: Time) -> f64 {
-        let low = from.as_ms().max(1);
-        let high = to.as_ms();
-        // `below(ms)` is P(delay < ms). Delays are rounded down, so `last` includes everything below `last` + 1.
-        #[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
-        let below = |ms: u64| match ms {
-            ms if ms <= low => 0.0,
-            ms if ms >= high => 1.0,
-            ms => libm::log(ms as f64 / low as f64) / libm::log(high as f64 / low as f64),
-        };
-        (below(last.as_ms() + 1) - below(first.as_ms())).max(0.0)
-    }
 }
 
 #[derive(Clone, Copy)]
@@ -188,11 +178,11 @@ impl<'de> Deserialize<'de> for Probability {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-struct File {
+struct OddsFile {
     #[serde(default)]
-    calls: FaultTable<false>,
+    calls: FaultTable<OF_CALLS>,
     #[serde(default)]
-    lookups: FaultTable<true>,
+    lookups: FaultTable<OF_LOOKUPS>,
     #[serde(default)]
     lateness: Option<Lateness>,
     #[serde(default)]
@@ -201,38 +191,42 @@ struct File {
 
 /// The `calls` or `lookups` object of the file.
 #[derive(Default)]
-struct FaultTable<const OF_LOOKUP: bool>(Vec<(FaultKind, f64)>);
+struct FaultTable<const IS_FOR_LOOKUPS: bool>(Vec<(FaultKind, f64)>);
 
-/// The allowed field names of the `calls` object, and then those of `lookups`.
-static NAMES: LazyLock<[Vec<&str>; 2]> = LazyLock::new(|| {
-    [false, true].map(|of_lookup| {
-        let kinds = FaultKind::ALL.into_iter().filter(|kind| kind.is_of_lookup() == of_lookup);
-        std::iter::once(DELIVERED).chain(kinds.map(FaultKind::name)).collect()
-    })
-});
-
+/// The optional field that states the probability of no fault.
 const DELIVERED: &str = "delivered";
 
-impl<'de, const OF_LOOKUP: bool> Deserialize<'de> for FaultTable<OF_LOOKUP> {
+// These are statics because serde's error for an unknown field needs a `'static` list.
+static CALL_FIELDS: LazyLock<Vec<&str>> = LazyLock::new(|| field_names(OF_CALLS));
+static LOOKUP_FIELDS: LazyLock<Vec<&str>> = LazyLock::new(|| field_names(OF_LOOKUPS));
+
+fn field_names(of_lookup: bool) -> Vec<&'static str> {
+    let kinds = FaultKind::ALL.into_iter().filter(|kind| kind.is_of_lookup() == of_lookup);
+    std::iter::once(DELIVERED).chain(kinds.map(FaultKind::name)).collect()
+}
+
+impl<'de, const IS_FOR_LOOKUPS: bool> Deserialize<'de> for FaultTable<IS_FOR_LOOKUPS> {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let mut each = BTreeMap::<String, Probability>::deserialize(deserializer)?;
-        let allowed = &NAMES[usize::from(OF_LOOKUP)];
-        if let Some(unknown) = each.keys().find(|name| !allowed.contains(&name.as_str())) {
+        let mut fields = BTreeMap::<String, Probability>::deserialize(deserializer)?;
+        let allowed = if IS_FOR_LOOKUPS { &LOOKUP_FIELDS } else { &CALL_FIELDS };
+        if let Some(unknown) = fields.keys().find(|name| !allowed.contains(&name.as_str())) {
             return Err(D::Error::unknown_field(unknown, allowed));
         }
-        let rest = each.remove(DELIVERED);
-        let sum = each.values().map(|probability| probability.0).sum::<f64>();
-        let wrong = match rest {
-            None if sum > 1.0 + ROUNDING => format!("probabilities must sum to at most 1, found {sum}"),
-            Some(Probability(rest)) if (sum + rest - 1.0).abs() > ROUNDING => {
-                format!("probabilities including \"delivered\" must sum to 1, found {}", sum + rest)
+
+        let delivered = fields.remove(DELIVERED);
+        let sum = fields.values().map(|Probability(value)| *value).sum::<f64>();
+        if let Some(Probability(delivered)) = delivered {
+            let total = sum + delivered;
+            if (total - 1.0).abs() > ROUNDING {
+                let problem = format!("probabilities including \"delivered\" must sum to 1, found {total}");
+                return Err(D::Error::custom(problem));
             }
-            _ => {
-                let kind = |(name, chance): (String, Probability)| Some((name.parse().ok()?, chance.0));
-                return Ok(Self(each.into_iter().filter_map(kind).collect()));
-            }
-        };
-        Err(D::Error::custom(wrong))
+        } else if sum > 1.0 + ROUNDING {
+            return Err(D::Error::custom(format!("probabilities must sum to at most 1, found {sum}")));
+        }
+
+        let faults = fields.into_iter().filter_map(|(name, Probability(value))| Some((name.parse().ok()?, value)));
+        Ok(Self(faults.collect()))
     }
 }
 
@@ -277,8 +271,8 @@ impl<'de> Deserialize<'de> for Lateness {
     }
 }
 
-impl From<File> for Chances {
-    fn from(file: File) -> Self {
+impl From<OddsFile> for Chances {
+    fn from(file: OddsFile) -> Self {
         let defaults = Self::new(file.calls.0.into_iter().chain(file.lookups.0));
         Self {
             lateness: file.lateness.unwrap_or(defaults.lateness),

@@ -22,11 +22,11 @@ impl Counterexample {
         Self { plan: run.scenario().fault.plan.clone(), at: settled_at(run.events()), forbidden, kind }
     }
 
-    /// The scenario `of` with this plan as its fault, ready to save or simulate.
-    pub fn scenario(&self, of: &Scenario) -> Scenario {
-        let name = format!("counterexample: {} under {}", of.strategy.name, of.contract.name);
+    /// The scenario `base` with this plan as its fault, ready to save or simulate.
+    pub fn scenario(&self, base: &Scenario) -> Scenario {
+        let name = format!("counterexample: {} under {}", base.strategy.name, base.contract.name);
         let fault = Fault { name: Text::new("found by search"), plan: self.plan.clone() };
-        Scenario { name: Text::new(&name), fault, about: None, expect: None, ..of.clone() }
+        Scenario { name: Text::new(&name), fault, about: None, expect: None, ..base.clone() }
     }
 }
 

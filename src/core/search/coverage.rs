@@ -2,6 +2,10 @@
 //!
 //! A check searches all faults within its bounds, and adds *extra runs*, such as an agent crash. Among those are the
 //! *ordinary events*: a fixed list of everyday faults, such as a 503, also tried with a slow service.
+//!
+//! [`tried`] gives a phrase such as "up to 3 faults in 4 calls (…); an agent crash; every attempt failing", and
+//! [`untested`] gives a list such as "more faults, other crashes, reworded retries, outages, …". That list names the
+//! kinds of fault (each a [`Hazard`]) and the circumstances that no run contained.
 
 use strum::VariantArray as _;
 
@@ -20,7 +24,7 @@ use crate::trace::OutcomeKind;
 /// An event that the extra runs of a check have tried.
 #[derive(Clone, Copy, Debug)]
 pub struct ExtraOutcome {
-    /// The trigger of its first run.
+    /// The part of the check that tried it. For the crashes of several agents, this names the first agent.
     pub trigger: Trigger,
     /// The event as a noun phrase: `an agent crash`.
     pub event: &'static str,
@@ -46,13 +50,16 @@ pub const fn event_of(trigger: Trigger) -> &'static str {
 
 /// The events that were really tried. For example, an agent that never commits cannot crash after its commit.
 pub fn extra_outcomes(extra: &ExtraRuns) -> Vec<ExtraOutcome> {
-    let outcome = |(trigger, worst)| ExtraOutcome { trigger, event: event_of(trigger), worst };
-    extra.outcomes().into_iter().map(outcome).collect()
+    extra
+        .outcomes()
+        .into_iter()
+        .map(|(trigger, worst)| ExtraOutcome { trigger, event: event_of(trigger), worst })
+        .collect()
 }
 
 /// What a check with these extra runs has tried, as a phrase.
 pub fn tried(bounds: &Bounds, extra: &ExtraRuns) -> String {
-    std::iter::once(bounds.searched()).chain(extra_events(extra)).collect::<Vec<_>>().join("; ")
+    std::iter::once(bounds.describe_search()).chain(extra_events(extra)).collect::<Vec<_>>().join("; ")
 }
 
 /// The events of the extra runs, as noun phrases.
@@ -75,13 +82,15 @@ pub fn describe_bounds(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> St
 /// A sentence that says what the ordinary events were. `None` if the check had none.
 pub fn describe_ordinary_events(spec: &RunSpec, extra: &ExtraRuns) -> Option<String> {
     let coverage = &extra.ordinary;
+    if coverage.runs == 0 {
+        return None;
+    }
+
     let faults: Vec<&str> = coverage.hazards.iter().map(|hazard| hazard.name()).collect();
     let slow = ordinary::slow_processing(spec.settings()).human();
     let has_second = coverage.circumstances.contains(&CircumstanceKind::SecondOperation);
     let second = if has_second { ", and with a second operation" } else { "" };
-    (coverage.runs > 0).then(|| {
-        format!("Ordinary events: {}. Each also ran with a service that takes {slow}{second}.", faults.join(", "))
-    })
+    Some(format!("Ordinary events: {}. Each also ran with a service that takes {slow}{second}.", faults.join(", ")))
 }
 
 /// The same bounds without the faults that deliver a request more than once.
@@ -94,10 +103,10 @@ impl Bounds {
     /// The faults that the [safety check](super::safety) can inject, as a phrase.
     pub fn tested(&self) -> String {
         let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing; ordinary events" } else { "" };
-        format!("{}{extra}", self.searched())
+        format!("{}{extra}", self.describe_search())
     }
 
-    fn searched(&self) -> String {
+    fn describe_search(&self) -> String {
         let kinds = if self.kinds == FaultKind::USUAL && self.outages.is_empty() {
             "lost, late or repeated requests, lost responses, errors after a commit".to_owned()
         } else {
@@ -146,10 +155,11 @@ pub(crate) fn untested_beside(own_fault: OwnFault, spec: &RunSpec, bounds: &Boun
     names.join(", ")
 }
 
-/// Names an untested kind of fault, and sets it apart from the scenario's own fault of that kind.
+/// Names an untested kind of fault. If the scenario file states such a fault, the name says whether that one was run.
 fn name_of_fault(hazard: Hazard, spec: &RunSpec, own_fault: OwnFault) -> String {
     let name = hazard.name();
-    if !Hazard::all_in(&spec.plain().fault.plan).any(|own| own == hazard) {
+    let is_in_file = Hazard::all_in(&spec.plain().fault.plan).any(|stated| stated == hazard);
+    if !is_in_file {
         return name.to_owned();
     }
     match own_fault {
@@ -161,7 +171,9 @@ fn name_of_fault(hazard: Hazard, spec: &RunSpec, own_fault: OwnFault) -> String 
 /// A short form of [`untested`], for an exercise.
 pub(crate) fn untested_in_brief(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
     let mut names = main_gaps(spec, bounds, extra);
-    names.extend(bounds.outages.is_empty().then_some(Hazard::Outage.name()));
+    if bounds.outages.is_empty() {
+        names.push(Hazard::Outage.name());
+    }
     format!("{}, {}", names.join(", "), untested_delays(spec, bounds))
 }
 
@@ -169,19 +181,19 @@ pub(crate) fn untested_in_brief(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRu
 fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static str> {
     let strategy = &spec.settings().strategy;
     let tried = extra_outcomes(extra);
-    let was_tried = |is: fn(Trigger) -> bool| tried.iter().any(|outcome| is(outcome.trigger));
 
-    let has_crash = was_tried(|trigger| matches!(trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
+    let tried_crash = tried.iter().any(|outcome| matches!(outcome.trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
         || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
         || bounds.kinds.contains(&FaultKind::Crash);
     // A `drift` lists the arguments that change in a retry. An empty one only says that the key is hashed.
-    let has_new_words = strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty())
+    let tried_rewording = strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty())
         || spec.rewording().is_some()
-        || was_tried(|trigger| trigger == Trigger::Rewording);
+        || tried.iter().any(|outcome| outcome.trigger == Trigger::Rewording);
 
     let faults = if bounds.faults == 0 { "any injected fault" } else { "more faults" };
-    let mut names = vec![faults, if has_crash { "other crashes" } else { Hazard::ServiceCrash.name() }];
-    if !has_new_words {
+    let crashes = if tried_crash { "other crashes" } else { Hazard::ServiceCrash.name() };
+    let mut names = vec![faults, crashes];
+    if !tried_rewording {
         names.push("reworded retries");
     }
     names
@@ -191,41 +203,50 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
     let mut tested = extra.ordinary.hazards.clone();
     for kind in &bounds.kinds {
-        tested.extend(Hazard::all_in(&single_fault(*kind, Call::new(1), SimDuration::ZERO)));
+        let example_plan = single_fault(*kind, Call::new(1), SimDuration::ZERO);
+        tested.extend(Hazard::all_in(&example_plan));
     }
-    tested.extend(bounds.outages.iter().map(|_| Hazard::Outage));
-    // This kind stands for late, reset and stale lookups. A search can only delay one, so it stays listed as untested.
+    if !bounds.outages.is_empty() {
+        tested.insert(Hazard::Outage);
+    }
+    // This kind stands for late, reset and stale lookups. A search tries only late ones, so the kind stays untested.
     tested.remove(&Hazard::OtherLookupFault);
 
     let looks_up = spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.verify != Verify::None);
-    // Every list names crashes at its start.
-    let is_listed = move |hazard: &Hazard| *hazard != Hazard::ServiceCrash && (looks_up || !hazard.is_of_lookup());
-    Hazard::VARIANTS.iter().copied().filter(is_listed).filter(move |hazard| !tested.contains(hazard))
+    Hazard::VARIANTS.iter().copied().filter(move |hazard| {
+        let can_occur = looks_up || !hazard.is_of_lookup();
+        let is_among_main_gaps = *hazard == Hazard::ServiceCrash;
+        can_occur && !is_among_main_gaps && !tested.contains(hazard)
+    })
 }
 
 /// The name of a circumstance, if no run had it and no other entry covers it.
 fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRuns) -> Option<&'static str> {
-    if extra.ordinary.circumstances.contains(&kind) || spec.circumstances().iter().any(|own| own.kind() == kind) {
+    let is_in_file = spec.circumstances().iter().any(|stated| stated.kind() == kind);
+    if is_in_file || extra.ordinary.circumstances.contains(&kind) {
         return None;
     }
+
     let settings = spec.settings();
+    let agents = 1 + settings.others.len();
     match kind {
         CircumstanceKind::SlowService if settings.contract.processing.is_zero() => Some("a slow service"),
         CircumstanceKind::SlowService => Some("a slower service"),
         CircumstanceKind::SecondOperation if settings.tasks().len() > 1 => Some("additional operations"),
         CircumstanceKind::SecondOperation => Some("a second operation"),
         // With fewer tasks than agents, two workers already share a task.
-        CircumstanceKind::SecondWorker if settings.tasks().len() <= settings.others.len() => Some("additional workers"),
+        CircumstanceKind::SecondWorker if settings.tasks().len() < agents => Some("additional workers"),
         CircumstanceKind::SecondWorker => Some("a second worker"),
         CircumstanceKind::TurnRepeats => Some("a repeated turn"),
         CircumstanceKind::Rejected => Some("rejections"),
         // A person decides about a record, which only a pinned key has.
         CircumstanceKind::PersonDecides => spec.key().pin().map(|_| "a person's decision"),
-        // The first four describe another client or service. The others are crashes, rewordings or more faults.
+        // These describe another client or service, so they are no gap in the check of this one.
         CircumstanceKind::LongerTimeout
         | CircumstanceKind::NoRetry
         | CircumstanceKind::IgnoredKeys
         | CircumstanceKind::KeyExpiry
+        // The list already has these, as crashes, reworded retries or more faults.
         | CircumstanceKind::Restart
         | CircumstanceKind::Rewording
         | CircumstanceKind::ErrorAfterEffect

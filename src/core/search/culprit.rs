@@ -1,7 +1,7 @@
-//! The setting of a file that led to the first harm in its run. This affects no verdict.
+//! Finds the setting that explains a run's first duplicate or false report. This affects the wording, but no verdict.
 //!
-//! A list of faults does not explain a run in which a lease is shorter than the work, a timeout is shorter than a
-//! response, or two workers have the same operation.
+//! A run can fail without any lost message. For example, if a response takes 45 s and the timeout is 30 s, a naive
+//! retry charges twice, and the *culprit* is the timeout. The other culprits are a second agent and a short lease.
 //!
 //! A *lease* is the time that a queue waits for a response before it delivers the request again.
 
@@ -25,20 +25,21 @@ pub enum Culprit {
 impl Culprit {
     /// The setting behind the outcome `harm` of a simulated run. `None` if its faults or restarts explain it.
     pub fn of(run: &Trace, harm: OutcomeKind) -> Option<Self> {
-        let Some(first) = duplicate::all_in(run).into_iter().next() else { return Self::of_report(run, harm) };
+        let Some(first) = duplicate::all_in(run).into_iter().next() else { return Self::of_false_report(run, harm) };
         match first.origin {
             Origin::Lease(lease) => Some(Self::Lease(lease)),
             Origin::Workers(one, other) => Some(Self::Agents(one, other)),
-            Origin::Retry(agent) => Self::short_timeout(run.spec().settings(), agent),
+            Origin::Retry(agent) => Self::timeout_if_too_short(run.spec().settings(), agent),
             Origin::Copy | Origin::Restart | Origin::Person => None,
         }
     }
 
-    /// The setting behind a report, in a run without a duplicate.
-    fn of_report(run: &Trace, harm: OutcomeKind) -> Option<Self> {
+    /// The setting behind a false report, in a run without a duplicate. A lease or another agent is blamed only if
+    /// the harm disappears when the run is simulated again without it.
+    fn of_false_report(run: &Trace, harm: OutcomeKind) -> Option<Self> {
         let spec = run.spec();
         let (agent, _) = run.agents().zip(run.kinds()).find(|(_, kind)| *kind == harm)?;
-        if let Some(timeout) = Self::short_timeout(spec.settings(), agent) {
+        if let Some(timeout) = Self::timeout_if_too_short(spec.settings(), agent) {
             return Some(timeout);
         }
 
@@ -48,30 +49,36 @@ impl Culprit {
             return Some(Self::Lease(lease));
         }
 
-        // Faults go by the number of a call, so they would hit other requests in a run without the other agents.
-        if !spec.plain().fault.plan.is_empty() || ends_in(&alone(spec, agent), harm) {
+        // Calls are numbered across all agents. Without the other agents, a fault on "call 2" would hit a different
+        // request, so a run with faults cannot be compared.
+        let has_faults = !spec.plain().fault.plan.is_empty();
+        if has_faults || ends_in(&without_other_agents(spec, agent), harm) {
             return None;
         }
+        // An effect without a task was in the ledger before the run.
         let others_effect = run.ledger().iter().find(|effect| effect.task.is_some() && effect.agent != agent)?;
         Some(Self::Agents(others_effect.agent, agent))
     }
 
-    fn short_timeout(settings: &Scenario, agent: AgentId) -> Option<Self> {
-        (round_trip(settings) > timeout_of(settings, agent)).then_some(Self::Timeout(agent))
+    fn timeout_if_too_short(settings: &Scenario, agent: AgentId) -> Option<Self> {
+        if round_trip(settings) > timeout_of(settings, agent) { Some(Self::Timeout(agent)) } else { None }
     }
 
-    /// Whether a circumstance, such as a slow service, brought this setting in. Circumstances are described separately.
-    /// `plain` is the scenario without them, and `settings` is the scenario with them.
-    pub(super) fn is_circumstance(self, spec: &RunSpec) -> bool {
+    /// Whether the culprit exists only because of a circumstance, such as a slow service or a second worker.
+    pub(super) fn comes_from_circumstance(self, spec: &RunSpec) -> bool {
+        let without_circumstances = spec.plain();
         match self {
             Self::Lease(_) => false,
-            // An agent that a circumstance adds is numbered after the file's own.
-            Self::Agents(one, other) => one.max(other).index() > spec.plain().others.len(),
-            Self::Timeout(agent) => round_trip(spec.plain()) <= timeout_of(spec.settings(), agent),
+            Self::Agents(one, other) => {
+                // An agent that a circumstance adds is numbered after those that the file states.
+                let stated_agents = 1 + without_circumstances.others.len();
+                one.max(other).index() >= stated_agents
+            }
+            Self::Timeout(agent) => round_trip(without_circumstances) <= timeout_of(spec.settings(), agent),
         }
     }
 
-    /// A clause in the numbers of the run.
+    /// A clause such as "a response takes 45 s, but the client waits only 30 s".
     pub fn describe(self, spec: &RunSpec) -> String {
         let settings = spec.settings();
         match self {
@@ -128,7 +135,7 @@ fn without_leases(spec: &RunSpec) -> RunSpec {
 }
 
 /// The run with this agent's policy, and no other agent.
-fn alone(spec: &RunSpec, agent: AgentId) -> RunSpec {
+fn without_other_agents(spec: &RunSpec, agent: AgentId) -> RunSpec {
     let (_, strategy, _) = spec.settings().agent_settings(agent.index());
     spec.flattened().with(|parts| {
         parts.plain.others.clear();

@@ -142,7 +142,7 @@ impl Chances {
         if !(0.0..=1.0).contains(&probability) {
             return Err(format!("{kind}: expected a probability from 0 to 1, found {probability}"));
         }
-        self.of[kind as usize] = probability;
+        self.by_kind[kind as usize] = probability;
         let sum = self.sum(kind.is_of_lookup());
         if sum > 1.0 + ROUNDING {
             return Err(format!("{kind}: probabilities must sum to at most 1, found {sum}"));
@@ -178,8 +178,9 @@ impl Parameter {
     /// `count` evenly spaced values from `from` to `to`, clamped to the range.
     #[deprecated = "list the values in `Axis::values`"]
     pub fn values(&self, from: u64, to: u64, count: usize) -> Vec<u64> {
-        let first = i128::from(from.clamp(self.range.0, self.range.1));
-        let last = i128::from(to.clamp(self.range.0, self.range.1));
+        let (min, max) = self.range;
+        let first = i128::from(from.clamp(min, max));
+        let last = i128::from(to.clamp(min, max));
         let steps = count.max(2) as i128 - 1;
         (0..count as i128).filter_map(|step| u64::try_from(first + (last - first) * step / steps).ok()).collect()
     }
@@ -233,6 +234,7 @@ impl Policies {
         let Some(contract) = self.contracts.get(index / Self::PER_CONTRACT) else { return false };
         let key = KEYS[index % Self::PER_CONTRACT / VERIFIES.len()];
         let verify = VERIFIES[index % VERIFIES.len()];
+
         let scenario = self.at(key, verify, contract);
         let findings = scenario.check().is_ok().then(|| {
             let mut search = Exploration::new(&scenario, self.bounds.clone(), self.forbid.clone());
@@ -243,6 +245,7 @@ impl Policies {
         index + 1 < total
     }
 
+    /// The scenario with this key, lookup and contract.
     pub fn at(&self, key: KeyPolicy, verify: Verify, contract: &Contract) -> Scenario {
         let mut scenario = Scenario { contract: contract.clone(), expect: None, ..self.scenario.clone() };
         scenario.strategy.key = key;
@@ -250,6 +253,7 @@ impl Policies {
         scenario
     }
 
+    /// Searched and total policies.
     pub fn progress(&self) -> (usize, usize) {
         (self.done.len(), Self::PER_CONTRACT * self.contracts.len())
     }

@@ -56,6 +56,7 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
         // Skip an effect that was in the ledger before the run.
         let (Some(task), Some(request)) = (effect.task, effect.request) else { continue };
         let Payload::Request { call, copy_of, .. } = run.message(request).payload else { continue };
+        // A copy counts as the request that the agent sent.
         let request = run.message(copy_of.unwrap_or(request));
 
         let is_new_call = applied_calls.insert(call);
@@ -64,18 +65,19 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
             None => true,
         };
         let first_agent = *first_agent_of_task.entry(task.index()).or_insert(effect.agent);
-        let own_last_request = last_request_of_agent.insert(effect.agent, request);
-        if effect.nth < 2 {
+        let previous_request = last_request_of_agent.insert(effect.agent, request);
+        let is_duplicate = effect.nth > 1;
+        if !is_duplicate {
             continue;
         }
 
-        // One call with two effects was delivered twice. A duplicate that is an agent's first effect repeats the work
-        // of another agent.
         let origin = if !is_new_call {
+            // One call has two effects, so it was delivered twice.
             run.lease_of(request).map_or(Origin::Copy, Origin::Lease)
-        } else if let Some(last_request) = own_last_request {
-            origin_between(last_request, request, &new_starts)
+        } else if let Some(previous_request) = previous_request {
+            origin_between(previous_request, request, &new_starts)
         } else {
+            // This is the agent's first effect, so it repeats the work of another agent.
             Origin::Workers(first_agent, effect.agent)
         };
         duplicates.push(Duplicate { origin, has_known_key: stores_keys && !is_new_key });
@@ -83,7 +85,7 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
     duplicates
 }
 
-/// Why one agent sent both requests. They can take effect in either order.
+/// Why one agent sent both requests: it started again between them, or else it retried. Either can be the earlier one.
 fn origin_between(one: &Message, other: &Message, new_starts: &[NewStart]) -> Origin {
     let earlier = one.sent_at.min(other.sent_at);
     let later = one.sent_at.max(other.sent_at);
@@ -91,6 +93,7 @@ fn origin_between(one: &Message, other: &Message, new_starts: &[NewStart]) -> Or
     between.map_or(Origin::Retry(one.agent), |start| start.origin)
 }
 
+/// Each time that a person had the operation run again, or an agent resumed without its key or its progress.
 fn new_starts(run: &Trace) -> Vec<NewStart> {
     let decisions = steps::all(run).iter().filter(|step| step.what == StepKind::RunsAgain);
     let mut starts: Vec<NewStart> =
@@ -98,6 +101,7 @@ fn new_starts(run: &Trace) -> Vec<NewStart> {
 
     for event in run.events() {
         let EventKind::HarnessResumed { key_kept, progress_kept } = event.what else { continue };
+        // Only a `PerRun` key, which is random and held in memory, is replaced if it is lost.
         let has_new_key = !key_kept && *run.spec().key_of(event.agent) == KeySource::PerRun;
         if has_new_key || !progress_kept {
             starts.push(NewStart { agent: event.agent, at: event.at, origin: Origin::Restart });

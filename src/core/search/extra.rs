@@ -1,4 +1,8 @@
-//! The runs that every policy meets beyond the bounded search, and the order in which failing runs are shown.
+//! The *extra runs* of the safety check.
+//!
+//! The check first searches every combination of a few faults, such as 3 faults in 4 calls. Extra runs test what that
+//! search cannot reach: an agent's [`crash`], the [`exhaustion`] of all its attempts, and further [`ordinary`] faults.
+//! If several runs fail, [`priority`] chooses the one to show.
 
 pub(super) mod crash;
 pub(super) mod exhaustion;
@@ -24,13 +28,13 @@ pub enum Trigger {
     SecondOperation,
     /// The service crashes between storing the key and the effect.
     ServiceCrash,
-    /// This agent restarts after the service has forgotten its key, but within its own key lifetime.
+    /// This agent restarts after the service has forgotten its key, but still considers the key valid.
     LateRestart(AgentId),
-    /// A person decides, and every request is late.
+    /// Every request is late, and a person decides whether to run the operation again.
     LateRequests,
     /// One of a fixed list of everyday faults, such as a 503, which is tried on every policy.
     OrdinaryEvent,
-    /// Any other run in which an assumption of the policy does not hold.
+    /// Any other run that breaks an assumption of the policy, such as "two requests with one key never overlap".
     Witness,
 }
 

@@ -1,20 +1,25 @@
 //! Finds the smallest change that makes a retry policy safe under every plan within bounds.
 //!
-//! A *plan* says which calls get which faults, and a *sweep* runs one policy under every plan.
+//! A *plan* says which calls get which faults, and a *sweep* runs one policy under every plan. [`smallest_fix`] sweeps
+//! many *candidates*: variants of the policy with another key, lookup, number of attempts or final report. For example,
+//! a candidate that only adds a key beats one that also adds a lookup, if both are safe.
 //!
-//! These are the bounded searches alone: [`safety`](super::safety) adds the runs beyond them. They take a `stop` flag
-//! for cancellation. If it is set, discard their result.
+//! The searches take `is_wrong`, which says which outcomes fail a policy, and a `stop` flag for cancellation. If the
+//! flag is set, discard their result. Runs beyond the bounds, such as an agent crash, are in [`safety`](super::safety).
+
+mod candidates;
 
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rayon::prelude::*;
 
+pub(crate) use self::candidates::candidates;
 use super::bounds::Bounds;
 use super::walk::{Target, every_plan_while};
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
-use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Transport, Verify};
+use crate::model::strategy::KeyPolicy;
 use crate::model::{FaultPlan, Scenario, Strategy};
 use crate::trace::{OutcomeKind, Verdict};
 
@@ -98,7 +103,7 @@ pub fn sweep(
     run_plans(&RunSpec::of(scenario.clone()), bounds, is_wrong, fail_fast, stop)
 }
 
-/// With `fail_fast`, stops at the first wrong outcome.
+/// Like [`sweep`], for a [`RunSpec`]. With `fail_fast`, it stops at the first wrong outcome.
 pub(crate) fn run_plans(
     spec: &RunSpec,
     bounds: &Bounds,
@@ -106,11 +111,12 @@ pub(crate) fn run_plans(
     fail_fast: bool,
     stop: &AtomicBool,
 ) -> SweepResult {
-    run_ranked_plans(spec, bounds, is_wrong, fail_fast, || stop.load(Ordering::Relaxed), |_, _| ())
+    let equal_rank = |_: &FaultPlan, _| ();
+    run_ranked_plans(spec, bounds, is_wrong, fail_fast, || stop.load(Ordering::Relaxed), equal_rank)
 }
 
-/// Like [`run_plans`]. It keeps the smallest of the wrong plans with the lowest `rank`, and calls `should_stop` once
-/// for each plan.
+/// Like [`run_plans`], but [`SweepResult::wrong`] gets the plan with the lowest `rank`, and size only breaks ties.
+/// `should_stop` is called once for each plan.
 pub(super) fn run_ranked_plans<R: Ord>(
     spec: &RunSpec,
     bounds: &Bounds,
@@ -121,14 +127,14 @@ pub(super) fn run_ranked_plans<R: Ord>(
 ) -> SweepResult {
     let participants = spec.participants();
     let mut swept = SweepResult::default();
-    let mut works = false;
+    let mut works_without_faults = false;
     let too_long = every_plan_while(&participants, bounds, |plan, tally, events| {
         if should_stop() {
             return ControlFlow::Break(());
         }
 
         swept.plans += 1;
-        let calls = events.iter().filter_map(Target::sent).filter(|target| !target.of_lookup);
+        let calls = events.iter().filter_map(Target::sent_in).filter(|target| !target.is_lookup());
         swept.calls = swept.calls.max(u32::try_from(calls.count()).unwrap_or(u32::MAX));
         if tally.kinds(&participants).any(|kind| kind == OutcomeKind::HonestUnknown) {
             swept.escalations += 1;
@@ -140,16 +146,17 @@ pub(super) fn run_ranked_plans<R: Ord>(
         // With jitter there are several plans without a fault. The policy works if it completes under any of them.
         if plan.is_empty() {
             swept.never_works = tally.kinds(&participants).find(|kind| gives_up(*kind));
-            swept.does_nothing |= participants.agents().any(|spec| tally.verdict_of(spec.task) == Verdict::Missing);
-            works |= swept.never_works.is_none();
+            swept.does_nothing |= participants.agents().any(|agent| tally.verdict_of(agent.task) == Verdict::Missing);
+            works_without_faults |= swept.never_works.is_none();
         }
 
         let wrong = tally.kinds(&participants).filter(|kind| is_wrong(*kind)).min_by_key(|kind| rank(plan, *kind));
         let Some(outcome) = wrong else { return ControlFlow::Continue(()) };
         swept.wrongs += 1;
-        let size = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
+
+        let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
         let is_smallest = match &swept.wrong {
-            Some((smallest, kind)) => size(plan, outcome) < size(smallest, *kind),
+            Some((smallest, kind)) => sort_key(plan, outcome) < sort_key(smallest, *kind),
             None => true,
         };
         if is_smallest {
@@ -158,7 +165,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
         if fail_fast { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
-    if works {
+    if works_without_faults {
         swept.never_works = None;
     }
     // A circumstance is left out if its agent would exceed the limit on agents. That is inconclusive too.
@@ -172,15 +179,16 @@ const fn gives_up(kind: OutcomeKind) -> bool {
 
 /// The safe policy that is smallest by [`Fix::size`], if any.
 ///
-/// A lookup that compares arguments is the last resort: it could match another task's effect, which no plan models.
+/// A lookup that compares arguments (`looks_alike`) is the last resort. It could match another task's effect, which no
+/// plan models.
 pub fn smallest_fix(
     scenario: &Scenario,
     bounds: &Bounds,
     is_wrong: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Option<Fix> {
-    let right = all_right(scenario, bounds, is_wrong, stop).into_iter();
-    right.min_by_key(|fix| (fix.strategy.verify.looks_alike(), fix.size(&scenario.strategy)))
+    let safe_fixes = all_right(scenario, bounds, is_wrong, stop);
+    safe_fixes.into_iter().min_by_key(|fix| (fix.strategy.verify.looks_alike(), fix.size(&scenario.strategy)))
 }
 
 impl Fix {
@@ -189,8 +197,8 @@ impl Fix {
     pub fn size(&self, own: &Strategy) -> impl Ord + use<> {
         let Self { strategy, swept } = self;
         // Use a share, because fewer attempts mean fewer plans. A false failure also needs a person.
-        let manual_share = (swept.escalations + swept.false_failures) * 1_000_000 / swept.plans.max(1);
-        (differences(strategy, own), key_rank(strategy), manual_share, swept.calls)
+        let manual_per_million = (swept.escalations + swept.false_failures) * 1_000_000 / swept.plans.max(1);
+        (changed_settings(strategy, own), key_rank(strategy), manual_per_million, swept.calls)
     }
 }
 
@@ -201,22 +209,22 @@ pub fn all_right(
     is_wrong: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Vec<Fix> {
-    let few = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
-    let tried = |strategy: Strategy| {
+    let one_fault = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
+    let fail_fast = true;
+    let safe_fixes = candidates(scenario).into_par_iter().filter_map(|strategy| {
         let candidate = RunSpec::of(Scenario { strategy: strategy.clone(), ..scenario.clone() });
         // One fault breaks most policies, so try that before the full search.
-        let fail_fast = true;
-        if !run_plans(&candidate, &few, is_wrong, fail_fast, stop).is_right() {
+        if !run_plans(&candidate, &one_fault, is_wrong, fail_fast, stop).is_right() {
             return None;
         }
         let swept = run_plans(&candidate, bounds, is_wrong, fail_fast, stop);
         swept.is_right().then_some(Fix { strategy, swept })
-    };
-    candidates(scenario).into_par_iter().filter_map(tried).collect()
+    });
+    safe_fixes.collect()
 }
 
 /// The candidate that fails the fewest single-fault plans, which are the likeliest. Ties go to the fewest failures
-/// overall, then the lowest cost.
+/// overall, then the fewest escalations, calls and changed settings.
 pub fn least_wrong(
     scenario: &Scenario,
     bounds: &Bounds,
@@ -236,27 +244,38 @@ pub fn least_wrong(
 
     let fully_searched = best.into_par_iter().map(|fix| try_policy(fix.strategy, bounds));
     fully_searched.min_by_key(|Fix { strategy, swept }| {
-        let differences = differences(strategy, &scenario.strategy);
-        (harm(swept), swept.escalations, swept.calls, differences, key_rank(strategy))
+        let changed_settings = changed_settings(strategy, &scenario.strategy);
+        (harm(swept), swept.escalations, swept.calls, changed_settings, key_rank(strategy))
     })
 }
 
-/// A sort key: behaviour without faults, then the number of wrong plans.
-fn harm(swept: &SweepResult) -> (u8, u64) {
-    (baseline_rank(swept), swept.wrongs)
+/// What a policy does without any fault, from best to worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Baseline {
+    Works,
+    /// The operation takes effect, but the agent asks a person.
+    Escalates,
+    DoesHarmOrNothing,
 }
 
-/// Ranks behaviour without faults: 0 works, 1 escalates, 2 does harm or nothing.
-fn baseline_rank(swept: &SweepResult) -> u8 {
-    let is_wrong_always = swept.wrong.as_ref().is_some_and(|(plan, _)| plan.is_empty());
+/// A sort key: behaviour without faults, then the number of wrong plans.
+fn harm(swept: &SweepResult) -> (Baseline, u64) {
+    (baseline(swept), swept.wrongs)
+}
+
+fn baseline(swept: &SweepResult) -> Baseline {
+    let is_wrong_without_faults = swept.wrong.as_ref().is_some_and(|(plan, _)| plan.is_empty());
+    if is_wrong_without_faults {
+        return Baseline::DoesHarmOrNothing;
+    }
     match swept.never_works {
-        None if !is_wrong_always => 0,
-        Some(OutcomeKind::HonestUnknown) if !is_wrong_always && !swept.does_nothing => 1,
-        _ => 2,
+        None => Baseline::Works,
+        Some(OutcomeKind::HonestUnknown) if !swept.does_nothing => Baseline::Escalates,
+        Some(_) => Baseline::DoesHarmOrNothing,
     }
 }
 
-/// Prefers longer-lived keys, which do better outside the bounds.
+/// A sort key that puts longer-lived keys first, because they do better outside the bounds.
 const fn key_rank(strategy: &Strategy) -> u8 {
     match strategy.key {
         KeyPolicy::PerIntent => 0,
@@ -266,79 +285,17 @@ const fn key_rank(strategy: &Strategy) -> u8 {
 }
 
 /// The number of settings that differ. All settings beyond the six named here count as one.
-fn differences(one: &Strategy, other: &Strategy) -> usize {
+fn changed_settings(one: &Strategy, other: &Strategy) -> usize {
     let Strategy { key, verify, max_attempts, on_exhausted, on_unverified, transport, .. } = one.clone();
+    let with_same_six = Strategy { key, verify, max_attempts, on_exhausted, on_unverified, transport, ..other.clone() };
     let parts = [
         key != other.key,
         verify != other.verify,
         max_attempts != other.max_attempts,
         on_exhausted != other.on_exhausted,
         on_unverified != other.on_unverified,
-        transport != other.transport,
-        *one != Strategy { key, verify, max_attempts, on_exhausted, on_unverified, transport, ..other.clone() },
+        one.transport != other.transport,
+        *one != with_same_six,
     ];
     parts.into_iter().filter(|differs| *differs).count()
-}
-
-/// Removes the defects that no idempotency key can fix: errors reported as success, caching by arguments, and
-/// arguments that change between attempts.
-fn honest(own: &Strategy) -> Strategy {
-    let mut honest = own.clone();
-    let Strategy { on_refused, on_timeout, on_server_error, on_reset, on_conflict, on_unavailable, .. } = &mut honest;
-    for reaction in [on_refused, on_timeout, on_server_error, on_reset, on_conflict, on_unavailable] {
-        if *reaction == Reaction::Completed {
-            *reaction = Reaction::Retry;
-        }
-    }
-    if honest.on_unverified == Reaction::Completed {
-        honest.on_unverified = Reaction::Escalate;
-    }
-    if honest.memo == SuccessCache::ByArguments {
-        honest.memo = SuccessCache::ByTask;
-    }
-    Strategy { drift: None, ..honest }
-}
-
-/// The candidates: the scenario's policy combined with each key, lookup, attempt limit from 1 to 3 and honest final
-/// report. Transport retries are also tried with a repeated key and turned off.
-pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
-    let own = &scenario.strategy;
-    let mut all = vec![own.clone()];
-    if let Some(transport) = &own.transport {
-        let repeats = Transport { repeats_key: true, ..transport.clone() };
-        let others = [Some(repeats), None].map(|transport| Strategy { transport, ..own.clone() });
-        all.extend(others.into_iter().filter(|other| other != own));
-    }
-
-    // Each step multiplies the list. The first has no values to choose from, and adds one variant of each policy.
-    vary(&mut all, &[()], |policy, ()| *policy = honest(policy));
-    vary(&mut all, &[KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent], |policy, key| policy.key = key);
-    vary(&mut all, &[Verify::None, Verify::LookAlike, Verify::ByKey], |policy, verify| {
-        if verify != Verify::None && verify != policy.verify {
-            policy.on_unverified = Reaction::Escalate;
-        }
-        policy.verify = verify;
-    });
-    vary(&mut all, &[1, 2, 3].map(Attempts::new), |policy, attempts| policy.max_attempts = attempts);
-    vary(&mut all, &[OnExhausted::Failed, OnExhausted::Escalate], |policy, end| policy.on_exhausted = end);
-
-    // A lookup by key needs a key and a service that supports it.
-    all.retain(|policy| {
-        let can_look_up_key = policy.key != KeyPolicy::None && scenario.contract.reads.by_key;
-        policy.verify != Verify::ByKey || can_look_up_key || policy == own
-    });
-    all
-}
-
-/// Extends `all` with every variation of one setting.
-fn vary<T: Copy>(all: &mut Vec<Strategy>, values: &[T], set: fn(&mut Strategy, T)) {
-    for policy in all.clone() {
-        for value in values {
-            let mut other = policy.clone();
-            set(&mut other, *value);
-            if !all.contains(&other) {
-                all.push(other);
-            }
-        }
-    }
 }

@@ -93,14 +93,17 @@ impl Hazard {
     pub(super) fn all_in(plan: &FaultPlan) -> impl Iterator<Item = Self> {
         let FaultPlan { calls, lookups, outages, pauses: _ } = plan;
         let of_messages = calls.iter().flat_map(Self::of_call).chain(lookups.iter().flat_map(Self::of_lookup));
-        of_messages.flatten().chain(outages.iter().map(|_| Self::Outage))
+        of_messages.chain(outages.iter().map(|_| Self::Outage))
     }
 
-    const fn of_call(fault: &CallFault) -> [Option<Self>; 3] {
+    fn of_call(fault: &CallFault) -> impl Iterator<Item = Self> {
         let request = match fault.request {
-            RequestDelivery::Once(one) => {
-                Self::of_delivery(one, [Self::LostRequest, Self::ResetRequest, Self::LateRequest])
-            }
+            RequestDelivery::Once(delivery) => match delivery {
+                MessageDelivery::Delivered => None,
+                MessageDelivery::Lost => Some(Self::LostRequest),
+                MessageDelivery::Reset => Some(Self::ResetRequest),
+                MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. } => Some(Self::LateRequest),
+            },
             RequestDelivery::Copied { .. } => Some(Self::Copy),
             RequestDelivery::Leased { .. } => Some(Self::Lease),
             RequestDelivery::Refused => Some(Self::RefusedConnection),
@@ -113,27 +116,29 @@ impl Hazard {
             ServiceOutcome::RateLimited { .. } => Some(Self::RateLimit),
             ServiceOutcome::Crash => Some(Self::ServiceCrash),
         };
-        let response = Self::of_delivery(fault.response, [Self::LostResponse, Self::ResetResponse, Self::LateResponse]);
-        [request, service, response]
+        let response = match fault.response {
+            MessageDelivery::Delivered => None,
+            MessageDelivery::Lost => Some(Self::LostResponse),
+            MessageDelivery::Reset => Some(Self::ResetResponse),
+            MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. } => Some(Self::LateResponse),
+        };
+        [request, service, response].into_iter().flatten()
     }
 
-    const fn of_lookup(fault: &LookupFault) -> [Option<Self>; 3] {
+    fn of_lookup(fault: &LookupFault) -> impl Iterator<Item = Self> {
+        let [request, response] = [fault.request, fault.response].map(|delivery| match delivery {
+            MessageDelivery::Delivered => None,
+            MessageDelivery::Lost => Some(Self::LostLookup),
+            MessageDelivery::Reset | MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. } => {
+                Some(Self::OtherLookupFault)
+            }
+        });
         let service = match fault.service {
             LookupOutcome::Works => None,
             LookupOutcome::Error => Some(Self::FailedLookup),
             LookupOutcome::Lag(_) => Some(Self::OtherLookupFault),
         };
-        let hazards = [Self::LostLookup, Self::OtherLookupFault, Self::OtherLookupFault];
-        [Self::of_delivery(fault.request, hazards), service, Self::of_delivery(fault.response, hazards)]
-    }
-
-    const fn of_delivery(delivery: MessageDelivery, [lost, reset, late]: [Self; 3]) -> Option<Self> {
-        match delivery {
-            MessageDelivery::Delivered => None,
-            MessageDelivery::Lost => Some(lost),
-            MessageDelivery::Reset => Some(reset),
-            MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. } => Some(late),
-        }
+        [request, service, response].into_iter().flatten()
     }
 }
 

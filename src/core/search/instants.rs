@@ -1,16 +1,22 @@
 //! Critical delays: those at which the order of events changes.
 //!
-//! For example, a response that arrives at 10 s or at 20 s gives the same order. One just after a 30 s timeout does
-//! not.
+//! A late message could arrive at any millisecond, but few of those need a run. For example, a response that arrives at
+//! 10 s or at 20 s gives the same order of events. A response just after the 30 s timeout gives another.
 //!
-//! **Why they suffice.** Fix everything in a run except the arrival time `x` of one message. Every other time in
-//! the run is a sum of scenario durations, added either to zero or to `x`. As `x` moves, each time therefore stays
-//! fixed or moves with it, and the order of events changes only when a moving time crosses a fixed one.
+//! Fix everything in a run except the arrival time `x` of one message. Every other time is a sum of the scenario's
+//! durations, added either to zero (a *fixed* time) or to `x` (a *moving* time). The order of events can change only at
+//! a *crossing*, when a moving time reaches a fixed one.
 //!
-//! [`Sweep`] jumps from one crossing to the next. It simulates `x` and `x` + 1 ms, and if both runs have the same
-//! order of events, it sees which times moved and computes the first crossing. This includes deadlines that never
-//! become events: cancelled timers, key and lock expiry, read lag, outage edges, a client crash, the deadlines of a
-//! pinned key's record, and the horizon, after which no message arrives.
+//! [`Sweep`] jumps from one crossing to the next. It simulates `x` and `x` + 1 ms to see which times move:
+//!
+//! ```text
+//!                    request sent    response arrives    timeout
+//! x = 10 s           0 s             10.000 s            30 s
+//! x = 10 s + 1 ms    0 s             10.001 s            30 s
+//!                    fixed           moving              fixed      The next crossing is 20 s ahead.
+//! ```
+//!
+//! The times include deadlines that never become events, such as that timeout or the expiry of a key.
 //!
 //! That is complete for one late message. Several late messages are fixed in arrival order, each at the first and
 //! last millisecond of every range. This covers every arrival order, but not every combination of milliseconds.
@@ -45,19 +51,21 @@ impl TimeRange {
 /// Finds critical delays. Reuse one value to avoid allocations.
 #[derive(Debug, Default)]
 pub struct Sweep {
-    /// The runs for the current arrival time, for 1 ms later, and for the previous range.
-    here: Vec<Event>,
-    next: Vec<Event>,
-    before: Vec<Event>,
-    /// The times of `here`, those of `next`, and those that are the same in both.
-    instants: Vec<u64>,
-    later: Vec<u64>,
-    stay: Vec<u64>,
+    /// The run for the arrival time that is being tried.
+    current_run: Vec<Event>,
+    /// The run for an arrival 1 ms later.
+    shifted_run: Vec<Event>,
+    /// The run for the previous range.
+    previous_run: Vec<Event>,
+    current_times_ms: Vec<u64>,
+    shifted_times_ms: Vec<u64>,
+    /// The times that are the same in the current and the shifted run, sorted.
+    fixed_times_ms: Vec<u64>,
 }
 
 impl Sweep {
-    /// Splits `from..=until` into ranges with the same order of events. The flag is false if the sweep gave up
-    /// after [`CROSSINGS_MAX`].
+    /// Splits `from..=until` into ranges with the same order of events. Returns `(ranges, is_complete)`, in which the
+    /// flag is false if the sweep gave up after [`CROSSINGS_MAX`].
     ///
     /// `run` simulates an arrival at the given time into an empty event list. `plan` holds the other faults.
     pub fn stretches(
@@ -67,59 +75,67 @@ impl Sweep {
         (from, until): (Time, Time),
         mut run: impl FnMut(Time, &mut Vec<Event>),
     ) -> (Vec<TimeRange>, bool) {
-        let mut found: Vec<TimeRange> = Vec::new();
-        self.before.clear();
+        let mut ranges: Vec<TimeRange> = Vec::new();
+        self.previous_run.clear();
         let mut at = from;
-        // Set if the previous iteration has already simulated this time as its `next`.
-        let mut is_known = false;
+        let mut shift_changed_order = false;
         for _ in 0..CROSSINGS_MAX {
             if at > until {
-                return (found, true);
+                return (ranges, true);
             }
-            if !is_known {
-                self.here.clear();
-                run(at, &mut self.here);
-            }
-            // A crossing need not change the events, for example if it is that of a cancelled timer.
-            let extends_range = !is_known && same_shape(&self.before, &self.here);
-            let mut last = at;
+
+            let extends_previous_range = if shift_changed_order {
+                // The previous iteration advanced by only 1 ms, so its shifted run is the run for `at`.
+                std::mem::swap(&mut self.current_run, &mut self.shifted_run);
+                false
+            } else {
+                self.current_run.clear();
+                run(at, &mut self.current_run);
+                // A crossing need not change the events. For example, the fixed time can be a cancelled timer.
+                same_shape(&self.previous_run, &self.current_run)
+            };
+
+            // Find the last millisecond that is sure to have the same order of events as `at`.
             if at < until {
-                self.next.clear();
-                run(at + SimDuration::ms(1), &mut self.next);
-                is_known = !same_shape(&self.here, &self.next);
-                if !is_known {
-                    last = match self.next_crossing(participants, plan) {
-                        Some(ahead) => until.min(at + SimDuration::ms(ahead - 1)),
-                        None => until,
-                    };
-                }
+                self.shifted_run.clear();
+                run(at + SimDuration::ms(1), &mut self.shifted_run);
+                shift_changed_order = !same_shape(&self.current_run, &self.shifted_run);
             }
-            match found.last_mut() {
-                Some(stretch) if extends_range => stretch.last = last,
-                _ => found.push(TimeRange { first: at, last }),
+            let last = if at == until || shift_changed_order {
+                at
+            } else if let Some(distance) = self.ms_to_next_crossing(participants, plan) {
+                until.min(at + SimDuration::ms(distance - 1))
+            } else {
+                until
+            };
+
+            match ranges.last_mut() {
+                Some(previous) if extends_previous_range => previous.last = last,
+                _ => ranges.push(TimeRange { first: at, last }),
             }
-            std::mem::swap(&mut self.before, &mut self.here);
-            if is_known {
-                std::mem::swap(&mut self.here, &mut self.next);
-            }
+            std::mem::swap(&mut self.previous_run, &mut self.current_run);
             at = last + SimDuration::ms(1);
         }
-        (found, false)
+        (ranges, false)
     }
 
-    /// Milliseconds until a moving time reaches a fixed one.
-    fn next_crossing(&mut self, participants: &Participants<'_>, plan: &FaultPlan) -> Option<u64> {
-        collect_times(participants, plan, &self.here, &mut self.instants);
-        collect_times(participants, plan, &self.next, &mut self.later);
-        let both = || self.instants.iter().zip(&self.later);
-        self.stay.clear();
-        self.stay.extend(both().filter(|(now, later)| now == later).map(|(now, _)| *now));
-        self.stay.sort_unstable();
-        let ahead = both().filter(|(now, later)| now != later).filter_map(|(now, _)| {
-            let next = self.stay.partition_point(|stays| stays <= now);
-            self.stay.get(next).map(|stays| stays - now)
+    /// The shortest distance from a moving time to a later fixed time.
+    fn ms_to_next_crossing(&mut self, participants: &Participants<'_>, plan: &FaultPlan) -> Option<u64> {
+        collect_times(participants, plan, &self.current_run, &mut self.current_times_ms);
+        collect_times(participants, plan, &self.shifted_run, &mut self.shifted_times_ms);
+        let pairs = self.current_times_ms.iter().zip(&self.shifted_times_ms);
+
+        let fixed_times = &mut self.fixed_times_ms;
+        fixed_times.clear();
+        fixed_times.extend(pairs.clone().filter(|(time, shifted)| time == shifted).map(|(time, _)| *time));
+        fixed_times.sort_unstable();
+
+        let moving_times = pairs.filter(|(time, shifted)| time != shifted).map(|(time, _)| *time);
+        let distances = moving_times.filter_map(|moving| {
+            let next = fixed_times.partition_point(|fixed| *fixed <= moving);
+            fixed_times.get(next).map(|fixed| fixed - moving)
         });
-        ahead.min()
+        distances.min()
     }
 }
 
@@ -150,68 +166,77 @@ fn without_times(mut event: Event) -> Event {
 ///
 /// That includes deadlines that never become events: a lookup sent at 2 s with a timeout of 5 s adds 2 s and 7 s, even
 /// if it is answered in time. Runs of the same shape give lists that correspond by index.
-fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Event], instants: &mut Vec<u64>) {
+fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Event], times_ms: &mut Vec<u64>) {
     let scenario = participants.scenario;
     let contract = &scenario.contract;
-    let kept = contract.retention.limit();
-    let locked = contract.lock.limit();
-    // Jittered delays count at their shortest.
-    let least = |shortest: SimDuration, _| shortest;
-    instants.clear();
-    // Per agent: attempts so far, and transport retries in the current attempt.
-    let mut each = [(0, 0); Scenario::AGENTS_MAX];
+    let key_and_lock_lifetimes = [contract.retention.limit(), contract.lock.limit()];
+    let shortest_jitter = |shortest: SimDuration, _longest| shortest;
+    // The length of a backoff depends on the attempts so far, or for an SDK on its resends in the current attempt.
+    let mut attempts_by_agent = [0_u32; Scenario::AGENTS_MAX];
+    let mut resends_by_agent = [0; Scenario::AGENTS_MAX];
+
+    times_ms.clear();
     for event in events {
         let strategy = participants.spec(event.agent).strategy;
         let at = event.at;
-        let (attempts, resent) = &mut each[event.agent.index()];
-        let mut note = |instant: Time| instants.push(instant.as_ms());
-        note(at);
+        let attempts = &mut attempts_by_agent[event.agent.index()];
+        let resends = &mut resends_by_agent[event.agent.index()];
+        let mut add_time = |time: Time| times_ms.push(time.as_ms());
+
+        add_time(at);
         if let Some(until) = event.what.until() {
-            note(until);
+            add_time(until);
         }
         if matches!(event.what, any_event!(AttemptStarted | HarnessResumed)) {
-            record_deadlines(participants, event.agent, at).for_each(&mut note);
+            pinned_key_deadlines(participants, event.agent, at).for_each(&mut add_time);
         }
+
         match event.what {
             EventKind::AttemptStarted { .. } => {
                 *attempts += 1;
-                *resent = 0;
-                note(at + strategy.verify_after);
-                note(at + strategy.verify_after + contract.reads.lag);
+                *resends = 0;
+                add_time(at + strategy.verify_after);
+                add_time(at + strategy.verify_after + contract.reads.lag);
             }
-            EventKind::Sent(message) => match (message.payload, &strategy.transport) {
-                (Payload::Request { call, .. }, transport) => {
-                    let fault = plan.call(call).map(|fault| fault.request);
-                    if let (Some(RequestDelivery::Leased { lease, .. }), Some(at)) = (fault, message.arrives_at()) {
-                        note(at + lease);
+            EventKind::Sent(message) => match message.payload {
+                Payload::Request { call, .. } => {
+                    // A queue delivers the request again when its lease expires.
+                    if let Some(fault) = plan.call(call)
+                        && let RequestDelivery::Leased { lease, .. } = fault.request
+                        && let Some(arrival) = message.arrives_at()
+                    {
+                        add_time(arrival + lease);
                     }
-                    if let Some(transport) = transport {
-                        note(at + transport.timeout);
+                    if let Some(transport) = &strategy.transport {
+                        add_time(at + transport.timeout);
                     }
                 }
-                (Payload::Lookup { .. }, _) => note(at + strategy.timeout),
+                Payload::Lookup { .. } => add_time(at + strategy.timeout),
                 _ => {}
             },
-            EventKind::Began { .. } => kept.into_iter().chain(locked).for_each(|span| note(at + span)),
+            EventKind::Began { .. } => key_and_lock_lifetimes.iter().flatten().for_each(|span| add_time(at + *span)),
             EventKind::Committed { .. } | EventKind::Failed { .. } | EventKind::ServiceCrashed { .. } => {
-                kept.into_iter().chain(locked).for_each(|span| note(at + span));
-                note(at + contract.reads.lag);
+                key_and_lock_lifetimes.iter().flatten().for_each(|span| add_time(at + *span));
+                // A lookup sees a change only after the read lag.
+                add_time(at + contract.reads.lag);
                 for fault in &plan.lookups {
                     if let LookupOutcome::Lag(lag) = fault.service {
-                        note(at + lag);
+                        add_time(at + lag);
                     }
                 }
             }
-            // The backoff alone, in case `verify_after` extends the wait.
-            EventKind::Paused { .. } => note(at + strategy.backoff.pause(u32::saturating_sub(*attempts, 1), least)),
+            // The end of the backoff itself. The event ends later if `verify_after` extends the wait.
+            EventKind::Paused { .. } => {
+                add_time(at + strategy.backoff.pause(attempts.saturating_sub(1), shortest_jitter));
+            }
             EventKind::Resending { .. } => {
                 if let Some(transport) = &strategy.transport {
-                    note(at + transport.backoff.pause(*resent, least));
+                    add_time(at + transport.backoff.pause(*resends, shortest_jitter));
                 }
-                *resent += 1;
+                *resends += 1;
             }
             EventKind::HarnessResumed { progress_kept: false, .. } => *attempts = 0,
-            EventKind::Reported(_) => note(at + scenario.horizon),
+            EventKind::Reported(_) => add_time(at + scenario.horizon),
             // These events imply no further deadlines.
             any_event!(Stood | Arrived | ArrivedToNobody | Replayed | Refused | Held | Unheard | Read | ReadFailed)
             | any_event!(NothingToRead | Remembered | HarnessCrashed | HarnessResumed)
@@ -220,18 +245,18 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
     }
 
     // These times are known before the run.
-    instants.extend(participants.rules().and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
+    times_ms.extend(participants.rules().and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
     for (spec, agent) in participants.agents().zip((0..).map(AgentId)) {
-        instants.push(spec.starts_at.as_ms());
-        instants.extend(record_deadlines(participants, agent, spec.starts_at).map(Time::as_ms));
-        instants.extend(spec.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
-        instants.extend(participants.rules().and_then(|rules| Some(rules.of(agent).second_crash?.at.as_ms())));
+        times_ms.push(spec.starts_at.as_ms());
+        times_ms.extend(pinned_key_deadlines(participants, agent, spec.starts_at).map(Time::as_ms));
+        times_ms.extend(spec.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
+        times_ms.extend(participants.rules().and_then(|rules| Some(rules.of(agent).second_crash?.at.as_ms())));
     }
-    instants.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
+    times_ms.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
 }
 
-/// The times that a record compares, for a call or an attempt that starts at `at`. They never become events.
-fn record_deadlines(participants: &Participants<'_>, agent: AgentId, at: Time) -> impl Iterator<Item = Time> {
+/// The deadlines in a pinned key's record, for a call or an attempt that starts at `at`. Other keys have none.
+fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, at: Time) -> impl Iterator<Item = Time> {
     let timeout = participants.spec(agent).strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.of(agent).key.pin());
     pin.into_iter().flat_map(move |pin| {

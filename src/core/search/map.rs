@@ -37,102 +37,113 @@ impl PartialEq for Parameter {
 
 impl Eq for Parameter {}
 
-const LONGEST: u64 = SimDuration::MAX.as_ms();
-const TWO: Copies = Copies::new(2);
+const LONGEST_MS: u64 = SimDuration::MAX.as_ms();
+const TWO_COPIES: Copies = Copies::new(2);
 
 /// A parameter backed directly by a duration field.
-macro_rules! span {
+macro_rules! duration_field {
     ($name:literal, $title:literal, $($field:ident).+) => {
-        Parameter::span($name, $title, |s| Some(s.$($field).+.as_ms()), |s, ms| s.$($field).+ = SimDuration::ms(ms))
+        Parameter::duration(
+            $name,
+            $title,
+            |scenario| Some(scenario.$($field).+.as_ms()),
+            |scenario, ms| scenario.$($field).+ = SimDuration::ms(ms),
+        )
     };
 }
 
-/// Every parameter that a map can vary.
+/// Every parameter that a map can vary, each with its name, its axis label, a getter and a setter.
 pub const PARAMETERS: [Parameter; 14] = [
-    Parameter { range: (1, LONGEST), ..span!("timeout", "client timeout", strategy.timeout) },
-    Parameter::span(
+    Parameter { range: (1, LONGEST_MS), ..duration_field!("timeout", "client timeout", strategy.timeout) },
+    Parameter::duration(
         "lateness",
         "commit delay",
-        |s| match s.fault.of_call(1) {
-            (RequestDelivery::Once(message), _) => arrives_after(message, s),
+        |scenario| match scenario.fault.of_call(1) {
+            (RequestDelivery::Once(message), _) => transit_ms(message, scenario),
             _ => None,
         },
-        |s, ms| first_call(s).request = RequestDelivery::Once(MessageDelivery::Delayed(SimDuration::ms(ms))),
+        |scenario, ms| {
+            first_call(scenario).request = RequestDelivery::Once(MessageDelivery::Delayed(SimDuration::ms(ms)));
+        },
     ),
-    Parameter::span(
+    Parameter::duration(
         "answer-lateness",
         "response delay",
-        |s| {
-            let (_, response) = s.fault.of_call(1);
-            arrives_after(response, s)
+        |scenario| {
+            let (_, response) = scenario.fault.of_call(1);
+            transit_ms(response, scenario)
         },
-        |s, ms| first_call(s).response = MessageDelivery::Delayed(SimDuration::ms(ms)),
+        |scenario, ms| first_call(scenario).response = MessageDelivery::Delayed(SimDuration::ms(ms)),
     ),
-    Parameter::span(
+    Parameter::duration(
         "copy-apart",
         "redelivery delay",
-        |s| match s.fault.of_call(1) {
-            (RequestDelivery::Copied { copies: TWO, apart }, _) => Some(apart.as_ms()),
+        |scenario| match scenario.fault.of_call(1) {
+            (RequestDelivery::Copied { copies: TWO_COPIES, apart }, _) => Some(apart.as_ms()),
             _ => None,
         },
-        |s, ms| first_call(s).request = RequestDelivery::Copied { copies: TWO, apart: SimDuration::ms(ms) },
+        |scenario, ms| {
+            first_call(scenario).request = RequestDelivery::Copied { copies: TWO_COPIES, apart: SimDuration::ms(ms) };
+        },
     ),
-    span!("latency", "latency", network.latency),
+    duration_field!("latency", "latency", network.latency),
     Parameter::count(
         "attempts",
         "attempts",
         (1, 1_000),
-        |s| Some(s.strategy.max_attempts.get().into()),
-        |s, n| s.strategy.max_attempts = Attempts::try_from(n).unwrap_or(s.strategy.max_attempts),
+        |scenario| Some(scenario.strategy.max_attempts.get().into()),
+        |scenario, value| {
+            scenario.strategy.max_attempts = Attempts::try_from(value).unwrap_or(scenario.strategy.max_attempts);
+        },
     ),
-    Parameter::span(
+    Parameter::duration(
         "backoff",
         "backoff",
         // The cap also limits the first delay.
-        |s| Some(s.strategy.backoff.first.min(s.strategy.backoff.cap).as_ms()),
-        |s, ms| {
-            let cap = s.strategy.backoff.cap.max(SimDuration::ms(ms));
-            s.strategy.backoff = Backoff { first: SimDuration::ms(ms), cap, ..s.strategy.backoff };
+        |scenario| Some(scenario.strategy.backoff.first.min(scenario.strategy.backoff.cap).as_ms()),
+        |scenario, ms| {
+            let cap = scenario.strategy.backoff.cap.max(SimDuration::ms(ms));
+            scenario.strategy.backoff = Backoff { first: SimDuration::ms(ms), cap, ..scenario.strategy.backoff };
         },
     ),
-    span!("verify-after", "wait before lookup", strategy.verify_after),
+    duration_field!("verify-after", "wait before lookup", strategy.verify_after),
     Parameter::count(
         "resends",
         "transport retries",
         (0, 100),
-        |s| s.strategy.transport.as_ref().map(|transport| transport.retries.get().into()),
-        |s, n| {
-            if let (Some(transport), Ok(n)) = (&mut s.strategy.transport, WholeNumber::try_from(n)) {
-                transport.retries = n;
+        |scenario| scenario.strategy.transport.as_ref().map(|transport| transport.retries.get().into()),
+        |scenario, value| {
+            if let (Some(transport), Ok(value)) = (&mut scenario.strategy.transport, WholeNumber::try_from(value)) {
+                transport.retries = value;
             }
         },
     ),
-    Parameter::span(
+    Parameter::duration(
         "retention",
         "key retention",
-        |s| s.contract.retention.limit().map(SimDuration::as_ms),
-        |s, ms| s.contract.retention = Retention::For(SimDuration::ms(ms)),
+        |scenario| scenario.contract.retention.limit().map(SimDuration::as_ms),
+        |scenario, ms| scenario.contract.retention = Retention::For(SimDuration::ms(ms)),
     ),
-    span!("processing", "processing time", contract.processing),
-    span!("read-lag", "read lag", contract.reads.lag),
-    span!("horizon", "horizon", horizon),
+    duration_field!("processing", "processing time", contract.processing),
+    duration_field!("read-lag", "read lag", contract.reads.lag),
+    duration_field!("horizon", "horizon", horizon),
     Parameter::count(
         "seed",
         "seed",
         (0, u32::MAX as u64),
-        |s| Some(s.seed.into()),
-        |s, n| s.seed = u32::try_from(n).unwrap_or(s.seed),
+        |scenario| Some(scenario.seed.into()),
+        |scenario, value| scenario.seed = u32::try_from(value).unwrap_or(scenario.seed),
     ),
 ];
 
 impl Parameter {
-    const fn span(
+    const fn duration(
         name: &'static str,
         title: &'static str,
         get: fn(&Scenario) -> Option<u64>,
         set: fn(&mut Scenario, u64),
     ) -> Self {
-        Self { name, title, range: (0, LONGEST), is_span: true, get, set }
+        Self { name, title, range: (0, LONGEST_MS), is_span: true, get, set }
     }
 
     const fn count(
@@ -158,7 +169,8 @@ impl Parameter {
 
     /// Sets the value, clamped to the range.
     pub fn set(&self, scenario: &mut Scenario, to: u64) {
-        (self.set)(scenario, to.clamp(self.range.0, self.range.1));
+        let (min, max) = self.range;
+        (self.set)(scenario, to.clamp(min, max));
     }
 
     /// Formats a value, with a unit if it is a duration.
@@ -168,7 +180,7 @@ impl Parameter {
 }
 
 /// A message's transit time in milliseconds, if it is fixed.
-const fn arrives_after(message: MessageDelivery, scenario: &Scenario) -> Option<u64> {
+const fn transit_ms(message: MessageDelivery, scenario: &Scenario) -> Option<u64> {
     match message {
         MessageDelivery::Delivered => Some(scenario.network.latency.as_ms()),
         MessageDelivery::Delayed(delay) => Some(delay.as_ms()),
@@ -231,12 +243,15 @@ impl Map {
         let end = (first + cells).min(columns * self.y.values.len());
         let mut simulator = Simulator::default();
         let mut varied = spec.clone();
-        for n in first..end {
-            if n == first || n.is_multiple_of(columns) {
-                // Reset for each row, because a large backoff also raises its cap.
-                varied = spec.with(|parts| self.y.parameter.set(&mut parts.plain, self.y.values[n / columns]));
+        for index in first..end {
+            let row = index / columns;
+            let column = index % columns;
+            if index == first || column == 0 {
+                // Start each row from `spec`, because setting a large backoff also raises the backoff's cap for good.
+                varied = spec.with(|parts| self.y.parameter.set(&mut parts.plain, self.y.values[row]));
             }
-            varied.change_scenario(|scenario| self.x.parameter.set(scenario, self.x.values[n % columns]));
+            varied.change_scenario(|scenario| self.x.parameter.set(scenario, self.x.values[column]));
+
             let cell =
                 varied.outcome_with(&mut simulator).ok().map(|(tally, kind)| Cell { kind, charges: tally.charges });
             if let Some(cell) = cell {
@@ -255,7 +270,8 @@ impl Map {
 
     /// Whether every cell is computed.
     pub const fn is_done(&self) -> bool {
-        self.progress().0 == self.progress().1
+        let (computed, total) = self.progress();
+        computed == total
     }
 
     /// Computed and total cells.
@@ -280,15 +296,16 @@ impl Map {
         let mut scenario = Scenario { expect: None, about: None, ..self.base.clone() };
         self.y.parameter.set(&mut scenario, self.y.values[row]);
         self.x.parameter.set(&mut scenario, self.x.values[column]);
-        let at = |axis: &Axis, n: usize| format!("{} {}", axis.parameter.title, axis.parameter.human(axis.values[n]));
-        scenario.name = Text::new(&format!("{}, {}", at(&self.x, column), at(&self.y, row)));
+        let label =
+            |axis: &Axis, n: usize| format!("{} {}", axis.parameter.title, axis.parameter.human(axis.values[n]));
+        scenario.name = Text::new(&format!("{}, {}", label(&self.x, column), label(&self.y, row)));
         scenario
     }
 }
 
-/// The rows of the policy map.
+/// The rows of the deprecated grid that compares each kind of key with each kind of lookup.
 pub const KEYS: [KeyPolicy; 5] =
     [KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::AfterFirst, KeyPolicy::PerRun, KeyPolicy::PerIntent];
 
-/// The columns of the policy map.
+/// The columns of the grid whose rows are [`KEYS`].
 pub const VERIFIES: [Verify; 4] = [Verify::None, Verify::LookAlike, Verify::LookAlikeSince, Verify::ByKey];

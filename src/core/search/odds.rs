@@ -1,31 +1,41 @@
 //! Outcome probabilities by weighted enumeration.
 //!
-//! The search branches on the fault of each message in sending order, and weights each finished run by the product
-//! of its probabilities. A continuous delay or jittered backoff is split into ranges with the same order of events
-//! ([`instants`](super::instants)), each with a closed-form probability, so one such delay is exact.
+//! The search builds a tree with one branch for each fault that a message can have, in sending order. Each leaf is a
+//! run, weighted by the product of the probabilities above it. If 10 % of responses are lost, a naive retry gives:
 //!
-//! [`Odds::error`] bounds the rest: branches pruned as too unlikely, and runs with two continuous delays, in which
-//! the first is fixed at its mean.
+//! ```text
+//! ├─ 0.9  response 1 arrives        one charge, with probability 0.9
+//! └─ 0.1  response 1 is lost
+//!    ├─ 0.9  response 2 arrives     two charges, with probability 0.09
+//!    └─ 0.1  response 2 is lost     …
+//! ```
+//!
+//! A *random delay* can have any length within limits. It belongs to a late message or to a *pause*, which is a backoff
+//! with jitter. It gets one branch for each range of lengths with the same order of events. A formula gives each
+//! range's probability, so a run with one random delay is exact.
+//!
+//! [`Odds::error`] is the total weight of the inexact leaves: branches that were pruned for being less likely than the
+//! threshold `cut`, and runs with several random delays.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::bounds::FaultKind;
 use super::chances::{Chances, Lateness};
 use super::instants::{Sweep, TimeRange, add_end_of_pause};
-use super::walk::{Target, set};
+use super::walk::Target;
 use crate::model::fault::{Call, FaultPlan, Pause};
 use crate::model::spec::RunSpec;
 use crate::model::{Participants, Scenario, SimDuration, Time};
 use crate::sim::{DrawnPause, Simulator, TooManyEvents};
 use crate::trace::{Event, OutcomeKind, Report, Tally};
 
-/// Outcome probabilities and mean costs.
+/// Outcome probabilities and mean costs. `T` differs from `f64` only while the sums are being built.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Odds<T = f64> {
     /// The probability of each outcome, indexed like [`OutcomeKind::ALL`]. With several agents, the worst outcome
     /// counts.
     pub kinds: [T; OutcomeKind::ALL.len()],
-    /// The probability of each verdict on the first agent's task.
+    /// The probability of each verdict on the first agent's task, indexed by `verdict as usize`.
     pub verdicts: [T; 3],
     /// The absolute error bound of every probability here: the total weight of the approximated branches. Rounding
     /// adds less than 10⁻¹².
@@ -61,7 +71,7 @@ pub const USUAL_CUT: f64 = 1e-12;
 ///
 /// A run exceeds the event limit.
 pub fn odds(scenario: &Scenario, chances: &Chances, cut: f64) -> Result<Odds, TooManyEvents> {
-    odds_until(&RunSpec::of(scenario.clone()), chances, cut, &AtomicBool::new(false)).unwrap_or(Err(TooManyEvents))
+    enumerate_runs(&RunSpec::of(scenario.clone()), chances, cut, &AtomicBool::new(false)).unwrap_or(Err(TooManyEvents))
 }
 
 /// Like [`odds`], but lowers the threshold towards `cut` in steps and ends early, with a larger error, if the work
@@ -81,23 +91,28 @@ pub(super) fn odds_of_spec(
     cut: f64,
     stop: &AtomicBool,
 ) -> Option<Result<Odds, TooManyEvents>> {
-    let mut known = None;
-    for cut in [1e-4, 1e-6, 1e-8, 1e-10].map(|rough| cut.max(rough)).into_iter().chain([cut]) {
-        let Some(odds) = odds_until(spec, chances, cut, stop) else { break };
-        let is_slow = odds.as_ref().map_or(true, |odds| odds.events > EVENTS_TO_REFINE);
-        known = Some(odds);
-        if is_slow {
-            break;
+    let mut most_precise = None;
+    let rough_cuts = [1e-4, 1e-6, 1e-8, 1e-10].map(|rough| cut.max(rough));
+    for cut in rough_cuts.into_iter().chain([cut]) {
+        match enumerate_runs(spec, chances, cut, stop) {
+            None => break,
+            Some(Ok(odds)) if odds.events <= REFINABLE_EVENTS_MAX => most_precise = Some(Ok(odds)),
+            Some(slow_or_failed) => return Some(slow_or_failed),
         }
     }
-    known
+    most_precise
 }
 
 /// Refinement stops above this many events, since the next step costs about ten times more. A typical run has 20.
-const EVENTS_TO_REFINE: u64 = 4_000_000;
+const REFINABLE_EVENTS_MAX: u64 = 4_000_000;
 
 /// One enumeration; `None` if cancelled.
-fn odds_until(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool) -> Option<Result<Odds, TooManyEvents>> {
+fn enumerate_runs(
+    spec: &RunSpec,
+    chances: &Chances,
+    cut: f64,
+    stop: &AtomicBool,
+) -> Option<Result<Odds, TooManyEvents>> {
     let spec = spec.with_horizon_for(chances.lateness.longest());
     let participants = spec.participants();
     let mut tree = Tree {
@@ -111,67 +126,48 @@ fn odds_until(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool) ->
         problem: None,
         stop,
     };
-    tree.follow(&mut FaultPlan::default(), [0; 2], None, Weight { probability: 1.0, exact: true });
+    let root = Branch { decided_calls: 0, decided_lookups: 0, delay: None, weight: 1.0, is_exact: true };
+    tree.follow(&mut FaultPlan::default(), root);
+
     // A cancelled enumeration has incomplete sums.
     if stop.load(Ordering::Relaxed) {
         return None;
     }
     match tree.problem {
         Some(problem) => Some(Err(problem)),
-        None => Some(Ok(tree.sums.odds())),
+        None => Some(Ok(tree.sums.totals())),
     }
 }
 
-/// A random delay, narrowed to a range.
+/// A position in the tree. The faults that lead to it are in a [`FaultPlan`], which all branches share and modify.
 #[derive(Clone, Copy)]
-struct RandomDelay {
-    of: DelaySource,
-    within: TimeRange,
+struct Branch {
+    /// The number of the last call for which a fault, or no fault, has been chosen.
+    decided_calls: u32,
+    decided_lookups: u32,
+    /// The random delay whose range may still be split.
+    delay: Option<RandomDelay>,
+    /// The product of the probabilities of all choices so far, except the range of `delay`.
+    weight: f64,
+    is_exact: bool,
 }
 
-#[derive(Clone, Copy)]
-enum DelaySource {
-    /// A late message's log-uniform delay.
-    Delay(Target, FaultKind),
-    /// The first jittered backoff, and its start time.
-    Pause(DrawnPause, Time),
-}
+impl Branch {
+    /// This branch after a further choice that has the given probability.
+    fn scaled(self, probability: f64) -> Self {
+        Self { weight: self.weight * probability, ..self }
+    }
 
-impl DelaySource {
-    fn set(self, plan: &mut FaultPlan, to: Time) {
-        let span = to.since(Time::ZERO);
-        match self {
-            Self::Delay(target, kind) => set(plan, target, kind, span),
-            Self::Pause(..) => plan.pauses = vec![Pause { pause: Call::new(1), lasts: span }],
+    fn probability(self, chances: &Chances) -> f64 {
+        self.weight * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
+    }
+
+    const fn has_decided(self, target: Target) -> bool {
+        match target {
+            Target::Call(number) => number <= self.decided_calls,
+            Target::Lookup(number) => number <= self.decided_lookups,
         }
     }
-}
-
-impl RandomDelay {
-    /// Fixes the delay at its mean, which keeps the mean time to report correct.
-    #[expect(
-        clippy::cast_precision_loss,
-        clippy::cast_possible_truncation,
-        clippy::cast_sign_loss,
-        reason = "spans are below 2^53 ms, and the mean lies between them"
-    )]
-    fn fix_at_mean(self, plan: &mut FaultPlan) {
-        let first = self.within.first.as_ms();
-        let last = self.within.last.as_ms();
-        let mean = match self.of {
-            DelaySource::Pause(..) => first.midpoint(last),
-            DelaySource::Delay(..) => ((last + 1 - first) as f64 / libm::log((last + 1) as f64 / first as f64)) as u64,
-        };
-        self.of.set(plan, Time::from_ms(mean.clamp(first, last)));
-    }
-}
-
-/// The weight of a branch.
-#[derive(Clone, Copy)]
-struct Weight {
-    /// The product of the choices so far. The current random delay's range is left out, because it may still be split.
-    probability: f64,
-    exact: bool,
 }
 
 /// The state of the enumeration. A branch less likely than `cut` is not divided further.
@@ -180,6 +176,7 @@ struct Tree<'a> {
     chances: &'a Chances,
     cut: f64,
     simulator: Simulator,
+    /// Splits a span of time into ranges that give the same order of events.
     sweep: Sweep,
     sums: Odds<Sum>,
     /// The last run.
@@ -189,216 +186,284 @@ struct Tree<'a> {
 }
 
 impl Tree<'_> {
-    /// Splits the random delay, if any, into ranges and branches on each. `decided` is `[calls, lookups]`: `[2, 0]`
-    /// means that the faults of calls 1 and 2 are chosen, and that of no lookup.
-    fn follow(&mut self, plan: &mut FaultPlan, decided: [u32; 2], random: Option<RandomDelay>, weight: Weight) {
+    /// Adds every leaf below `branch` to the sums, after splitting its random delay if it has one.
+    fn follow(&mut self, plan: &mut FaultPlan, branch: Branch) {
         if self.problem.is_some() || self.stop.load(Ordering::Relaxed) {
             return;
         }
-        let Some(random) = random else { return self.branch(plan, decided, None, weight) };
-        if weight.probability * self.within(Some(random)) < self.cut {
+        let Some(delay) = branch.delay else { return self.simulate_and_divide(plan, branch) };
+        if branch.probability(self.chances) < self.cut {
             // This branch will be pruned, so splitting it is wasted work.
-            random.fix_at_mean(plan);
-            return self.branch(plan, decided, Some(random), Weight { exact: false, ..weight });
+            delay.fix_at_mean(plan);
+            return self.simulate_and_divide(plan, Branch { is_exact: false, ..branch });
         }
-        for within in self.parts(plan, random) {
-            let part = RandomDelay { within, ..random };
-            part.fix_at_mean(plan);
-            self.branch(plan, decided, Some(part), weight);
-        }
-    }
-
-    /// Splits a delay into ranges with the same order of events.
-    fn parts(&mut self, plan: &FaultPlan, RandomDelay { of, within }: RandomDelay) -> Vec<TimeRange> {
-        let simulator = &mut self.simulator;
-        let participants = self.participants;
-        let seed = self.participants.scenario.seed;
-        let stop = self.stop;
-        let mut under = plan.clone();
-        let run = |span: Time, events: &mut Vec<Event>| {
-            // Runs without events are all alike, which ends the sweep.
-            if stop.load(Ordering::Relaxed) {
-                return;
-            }
-            of.set(&mut under, span);
-            simulator.run_under(participants, &under, seed, events).ok();
-            if let DelaySource::Pause(_, begins) = of {
-                add_end_of_pause(events, begins + span.since(Time::ZERO));
-            }
-        };
-        let (parts, all) = self.sweep.stretches(participants, plan, (within.first, within.last), run);
-        if !all {
-            self.problem = Some(TooManyEvents);
-        }
-        parts
-    }
-
-    /// The probability that the delay is in its range.
-    #[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
-    fn within(&self, random: Option<RandomDelay>) -> f64 {
-        let Some(RandomDelay { of, within: TimeRange { first, last } }) = random else { return 1.0 };
-        match (of, &self.chances.lateness) {
-            (DelaySource::Pause(DrawnPause { shortest, longest, .. }, _), _) => {
-                let lengths = |first: u64, last: u64| (last - first + 1) as f64;
-                lengths(first.as_ms(), last.as_ms()) / lengths(shortest.as_ms(), longest.as_ms())
-            }
-            (_, Lateness::Tail { from, to }) => Lateness::tail_within((*from, *to), first, last),
-            _ => 1.0,
+        for range in self.split_by_event_order(plan, delay) {
+            let narrowed = RandomDelay { range, ..delay };
+            narrowed.fix_at_mean(plan);
+            self.simulate_and_divide(plan, Branch { delay: Some(narrowed), ..branch });
         }
     }
 
-    /// Simulates the plan, then records its outcome or branches on the next random choice.
-    fn branch(
-        &mut self,
-        plan: &mut FaultPlan,
-        decided: [u32; 2],
-        random: Option<RandomDelay>,
-        Weight { probability: weight, exact }: Weight,
-    ) {
+    /// Simulates the plan, and divides the branch at its next random choice. Without such a choice, it is a leaf.
+    fn simulate_and_divide(&mut self, plan: &mut FaultPlan, branch: Branch) {
         self.events.clear();
         let seed = self.participants.scenario.seed;
         if let Err(problem) = self.simulator.run_under(self.participants, plan, seed, &mut self.events) {
             self.problem = Some(problem);
             return;
         }
-        let all = weight * self.within(random);
-        let next = next(&self.events, decided, self.chances);
-        let drawn = self.simulator.drawn();
+        let probability = branch.probability(self.chances);
+        let next_message = self.next_undecided_message(branch);
+        let pauses = self.simulator.drawn();
 
-        // The first jittered backoff is the next random choice, unless an undecided message is sent before it.
-        if let Some(pause) = drawn.first()
-            && random.is_none()
-            && plan.pauses.is_empty()
-            && all >= self.cut
-            && next.is_none_or(|(event, _)| pause.event as usize <= event)
-        {
-            let of = DelaySource::Pause(*pause, self.events[pause.event as usize].at);
-            let within = TimeRange { first: Time::ZERO + pause.shortest, last: Time::ZERO + pause.longest };
-            self.follow(plan, decided, Some(RandomDelay { of, within }), Weight { probability: weight, exact });
-            plan.pauses.clear();
-            return;
-        }
-        if let Some((_, target)) = next
-            && all >= self.cut
-        {
-            self.branch_on_fault(target, plan, decided, random, Weight { probability: weight, exact });
-            return;
+        if probability >= self.cut {
+            // The first pause is the next random choice, unless an undecided message is sent before it.
+            let has_random_delay = branch.delay.is_some() || !plan.pauses.is_empty();
+            if !has_random_delay
+                && let Some(&pause) = pauses.first()
+                && next_message.is_none_or(|(event_index, _)| pause.event as usize <= event_index)
+            {
+                return self.divide_by_pause(plan, branch, pause);
+            }
+            if let Some((_, target)) = next_message {
+                return self.divide_by_fault(plan, branch, target);
+            }
         }
 
-        // The branch ends here. Its result is approximate if it was pruned, or took a jittered delay from the seed.
-        let tally = Tally::of(&self.events);
-        let exact = exact && next.is_none() && drawn.len() <= plan.pauses.len();
-        self.sums.add(&tally, &self.events, tally.worst(self.participants), Weight { probability: all, exact });
+        let is_pruned = next_message.is_some();
+        let has_pause_from_seed = pauses.len() > plan.pauses.len();
+        if !branch.is_exact || is_pruned || has_pause_from_seed {
+            self.sums.error.add(probability);
+        }
+        self.sums.add_run(&self.events, self.participants, probability);
+    }
+
+    /// The first undecided message of the last run that can have a fault, with the index of the event that sends it.
+    fn next_undecided_message(&self, branch: Branch) -> Option<(usize, Target)> {
+        let mut sent =
+            self.events.iter().enumerate().filter_map(|(index, event)| Some((index, Target::sent_in(event)?)));
+        sent.find(|&(_, target)| !branch.has_decided(target) && can_have_fault(target, self.chances))
+    }
+
+    /// Follows every length of `pause`.
+    fn divide_by_pause(&mut self, plan: &mut FaultPlan, branch: Branch, pause: DrawnPause) {
+        let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event as usize].at };
+        let delay = RandomDelay::new(source, pause.shortest, pause.longest);
+        self.follow(plan, Branch { delay: Some(delay), ..branch });
+        plan.pauses.clear();
     }
 
     /// Follows the branch in which `target` has no fault, and one for each fault that it can have.
-    fn branch_on_fault(
-        &mut self,
-        target: Target,
-        plan: &mut FaultPlan,
-        mut decided: [u32; 2],
-        random: Option<RandomDelay>,
-        Weight { probability: weight, exact }: Weight,
-    ) {
-        let of_lookup = target.of_lookup;
-        decided[usize::from(of_lookup)] = target.number;
-        let no_fault = (1.0 - self.chances.sum(of_lookup)).max(0.0);
-        let call_faults = plan.calls.len();
-        let lookup_faults = plan.lookups.len();
+    fn divide_by_fault(&mut self, plan: &mut FaultPlan, mut branch: Branch, target: Target) {
+        match target {
+            Target::Call(number) => branch.decided_calls = number,
+            Target::Lookup(number) => branch.decided_lookups = number,
+        }
+        let chances = self.chances;
+        let earlier_call_faults = plan.calls.len();
+        let earlier_lookup_faults = plan.lookups.len();
+
+        let no_fault = (1.0 - chances.sum(target.is_lookup())).max(0.0);
         if no_fault > 0.0 {
-            self.follow(plan, decided, random, Weight { probability: weight * no_fault, exact });
+            self.follow(plan, branch.scaled(no_fault));
         }
 
-        let chances = self.chances;
-        for (kind, probability) in chances.likely(of_lookup) {
-            let weight = weight * probability;
+        for (kind, probability) in chances.likely(target.is_lookup()) {
             // The recursion may have changed the delay in the plan.
-            if let Some(random) = random {
-                random.fix_at_mean(plan);
+            if let Some(delay) = branch.delay {
+                delay.fix_at_mean(plan);
             }
-            let delays: &[(SimDuration, f64)] = match &chances.lateness {
-                _ if kind == FaultKind::Copied => &[(chances.copies_apart, 1.0)],
-                _ if !kind.is_late() => &[(SimDuration::ZERO, 1.0)],
-                Lateness::Listed(delays) => delays,
-                Lateness::Tail { from, to } => {
-                    let within = TimeRange { first: Time::ZERO + *from, last: Time::ZERO + *to };
-                    // With two continuous delays the first stays at its mean, which is approximate.
-                    let weight = Weight { probability: weight * self.within(random), exact: exact && random.is_none() };
-                    self.follow(
-                        plan,
-                        decided,
-                        Some(RandomDelay { of: DelaySource::Delay(target, kind), within }),
-                        weight,
-                    );
-                    &[]
+            self.follow_fault(plan, branch.scaled(probability), target, kind);
+            plan.calls.truncate(earlier_call_faults);
+            plan.lookups.truncate(earlier_lookup_faults);
+        }
+    }
+
+    /// Gives `target` a fault of this kind, and follows each delay that the fault can have.
+    fn follow_fault(&mut self, plan: &mut FaultPlan, branch: Branch, target: Target, kind: FaultKind) {
+        let chances = self.chances;
+        if kind == FaultKind::Copied {
+            target.set_fault(plan, kind, chances.copies_apart);
+            return self.follow(plan, branch);
+        }
+        if !kind.is_late() {
+            target.set_fault(plan, kind, SimDuration::ZERO);
+            return self.follow(plan, branch);
+        }
+
+        match &chances.lateness {
+            Lateness::Listed(delays) => {
+                for &(delay, probability) in delays {
+                    target.set_fault(plan, kind, delay);
+                    self.follow(plan, branch.scaled(probability));
                 }
-            };
-            for (delay, share) in delays {
-                set(plan, target, kind, *delay);
-                self.follow(plan, decided, random, Weight { probability: weight * share, exact });
             }
-            plan.calls.truncate(call_faults);
-            plan.lookups.truncate(lookup_faults);
+            Lateness::Tail { from, to } => {
+                // A branch can split only one random delay. An earlier one stays at its mean, which is approximate.
+                let late_branch = Branch {
+                    delay: Some(RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to)),
+                    weight: branch.probability(chances),
+                    is_exact: branch.is_exact && branch.delay.is_none(),
+                    ..branch
+                };
+                self.follow(plan, late_branch);
+            }
+        }
+    }
+
+    /// Splits a delay into ranges with the same order of events.
+    fn split_by_event_order(&mut self, plan: &FaultPlan, delay: RandomDelay) -> Vec<TimeRange> {
+        let participants = self.participants;
+        let mut trial_plan = plan.clone();
+        let lengths = (delay.range.first, delay.range.last);
+        let (ranges, is_complete) = self.sweep.stretches(participants, plan, lengths, |length, events| {
+            // Runs without events are all alike, which ends the sweep.
+            if self.stop.load(Ordering::Relaxed) {
+                return;
+            }
+            let length = length.since(Time::ZERO);
+            delay.source.set_length(&mut trial_plan, length);
+            self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
+            if let DelaySource::FirstPause { starts_at, .. } = delay.source {
+                add_end_of_pause(events, starts_at + length);
+            }
+        });
+        if !is_complete {
+            self.problem = Some(TooManyEvents);
+        }
+        ranges
+    }
+}
+
+fn can_have_fault(target: Target, chances: &Chances) -> bool {
+    target.number() <= chances.calls && chances.likely(target.is_lookup()).next().is_some()
+}
+
+/// A random delay, narrowed to a range.
+#[derive(Clone, Copy)]
+struct RandomDelay {
+    source: DelaySource,
+    /// The shortest and the longest length. They are stored as times since zero, because [`Sweep`] splits times.
+    range: TimeRange,
+}
+
+#[derive(Clone, Copy)]
+enum DelaySource {
+    /// The length has a log-uniform distribution.
+    LateMessage(Target, FaultKind),
+    /// The length has a uniform distribution.
+    FirstPause { pause: DrawnPause, starts_at: Time },
+}
+
+impl DelaySource {
+    fn set_length(self, plan: &mut FaultPlan, length: SimDuration) {
+        match self {
+            Self::LateMessage(target, kind) => target.set_fault(plan, kind, length),
+            Self::FirstPause { .. } => plan.pauses = vec![Pause { pause: Call::new(1), lasts: length }],
         }
     }
 }
 
-/// The first undecided message that can have a fault, and the index of the event that sends it.
-fn next(events: &[Event], decided: [u32; 2], chances: &Chances) -> Option<(usize, Target)> {
-    let mut sent = events.iter().enumerate().filter_map(|(n, event)| Some((n, Target::sent(event)?)));
-    sent.find(|(_, Target { of_lookup, number })| {
-        let undecided = decided[usize::from(*of_lookup)] + 1..=chances.calls;
-        undecided.contains(number) && chances.likely(*of_lookup).next().is_some()
-    })
+impl RandomDelay {
+    fn new(source: DelaySource, shortest: SimDuration, longest: SimDuration) -> Self {
+        Self { source, range: TimeRange { first: Time::ZERO + shortest, last: Time::ZERO + longest } }
+    }
+
+    /// The probability that the delay is in its range.
+    #[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
+    fn probability(self, lateness: &Lateness) -> f64 {
+        let TimeRange { first, last } = self.range;
+        match (self.source, lateness) {
+            (DelaySource::FirstPause { pause, .. }, _) => {
+                let lengths_in_range = last.as_ms() - first.as_ms() + 1;
+                let possible_lengths = pause.longest.as_ms() - pause.shortest.as_ms() + 1;
+                lengths_in_range as f64 / possible_lengths as f64
+            }
+            (DelaySource::LateMessage(..), Lateness::Tail { from, to }) => {
+                // Delays are rounded down, so `last` includes everything below `last` + 1.
+                let up_to_last = log_uniform_cdf(*from, *to, last.as_ms() + 1);
+                (up_to_last - log_uniform_cdf(*from, *to, first.as_ms())).max(0.0)
+            }
+            // This does not occur, because each listed delay gets its own branch.
+            (DelaySource::LateMessage(..), Lateness::Listed(_)) => 1.0,
+        }
+    }
+
+    /// Fixes the delay at its mean, which keeps the mean time to report correct.
+    #[expect(
+        clippy::cast_precision_loss,
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "spans are below 2^53 ms, and the mean lies between them"
+    )]
+    fn fix_at_mean(self, plan: &mut FaultPlan) {
+        let first = self.range.first.as_ms();
+        let last = self.range.last.as_ms();
+        let mean = match self.source {
+            DelaySource::FirstPause { .. } => first.midpoint(last),
+            // The mean of a log-uniform distribution from a to b is (b - a) / ln(b / a).
+            DelaySource::LateMessage(..) => {
+                ((last + 1 - first) as f64 / libm::log((last + 1) as f64 / first as f64)) as u64
+            }
+        };
+        self.source.set_length(plan, SimDuration::ms(mean.clamp(first, last)));
+    }
 }
 
-/// Compensated summation (Neumaier 1974).
+/// P(delay < `limit_ms`) for a delay that is log-uniform between `from` and `to`.
+#[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
+fn log_uniform_cdf(from: SimDuration, to: SimDuration, limit_ms: u64) -> f64 {
+    let low = from.as_ms().max(1);
+    let high = to.as_ms();
+    if limit_ms <= low {
+        0.0
+    } else if limit_ms >= high {
+        1.0
+    } else {
+        libm::log(limit_ms as f64 / low as f64) / libm::log(high as f64 / low as f64)
+    }
+}
+
+/// A sum that keeps its rounding error, so that tiny weights are not lost (Neumaier 1974).
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sum {
     sum: f64,
-    lost: f64,
+    rounding_error: f64,
 }
 
 impl Sum {
-    pub(super) fn add(&mut self, more: f64) {
-        let sum = self.sum + more;
-        self.lost += if self.sum.abs() >= more.abs() { (self.sum - sum) + more } else { (more - sum) + self.sum };
+    pub(super) fn add(&mut self, term: f64) {
+        let sum = self.sum + term;
+        self.rounding_error +=
+            if self.sum.abs() >= term.abs() { (self.sum - sum) + term } else { (term - sum) + self.sum };
         self.sum = sum;
     }
 
     pub(super) fn value(self) -> f64 {
-        self.sum + self.lost
+        self.sum + self.rounding_error
     }
 }
 
 impl Odds<Sum> {
     #[expect(clippy::cast_precision_loss, reason = "times are below 2^53 ms")]
-    fn add(
-        &mut self,
-        tally: &Tally,
-        events: &[Event],
-        kind: OutcomeKind,
-        Weight { probability: weight, exact }: Weight,
-    ) {
+    fn add_run(&mut self, events: &[Event], participants: &Participants<'_>, weight: f64) {
+        let tally = Tally::of(events);
         self.runs += 1;
         self.events += events.len() as u64;
-        self.kinds[kind as usize].add(weight);
+        self.kinds[tally.worst(participants) as usize].add(weight);
         self.verdicts[tally.verdict() as usize].add(weight);
-        if !exact {
-            self.error.add(weight);
-        }
         if let Some((at, report)) = tally.report() {
             self.reported_after_ms.add(weight * at.as_ms() as f64);
             if report == Report::UnknownEscalate {
                 self.escalations.add(weight);
             }
         }
-        let targets = || events.iter().filter_map(Target::sent);
-        self.calls.add(weight * targets().filter(|target| !target.of_lookup).count() as f64);
-        self.lookups.add(weight * targets().filter(|target| target.of_lookup).count() as f64);
+        let targets = || events.iter().filter_map(Target::sent_in);
+        self.calls.add(weight * targets().filter(|target| !target.is_lookup()).count() as f64);
+        self.lookups.add(weight * targets().filter(|target| target.is_lookup()).count() as f64);
     }
 
-    fn odds(&self) -> Odds {
+    fn totals(&self) -> Odds {
         Odds {
             kinds: self.kinds.map(Sum::value),
             verdicts: self.verdicts.map(Sum::value),

@@ -1,6 +1,7 @@
-//! The safety check of a policy: every fault plan within [`Bounds`], and the runs that no such plan reaches.
+//! The safety check of a policy.
 //!
-//! These are the [`ExtraRuns`]:
+//! The check first searches every *plan* (list of faults) within [`Bounds`], such as 3 faults in 4 calls. It then adds
+//! the [`ExtraRuns`], which no such plan reaches:
 //!
 //! | For | The run | It exposes |
 //! |---|---|---|
@@ -53,8 +54,8 @@ impl HasSpec for Failure {
 }
 
 impl Failure {
-    pub(super) fn new(trigger: Trigger, counterexample: Counterexample, of: &RunSpec) -> Self {
-        let spec = of.with(|parts| parts.plain = counterexample.scenario(&parts.plain));
+    pub(super) fn new(trigger: Trigger, counterexample: Counterexample, base: &RunSpec) -> Self {
+        let spec = base.with(|parts| parts.plain = counterexample.scenario(&parts.plain));
         Self { trigger, scenario: spec.to_scenario(), counterexample, spec, has_other_arguments: false }
     }
 
@@ -65,31 +66,34 @@ impl Failure {
             | Trigger::ServiceCrash
             | Trigger::LateRequests
             | Trigger::OrdinaryEvent
-            | Trigger::Witness => self.describe_faults(),
-            Trigger::Rewording | Trigger::SecondOperation => format!("the key is hashed; {}", self.describe_faults()),
+            | Trigger::Witness => self.describe_causes(),
+            Trigger::Rewording | Trigger::SecondOperation => format!("the key is hashed; {}", self.describe_causes()),
             Trigger::Crash(agent) => crash::describe(self.spec.settings(), agent),
             Trigger::LateRestart(agent) => crash::describe_late_restart(self.spec.settings(), agent),
             Trigger::Exhaustion => exhaustion::describe(&self.counterexample.plan),
         }
     }
 
-    /// The plan's faults, after the scenario's own settings, crash and circumstances, which can be the whole cause.
-    fn describe_faults(&self) -> String {
-        let Counterexample { plan, at, .. } = &self.counterexample;
+    /// Lists every cause: a setting such as a short timeout, the scenario's crash, its circumstances, and the faults.
+    fn describe_causes(&self) -> String {
+        let Counterexample { plan, at: settled_at, .. } = &self.counterexample;
         let mut causes = Vec::from_iter(self.describe_culprit());
-        // A crash after `at`, when the outcome is settled, cannot be a cause.
+
+        // A crash after the last commit or report cannot be a cause.
         if let Some(crash) = &self.spec.plain().strategy.crash
-            && Time::ZERO + crash.at <= *at
+            && Time::ZERO + crash.at <= *settled_at
         {
-            let down = crash.resume_after.human();
-            causes.push(format!("the agent crashes after {} and restarts {down} later", crash.at.human()));
+            let downtime = crash.resume_after.human();
+            causes.push(format!("the agent crashes after {} and restarts {downtime} later", crash.at.human()));
         }
         causes.extend(self.spec.setup().circumstances);
+
         // A pause fixes the length of a jittered backoff. It is no fault, but the run can depend on it.
         if !plan.is_empty() || !plan.pauses.is_empty() {
-            let is_exhausting = matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests | Trigger::Witness)
-                && exhaustion::is_abridged(plan);
-            causes.push(if is_exhausting { exhaustion::describe(plan) } else { plan.describe() });
+            // These runs can have a fault on every attempt. A long list is then cut short: "the same up to call 9".
+            let can_repeat_fault =
+                matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests | Trigger::Witness);
+            causes.push(if can_repeat_fault { exhaustion::describe(plan) } else { plan.describe() });
         }
 
         if causes.is_empty() {
@@ -102,13 +106,14 @@ impl Failure {
     /// The setting that has led to the harm, unless the description of a fault or a circumstance names it.
     fn describe_culprit(&self) -> Option<String> {
         let culprit = Culprit::of(&self.spec.simulate().ok()?, self.counterexample.kind)?;
-        if matches!(culprit, Culprit::Lease(_)) || culprit.is_circumstance(&self.spec) {
+        let is_described_as_fault = matches!(culprit, Culprit::Lease(_));
+        if is_described_as_fault || culprit.comes_from_circumstance(&self.spec) {
             return None;
         }
         Some(culprit.describe(&self.spec))
     }
 
-    /// Whether only the service can prevent it.
+    /// Whether only a change to the service can prevent this failure.
     pub(super) fn needs_service(&self) -> bool {
         priority::needs_service(self.spec.settings(), &self.counterexample.plan)
     }
@@ -128,7 +133,7 @@ impl Bounds {
         self.kinds.contains(&FaultKind::Copied) && self.has_extra_runs_without_copies()
     }
 
-    /// The same for a check that leaves out copies on purpose.
+    /// Like [`Self::has_extra_runs`], for a check that leaves out copied requests on purpose (`--no-copies`).
     pub(super) fn has_extra_runs_without_copies(&self) -> bool {
         self.faults > 0 && FaultKind::USUAL.iter().all(|kind| *kind == FaultKind::Copied || self.kinds.contains(kind))
     }
@@ -138,11 +143,11 @@ impl Bounds {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct ExtraRuns {
-    /// The runs of each trigger are together, from the simplest.
+    /// Grouped by trigger. Each group starts with its simplest run.
     runs: Vec<ExtraRun>,
     /// All assumptions of the policy, even if the bounds leave out their witnesses.
     assumptions: Vec<Assumption>,
-    too_long: bool,
+    is_partial: bool,
     pub(super) ordinary: OrdinaryCoverage,
 }
 
@@ -150,13 +155,13 @@ pub struct ExtraRuns {
 struct ExtraRun {
     trigger: Trigger,
     run: JudgedRun,
-    /// For a witness, the index of its assumption.
-    assumption: Option<usize>,
+    /// If the run is a witness, the index of its assumption in [`ExtraRuns::assumptions`].
+    assumption_index: Option<usize>,
 }
 
 impl ExtraRun {
     fn new(trigger: Trigger, trace: Trace) -> Self {
-        Self { trigger, run: JudgedRun::counted(trace), assumption: None }
+        Self { trigger, run: JudgedRun::counted(trace), assumption_index: None }
     }
 }
 
@@ -170,7 +175,7 @@ impl ExtraRuns {
         if bounds.has_extra_runs() { Self::all(spec, bounds) } else { Self::without_runs(spec) }
     }
 
-    /// Only the assumptions.
+    /// Lists the policy's assumptions, but makes no extra run.
     pub(super) fn without_runs(spec: &RunSpec) -> Self {
         Self { assumptions: assumption::of(spec), ..Self::default() }
     }
@@ -178,34 +183,38 @@ impl ExtraRuns {
     /// Only the crashes and the runs in which every attempt fails. A level of the game tries nothing else beyond its
     /// rules.
     pub(crate) fn for_challenge(spec: &RunSpec, bounds: &Bounds) -> Self {
-        if bounds.has_extra_runs() { Self::for_every_policy(spec, bounds) } else { Self::default() }
+        if bounds.has_extra_runs() { Self::crashes_and_exhaustion(spec, bounds) } else { Self::default() }
     }
 
-    fn for_every_policy(spec: &RunSpec, bounds: &Bounds) -> Self {
+    fn crashes_and_exhaustion(spec: &RunSpec, bounds: &Bounds) -> Self {
         let mut extra = Self::default();
         match crash::runs(spec) {
             Ok(runs) => {
                 extra.runs.extend(runs.into_iter().map(|(agent, run)| ExtraRun::new(Trigger::Crash(agent), run)));
             }
-            Err(TooManyEvents) => extra.too_long = true,
+            Err(TooManyEvents) => extra.is_partial = true,
         }
-        extra.add(Trigger::Exhaustion, exhaustion::runs(spec, &bounds.delays));
+        match exhaustion::runs(spec, &bounds.delays) {
+            Ok(runs) => extra.add(Trigger::Exhaustion, runs),
+            Err(TooManyEvents) => extra.is_partial = true,
+        }
         extra
     }
 
     pub(super) fn all(spec: &RunSpec, bounds: &Bounds) -> Self {
-        Self::for_every_policy(spec, bounds).with_ordinary_events(spec, bounds).with_witnesses(spec, bounds)
+        Self::crashes_and_exhaustion(spec, bounds).with_ordinary_events(spec, bounds).with_witnesses(spec, bounds)
     }
 
-    /// Adds the policy's assumptions, and those of their witnesses that can fail the check and that the bounds allow.
+    /// Adds the policy's assumptions, and runs their witnesses.
     fn with_witnesses(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
         self.assumptions = assumption::of(spec);
         for (index, assumption) in self.assumptions.iter().enumerate() {
             for witness in assumption.witnesses() {
                 let trigger = witness.trigger;
                 match witness.run_within(bounds, spec) {
-                    Some(Ok(run)) => self.runs.push(ExtraRun { trigger, run, assumption: Some(index) }),
-                    Some(Err(TooManyEvents)) => self.too_long = true,
+                    Some(Ok(run)) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
+                    Some(Err(TooManyEvents)) => self.is_partial = true,
+                    // The bounds exclude this witness, or it is not one that can fail the check.
                     None => {}
                 }
             }
@@ -216,17 +225,14 @@ impl ExtraRuns {
 
     pub(crate) fn with_ordinary_events(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
         let (examples, coverage) = ordinary::runs(spec, bounds);
-        self.add(Trigger::OrdinaryEvent, Ok(examples));
-        self.too_long |= coverage.is_partial;
+        self.add(Trigger::OrdinaryEvent, examples);
+        self.is_partial |= coverage.is_partial;
         self.ordinary = coverage;
         self
     }
 
-    fn add(&mut self, trigger: Trigger, runs: Result<Vec<Trace>, TooManyEvents>) {
-        match runs {
-            Ok(runs) => self.runs.extend(runs.into_iter().map(|run| ExtraRun::new(trigger, run))),
-            Err(TooManyEvents) => self.too_long = true,
-        }
+    fn add(&mut self, trigger: Trigger, runs: Vec<Trace>) {
+        self.runs.extend(runs.into_iter().map(|run| ExtraRun::new(trigger, run)));
     }
 
     /// Each event that was tried, with its worst outcome. The crashes of all agents count as one event.
@@ -237,7 +243,7 @@ impl ExtraRuns {
 
     /// Whether runs were left out for having too many events.
     pub const fn is_partial(&self) -> bool {
-        self.too_long
+        self.is_partial
     }
 
     /// The worst outcome after a crash. `None` if no such run was made.
@@ -269,12 +275,13 @@ fn worst_of<'a>(runs: impl Iterator<Item = &'a ExtraRun>) -> Option<OutcomeKind>
     runs.flat_map(|extra| extra.run.kinds.iter().copied()).max()
 }
 
+/// The failure of the first agent whose outcome is a forbidden duplicate or false report.
 fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Failure> {
     let JudgedRun { trace, kinds } = run;
     let mut wrong = trace.agents().zip(kinds.iter().copied()).filter(|(_, kind)| is_wrong(*kind));
     wrong.find_map(|(agent, kind)| {
         let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
-        let forbidden = forbid.iter().copied().find(|forbid| forbid.is(verdict, kind))?;
+        let forbidden = forbid.iter().copied().find(|rule| rule.is(verdict, kind))?;
         // With exactly one effect, "completed" can be false only because that effect has the wrong arguments.
         let has_other_arguments = kind == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
         let failure = Failure::new(trigger, Counterexample::of_run(trace, forbidden, kind), trace.spec());

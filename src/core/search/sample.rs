@@ -6,7 +6,7 @@ use rayon::prelude::*;
 
 use super::chances::{Chances, Lateness};
 use super::explore::{Counts, calls_at_most};
-use super::walk::{Target, put};
+use super::walk::Target;
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{FaultPlan, MessageDelivery};
 use crate::model::spec::RunSpec;
@@ -50,9 +50,9 @@ pub fn wilson(hits: u64, runs: u64, z: f64) -> Interval {
     let share = hits as f64 / runs as f64;
     let n = runs as f64;
     let centre = share + z * z / (2.0 * n);
-    let half = z * libm::sqrt(share * (1.0 - share) / n + z * z / (4.0 * n * n));
+    let half_width = z * libm::sqrt(share * (1.0 - share) / n + z * z / (4.0 * n * n));
     let scale = 1.0 + z * z / n;
-    Interval { share, low: ((centre - half) / scale).max(0.0), high: ((centre + half) / scale).min(1.0) }
+    Interval { share, low: ((centre - half_width) / scale).max(0.0), high: ((centre + half_width) / scale).min(1.0) }
 }
 
 impl Sample {
@@ -82,14 +82,16 @@ pub fn sample(scenario: &Scenario, chances: &Chances, runs: u64, seed: u32, stop
 pub(super) fn sample_spec(spec: &RunSpec, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
     let spec = spec.with_horizon_for(chances.lateness.longest());
     let participants = spec.participants();
-    let chunk = |simulator: &mut Simulator, chunk: u64| {
-        if stop.load(Ordering::Relaxed) {
-            return Sample::default();
-        }
-        count_runs(simulator, &participants, chances, chunk * CHUNK_RUNS..runs.min((chunk + 1) * CHUNK_RUNS), seed)
-    };
-    let chunks = (0..runs.div_ceil(CHUNK_RUNS)).into_par_iter().map_init(Simulator::default, chunk);
-    chunks.reduce(Sample::default, Sample::merged)
+    (0..runs.div_ceil(CHUNK_RUNS))
+        .into_par_iter()
+        .map_init(Simulator::default, |simulator, chunk| {
+            if stop.load(Ordering::Relaxed) {
+                return Sample::default();
+            }
+            let run_numbers = chunk * CHUNK_RUNS..runs.min((chunk + 1) * CHUNK_RUNS);
+            count_runs(simulator, &participants, chances, run_numbers, seed)
+        })
+        .reduce(Sample::default, Sample::merged)
 }
 
 fn count_runs(
@@ -103,50 +105,59 @@ fn count_runs(
     let mut sample = Sample::default();
     let mut plan = FaultPlan::default();
     for run in runs {
-        let drawn = draw::bits(u64::from(seed), Stream::Sample, run);
-        draw_plan(&mut plan, chances, calls, drawn);
-        let seed = u32::try_from(drawn >> 32).unwrap_or_default();
-        let Ok(tally) = simulator.count_under(participants, &plan, seed) else {
+        // The run's number determines its faults. The upper half of the same bits seeds its random delays.
+        let plan_seed = draw::bits(u64::from(seed), Stream::Sample, run);
+        draw_plan(&mut plan, chances, calls, plan_seed);
+        let simulator_seed = u32::try_from(plan_seed >> 32).unwrap_or_default();
+        let Ok(tally) = simulator.count_under(participants, &plan, simulator_seed) else {
             sample.too_long += 1;
             continue;
         };
         sample.counts.add(tally.worst(participants));
         if let Some((at, report)) = tally.report() {
             sample.reported_after_ms += at.as_ms();
-            sample.escalations += u64::from(report == Report::UnknownEscalate);
+            if report == Report::UnknownEscalate {
+                sample.escalations += 1;
+            }
         }
     }
     sample
 }
 
+/// Replaces the faults of `plan` with random ones for the first `calls` calls and lookups.
 fn draw_plan(plan: &mut FaultPlan, chances: &Chances, calls: u32, seed: u64) {
     plan.calls.clear();
     plan.lookups.clear();
     for number in 1..=calls {
-        for (of_lookup, stream) in [(false, Stream::CallFault), (true, Stream::LookupFault)] {
-            let share = draw::share(draw::bits(seed, stream, u64::from(number)));
-            let Some((kind, rest)) = pick(chances.likely(of_lookup), share) else { continue };
-            let late = match &chances.lateness {
+        for (target, stream) in
+            [(Target::Call(number), Stream::CallFault), (Target::Lookup(number), Stream::LookupFault)]
+        {
+            let roll = draw::share(draw::bits(seed, stream, u64::from(number)));
+            let Some((kind, delay_roll)) = pick_weighted(chances.likely(target.is_lookup()), roll) else { continue };
+            let late_delivery = match &chances.lateness {
                 Lateness::Listed(delays) => {
-                    let delay = pick(delays.iter().copied(), rest).or(delays.last().copied());
-                    MessageDelivery::Delayed(delay.map_or(SimDuration::ZERO, |(delay, _)| delay))
+                    // Rounding can leave the total weight just below the roll.
+                    let picked = pick_weighted(delays.iter().copied(), delay_roll).or(delays.last().copied());
+                    MessageDelivery::Delayed(picked.map_or(SimDuration::ZERO, |(delay, _)| delay))
                 }
-                // The simulator draws it.
+                // The simulator draws the delay.
                 Lateness::Tail { from, to } => MessageDelivery::Drawn { from: *from, to: *to },
             };
-            put(plan, Target { of_lookup, number }, kind, late, chances.copies_apart);
+            target.set_fault_with_delivery(plan, kind, late_delivery, chances.copies_apart);
         }
     }
 }
 
-/// Picks a weighted item using `share`, uniform in 0 to 1. Also returns the position within that item's weight, for
-/// use as another uniform number. `None` if `share` exceeds the total weight.
-fn pick<T>(several: impl IntoIterator<Item = (T, f64)>, mut share: f64) -> Option<(T, f64)> {
-    for (one, probability) in several {
-        if share < probability {
-            return Some((one, share / probability));
+/// Picks an item using `roll`, which is uniform in 0 to 1. `None` if `roll` exceeds the total weight.
+///
+/// Also returns the roll's position within that item's weight, which serves as a second roll. With the weights 0.2 and
+/// 0.4, a roll of 0.3 picks the second item at position 0.25.
+fn pick_weighted<T>(items: impl IntoIterator<Item = (T, f64)>, mut roll: f64) -> Option<(T, f64)> {
+    for (item, weight) in items {
+        if roll < weight {
+            return Some((item, roll / weight));
         }
-        share -= probability;
+        roll -= weight;
     }
     None
 }

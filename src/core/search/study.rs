@@ -54,17 +54,113 @@ pub const WAITS: [u64; 6] = [0, 60, 120, 300, 900, 3_600];
 /// LIMBO's tail: log-uniform from 40 s to 7,200 s.
 pub const TAIL: (SimDuration, SimDuration) = (SimDuration::secs(40), SimDuration::secs(7_200));
 
+const FIXED_DELAY: SimDuration = SimDuration::secs(90);
+
+/// Only the first call of a run has a fault.
+const FAULTY_CALLS: u32 = 1;
+
 /// Computes all four comparisons.
 pub fn study() -> Vec<Part> {
-    vec![retries(), waits(&Lateness::fixed(SimDuration::secs(90))), waits(&tail()), keys()]
+    vec![transport_retries(), waiting_with_fixed_delay(), waiting_with_heavy_tail(), keys()]
 }
 
-const fn tail() -> Lateness {
-    Lateness::Tail { from: TAIL.0, to: TAIL.1 }
+fn transport_retries() -> Part {
+    let careful = strategy("verify-then-retry");
+    let with_sdk = Strategy { timeout: SimDuration::secs(150), transport: Some(paper_sdk()), ..careful.clone() };
+    let keyed_sdk = Transport { repeats_key: true, ..paper_sdk() };
+    let with_sdk_and_key = Strategy { key: KeyPolicy::PerIntent, transport: Some(keyed_sdk), ..with_sdk.clone() };
+
+    let chances = one_of_eight_faults();
+    let line = |what, strategy, measured| compute_line(what, &scenario(strategy), &chances, measured);
+    Part {
+        title: "Transparent retries lower the exactly-once rate",
+        why: "The agent verifies before it retries, but its HTTP library does not. The library silently resends a \
+              request that may already have taken effect.",
+        measured: "exactly-once, in percent",
+        lines: vec![
+            line("verifies before it retries", careful, Some((72.0, 77.0))),
+            line("with transport retries", with_sdk, Some((50.0, 51.0))),
+            line("with transport retries and one key", with_sdk_and_key, None),
+        ],
+    }
+}
+
+fn waiting_with_fixed_delay() -> Part {
+    let lines = WAITS.map(|wait_secs| {
+        let measured = match wait_secs {
+            60 => Some((43.0, 47.0)),
+            120 => Some((99.0, 100.0)),
+            _ => None,
+        };
+        waiting_line(wait_secs, Lateness::fixed(FIXED_DELAY), measured)
+    });
+    Part {
+        title: "With a fixed delay of 90 s, waiting long enough helps",
+        why: "If delays are bounded, a lookup after that bound is reliable: no request can still be in flight.",
+        measured: "exactly-once, in percent",
+        lines: lines.into(),
+    }
+}
+
+fn waiting_with_heavy_tail() -> Part {
+    let (from, to) = TAIL;
+    let lines = WAITS.map(|wait_secs| {
+        let measured = match wait_secs {
+            300 => Some((67.0, 69.0)),
+            3_600 => Some((84.0, 84.0)),
+            _ => None,
+        };
+        // P(delay ≤ wait) for delays that are log-uniform from 40 s to 7,200 s.
+        #[expect(clippy::cast_precision_loss, reason = "seconds")]
+        let arrives_in_time = (libm::log(wait_secs.max(40) as f64 / 40.0) / libm::log(7_200.0 / 40.0)).min(1.0);
+        Line { closed_form: Some(arrives_in_time), ..waiting_line(wait_secs, Lateness::Tail { from, to }, measured) }
+    });
+    Part {
+        title: "With heavy-tailed delays, waiting is not enough",
+        why: "Delays are log-uniform from 40 s to 2 h. After any practical wait some requests are still in flight, \
+              so the lookup finds nothing and the retry charges again.",
+        measured: "exactly-once, in percent",
+        lines: lines.into(),
+    }
+}
+
+/// The result if the first request is always late, and the agent waits before it looks for the effect.
+fn waiting_line(wait_secs: u64, lateness: Lateness, measured: Option<(f64, f64)>) -> Line {
+    let wait = SimDuration::secs(wait_secs);
+    let waiting = Strategy {
+        verify: Verify::LookAlikeSince,
+        verify_after: wait,
+        on_exhausted: OnExhausted::Escalate,
+        ..strategy("naive-retry")
+    };
+    // The horizon is long enough for every late request to arrive.
+    let scenario = Scenario { horizon: SimDuration::hours(4), ..scenario(waiting) };
+    let chances = Chances::new([(FaultKind::RequestLate, 1.0)]).with(lateness, FAULTY_CALLS);
+    compute_line(&format!("waits {}", wait.human()), &scenario, &chances, measured)
+}
+
+fn keys() -> Part {
+    let chances = one_of_eight_faults();
+    let ignores_keys = Contract::preset("github-create-issue").expect("a preset");
+    let pinned = strategy("pinned-intent-key");
+    let line = |what, scenario: &Scenario, measured| compute_line(what, scenario, &chances, measured);
+    Part {
+        title: "An idempotency key helps if the first attempt sends it and the service honours it",
+        why: "The service can deduplicate a retry only if the first request carried the same key. A first request \
+              without a key is a separate charge, whenever it arrives.",
+        measured: "duplicates, in percent: before and after keys were offered",
+        lines: vec![
+            line("no key", &scenario(strategy("naive-retry")), Some((28.0, 23.0))),
+            line("a new key for each attempt", &scenario(strategy("new-key-per-attempt")), None),
+            line("no key on the first attempt only", &scenario(strategy("keyless-first-attempt")), None),
+            line("one key from the first attempt on", &scenario(pinned.clone()), Some((4.0, 0.3))),
+            line("one key, and the service ignores it", &Scenario { contract: ignores_keys, ..scenario(pinned) }, None),
+        ],
+    }
 }
 
 /// The first call has one of LIMBO's eight single-call faults, each equally likely.
-fn one_of_eight() -> Chances {
+fn one_of_eight_faults() -> Chances {
     let eight = [
         FaultKind::RequestLost,
         FaultKind::RequestLate,
@@ -75,7 +171,7 @@ fn one_of_eight() -> Chances {
         FaultKind::RateLimited,
         FaultKind::ResponseLost,
     ];
-    Chances::new(eight.map(|kind| (kind, 0.125))).with(Lateness::fixed(SimDuration::secs(90)), 1)
+    Chances::new(eight.map(|kind| (kind, 1.0 / 8.0))).with(Lateness::fixed(FIXED_DELAY), FAULTY_CALLS)
 }
 
 fn strategy(name: &str) -> Strategy {
@@ -86,7 +182,7 @@ fn scenario(strategy: Strategy) -> Scenario {
     Scenario::new(strategy, Fault { name: Text::new("none"), plan: crate::model::FaultPlan::default() })
 }
 
-fn line(what: &str, scenario: &Scenario, chances: &Chances, measured: Option<(f64, f64)>) -> Line {
+fn compute_line(what: &str, scenario: &Scenario, chances: &Chances, measured: Option<(f64, f64)>) -> Line {
     let Odds { verdicts, error, .. } = odds(scenario, chances, USUAL_CUT).expect("few events");
     Line {
         what: what.to_owned(),
@@ -99,93 +195,13 @@ fn line(what: &str, scenario: &Scenario, chances: &Chances, measured: Option<(f6
     }
 }
 
-/// Adds three transport retries with backoff of 1, 2 and 4 s, as in the paper.
-fn sdk(strategy: Strategy, repeats_key: bool) -> Strategy {
-    let backoff = Backoff { factor: WholeNumber::new(2), ..Backoff::fixed(SimDuration::secs(1)) };
-    let transport = Transport {
+/// An SDK with three retries and a backoff of 1, 2 and 4 s, as in the paper.
+fn paper_sdk() -> Transport {
+    Transport {
         retries: WholeNumber::new(3),
         timeout: SimDuration::secs(30),
-        backoff,
-        repeats_key,
+        backoff: Backoff { factor: WholeNumber::new(2), ..Backoff::fixed(SimDuration::secs(1)) },
+        repeats_key: false,
         retry_on: RetryOn::ALL,
-    };
-    Strategy { timeout: SimDuration::secs(150), transport: Some(transport), ..strategy }
-}
-
-fn retries() -> Part {
-    let careful = strategy("verify-then-retry");
-    let keyed = Strategy { key: KeyPolicy::PerIntent, ..careful.clone() };
-    let chances = one_of_eight();
-    let line = |what, strategy, measured| line(what, &scenario(strategy), &chances, measured);
-    Part {
-        title: "Transparent retries lower the exactly-once rate",
-        why: "The agent verifies before it retries, but its HTTP library does not. The library silently resends a \
-              request that may already have taken effect.",
-        measured: "exactly-once, in percent",
-        lines: vec![
-            line("verifies before it retries", careful.clone(), Some((72.0, 77.0))),
-            line("with transport retries", sdk(careful, false), Some((50.0, 51.0))),
-            line("with transport retries and one key", sdk(keyed, true), None),
-        ],
-    }
-}
-
-fn waits(lateness: &Lateness) -> Part {
-    let chances = Chances::new([(FaultKind::RequestLate, 1.0)]).with(lateness.clone(), 1);
-    let is_tail = matches!(lateness, Lateness::Tail { .. });
-    let lines = WAITS.into_iter().map(|secs| {
-        let waiting = Strategy {
-            verify: Verify::LookAlikeSince,
-            verify_after: SimDuration::secs(secs),
-            on_exhausted: OnExhausted::Escalate,
-            ..strategy("naive-retry")
-        };
-        // Long enough for every late request to arrive.
-        let scenario = Scenario { horizon: SimDuration::hours(4), ..scenario(waiting) };
-        let measured = match (is_tail, secs) {
-            (false, 60) => Some((43.0, 47.0)),
-            (false, 120) => Some((99.0, 100.0)),
-            (true, 300) => Some((67.0, 69.0)),
-            (true, 3_600) => Some((84.0, 84.0)),
-            _ => None,
-        };
-        let line = line(&format!("waits {}", SimDuration::secs(secs).human()), &scenario, &chances, measured);
-        // P(delay ≤ secs) for delays that are log-uniform from 40 s to 7,200 s, which is 180 times as long.
-        #[expect(clippy::cast_precision_loss, reason = "seconds")]
-        let within = |secs: u64| (libm::log(secs.max(40) as f64 / 40.0) / libm::log(180.0)).min(1.0);
-        Line { closed_form: is_tail.then(|| within(secs)), ..line }
-    });
-    let (title, why) = if is_tail {
-        (
-            "With heavy-tailed delays, waiting is not enough",
-            "Delays are log-uniform from 40 s to 2 h. After any practical wait some requests are still in flight, \
-             so the lookup finds nothing and the retry charges again.",
-        )
-    } else {
-        (
-            "With a fixed delay of 90 s, waiting long enough helps",
-            "If delays are bounded, a lookup after that bound is reliable: no request can still be in flight.",
-        )
-    };
-    Part { title, why, measured: "exactly-once, in percent", lines: lines.collect() }
-}
-
-fn keys() -> Part {
-    let chances = one_of_eight();
-    let ignoring = Contract::preset("github-create-issue").expect("a preset");
-    let pinned = strategy("pinned-intent-key");
-    let line = |what, scenario: &Scenario, measured| line(what, scenario, &chances, measured);
-    Part {
-        title: "An idempotency key helps if the first attempt sends it and the service honours it",
-        why: "The service can deduplicate a retry only if the first request carried the same key. A first request \
-              without a key is a separate charge, whenever it arrives.",
-        measured: "duplicates, in percent: before and after keys were offered",
-        lines: vec![
-            line("no key", &scenario(strategy("naive-retry")), Some((28.0, 23.0))),
-            line("a new key for each attempt", &scenario(strategy("new-key-per-attempt")), None),
-            line("no key on the first attempt only", &scenario(strategy("keyless-first-attempt")), None),
-            line("one key from the first attempt on", &scenario(pinned.clone()), Some((4.0, 0.3))),
-            line("one key, and the service ignores it", &Scenario { contract: ignoring, ..scenario(pinned) }, None),
-        ],
     }
 }

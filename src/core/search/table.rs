@@ -1,4 +1,4 @@
-//! The same 1,296 plans for every preset strategy and contract.
+//! The same 1,296 fault plans for every preset strategy and contract.
 //!
 //! Each of the first four calls has one of six outcomes: no fault, request lost, request delayed 90 s, request
 //! delivered twice 1 s apart, error after the commit, or response lost. That gives 6⁴ = 1,296 plans. Many are
@@ -10,7 +10,7 @@ use rayon::prelude::*;
 
 use super::bounds::{Bounds, Delays, FaultKind};
 use super::explore::Counts;
-use super::walk::{Target, set};
+use super::walk::Target;
 use crate::model::by_name::Preset;
 use crate::model::fault::FaultPlan;
 use crate::model::spec::RunSpec;
@@ -18,7 +18,10 @@ use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
 use crate::sim::Simulator;
 
 /// The number of plans per row.
-pub const PLANS: u32 = 6_u32.pow(CALLS);
+pub const PLANS: u32 = CHOICES_PER_CALL.pow(CALLS);
+
+/// No fault, or one of the five in [`FaultKind::USUAL`].
+const CHOICES_PER_CALL: u32 = 6;
 
 /// The number of calls that can have a fault.
 pub const CALLS: u32 = 4;
@@ -42,14 +45,16 @@ pub struct Row {
     pub distinct: u32,
 }
 
-/// The `n`-th plan of the table, in base six: the first call is the highest digit.
+/// The `n`-th plan of the table. In base six, `n` has one digit for each call, and 0 means no fault. For example, the
+/// digits 0100 give call 2 the first of [`FaultKind::USUAL`].
 pub fn plan(n: u32) -> FaultPlan {
     let mut plan = FaultPlan::default();
     for call in 1..=CALLS {
-        let digit = n / 6_u32.pow(CALLS - call) % 6;
-        if let Some(kind) = digit.checked_sub(1).map(|digit| FaultKind::USUAL[digit as usize]) {
-            let target = Target { of_lookup: false, number: call };
-            set(&mut plan, target, kind, if kind == FaultKind::Copied { APART } else { LATE });
+        let digit = n / CHOICES_PER_CALL.pow(CALLS - call) % CHOICES_PER_CALL;
+        if digit > 0 {
+            let kind = FaultKind::USUAL[digit as usize - 1];
+            let delay = if kind == FaultKind::Copied { APART } else { LATE };
+            Target::Call(call).set_fault(&mut plan, kind, delay);
         }
     }
     plan
@@ -69,8 +74,8 @@ pub fn table() -> Vec<Row> {
 }
 
 fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contract: Contract) -> Row {
-    let nothing = Fault { name: Text::new("none"), plan: FaultPlan::default() };
-    let scenario = Scenario { contract, ..Scenario::new(strategy, nothing) };
+    let no_fault = Fault { name: Text::new("none"), plan: FaultPlan::default() };
+    let scenario = Scenario { contract, ..Scenario::new(strategy, no_fault) };
     let mut row = Row {
         strategy: scenario.strategy.name.clone(),
         contract: scenario.contract.name.clone(),
@@ -80,16 +85,19 @@ fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contr
     if scenario.check().is_err() {
         return row;
     }
+
     let spec = RunSpec::of(scenario);
     let scenario = spec.settings();
     let participants = spec.participants();
     let mut counts = Counts::default();
     for plan in plans {
-        // A named strategy makes a few dozen calls at most.
+        // No run has too many events, because a preset makes a few dozen calls at most.
         let Ok(tally) = simulator.count_under(&participants, plan, scenario.seed) else { continue };
         counts.add(tally.worst(&participants));
     }
     row.counts = Some(counts);
+
+    // The search visits only plans in which every fault changes the run.
     let delays = Delays::Listed(vec![LATE]);
     let bounds = Bounds { calls: CALLS, faults: CALLS, delays, pauses: 0, ..Bounds::default() };
     super::explore::every_plan(scenario, &bounds, |_, _, _| row.distinct += 1);

@@ -3,6 +3,8 @@
 //! A continuation from time `t` is a fault plan within bounds whose run looks the same up to and including `t`, to
 //! an observer of both client and service. In-flight messages may still arrive, be lost or be copied. Each plan
 //! counts once; for probabilities see [`odds`](crate::search::odds).
+//!
+//! For example, a plan whose run first differs from this run at 30 s is a continuation of every moment before 30 s.
 
 use crate::model::{Participants, Scenario, Time};
 use crate::search::bounds::Bounds;
@@ -26,8 +28,10 @@ pub struct Moment {
 pub struct Risk {
     scenario: Scenario,
     bounds: Bounds,
+    /// What an observer sees of the run itself.
     observable: Vec<(Time, Observable)>,
     moments: Vec<Moment>,
+    /// The plans that are still to be searched.
     stack: Vec<Node>,
     walked: u64,
 }
@@ -41,12 +45,15 @@ impl Risk {
     pub fn new(scenario: Scenario, bounds: Bounds) -> Result<Self, TooManyEvents> {
         let mut events = Vec::new();
         Simulator::default().run(&scenario, &mut events)?;
+
+        // The run itself is a continuation of each of its moments.
         let mut ends = Counts::default();
         ends.add(Tally::of(&events).worst(&Participants::new(&scenario)));
-        let happens = events.iter().filter(|event| !matches!(event.what, EventKind::Ended { .. }));
-        let mut moments: Vec<Moment> = happens.map(|event| Moment { at: event.at, ends }).collect();
+        let before_end = events.iter().filter(|event| !matches!(event.what, EventKind::Ended { .. }));
+        let mut moments: Vec<Moment> = before_end.map(|event| Moment { at: event.at, ends }).collect();
         moments.dedup_by_key(|moment| moment.at);
         let observable = all_observable(&events).collect();
+
         // Keep the run's own backoff delays.
         let mut root = Node::default();
         root.plan.pauses.clone_from(&scenario.fault.plan.pauses);
@@ -67,10 +74,9 @@ impl Risk {
                 && let Some(diverges_at) = first_difference(self.observable.iter().copied(), all_observable(&walk.events))
             {
                 let kind = tally.worst(&participants);
-                self.moments
-                    .iter_mut()
-                    .take_while(|moment| moment.at < diverges_at)
-                    .for_each(|moment| moment.ends.add(kind));
+                for moment in self.moments.iter_mut().take_while(|moment| moment.at < diverges_at) {
+                    moment.ends.add(kind);
+                }
             }
             self.walked += 1;
         }

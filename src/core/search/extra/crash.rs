@@ -1,7 +1,10 @@
 //! The runs in which an agent crashes at the worst moment: its request has taken effect, and it has no response yet.
 //!
-//! A strategy's own `crash` says what survives and how long the restart takes. Its time is ignored here, because nobody
-//! chooses when to crash. Without one, nothing survives.
+//! For example, the charge is made at 1 s, the agent crashes at once, and at 6 s it restarts and charges again.
+//!
+//! A strategy's `crash` field says whether its key and its progress (the attempts so far) survive, and how long the
+//! restart takes. The time in that field is ignored here, because nobody chooses when to crash. If the strategy has no
+//! such field, nothing survives.
 
 use super::under;
 use crate::model::by_name::Preset;
@@ -19,14 +22,16 @@ pub(in crate::search) const ASSUMED: Crash =
 
 /// One run for each agent that commits an effect when nothing goes wrong.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
-    // A restart among the circumstances becomes the crash of its strategy, whose time is varied here.
+    // Flattening turns the circumstance `agent-restarts` into a `crash` field, so both are handled alike.
     let spec = &spec.flattened();
     let scenario = spec.settings();
     let faultless = under(spec, FaultPlan::default());
+
     let mut runs = Vec::new();
     for agent in spec.agents() {
         let uninterrupted = with_crash(&faultless, agent, None).simulate()?;
         let Some((committed_at, call)) = first_commit(&uninterrupted, agent) else { continue };
+
         let stated = strategy_of(scenario, agent).crash.clone().unwrap_or(ASSUMED);
         let mut crash = Crash { at: committed_at.since(Time::ZERO), ..stated };
         let mut plan = FaultPlan::default();
@@ -38,13 +43,6 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
         runs.push((agent, with_crash(&under(spec, plan), agent, Some(crash)).simulate()?));
     }
     Ok(runs)
-}
-
-/// The crash of an agent that restarts after the service has forgotten its key, as a clause.
-pub(in crate::search) fn describe_late_restart(run: &Scenario, agent: AgentId) -> String {
-    let down = strategy_of(run, agent).crash.as_ref().unwrap_or(&ASSUMED).resume_after.human();
-    let subject = subject(run, agent);
-    format!("{subject} crashes after its first request, and resends an expired key {down} later")
 }
 
 /// The time and the call of the agent's first effect.
@@ -63,15 +61,17 @@ fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
 
 /// Replaces one agent's crash. Agents that shared its strategy keep the original.
 fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
-    let own = strategy_of(spec.plain(), agent);
-    let mut strategy = Strategy { crash, ..own.clone() };
+    let original = strategy_of(spec.plain(), agent);
+    let mut strategy = Strategy { crash, ..original.clone() };
     // A preset's name on other settings would be misleading.
-    if own.known_as().is_some() && strategy != *own {
-        strategy.name = Text::new(&format!("{}-with-crash", own.name));
+    if original.known_as().is_some() && strategy != *original {
+        strategy.name = Text::new(&format!("{}-with-crash", original.name));
     }
 
     spec.with(|parts| {
-        if agent == AgentId::default() {
+        // Other agents can inherit the first agent's strategy, so give them their own copies before it changes.
+        let is_first_agent = agent == AgentId::default();
+        if is_first_agent {
             for other in 1..=parts.plain.others.len() {
                 parts.unshare(other);
             }
@@ -81,45 +81,59 @@ fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
 }
 
 /// The crash of a run from [`runs`], as a clause.
-pub(in crate::search) fn describe(run: &Scenario, agent: AgentId) -> String {
-    let strategy = strategy_of(run, agent);
+pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String {
+    let strategy = strategy_of(scenario, agent);
     let crash = strategy.crash.as_ref().unwrap_or(&ASSUMED);
     let restart = match (strategy.key, crash.key, crash.progress) {
         (KeyPolicy::PerRun, Survival::Lost, _) => "restarts with a new key",
         (_, _, Survival::Lost) => "starts over",
         (_, _, Survival::Kept) => "resumes",
     };
-    run.task.effect().reword(&format!("{} crashes after the charge, and {restart}", subject(run, agent)))
+    // `reword` replaces "charge" if the task has another kind of effect.
+    scenario.task.effect().reword(&format!("{} crashes after the charge, and {restart}", agent_name(scenario, agent)))
 }
 
-/// The least saved state that makes a run from [`runs`] end well, with the JSON that states it.
+/// The crash of an agent that restarts after the service has forgotten its key, as a clause.
+pub(in crate::search) fn describe_late_restart(scenario: &Scenario, agent: AgentId) -> String {
+    let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&ASSUMED).resume_after.human();
+    let agent_name = agent_name(scenario, agent);
+    format!("{agent_name} crashes after its first request, and resends an expired key {downtime} later")
+}
+
+/// Says what the agent must save to survive its crash in a run from [`runs`], with the JSON that states it. `None` if
+/// saving does not help.
 pub(in crate::search) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> {
-    let run = spec.settings();
-    let strategy = strategy_of(run, agent);
+    let scenario = spec.settings();
+    let strategy = strategy_of(scenario, agent);
     let crash = strategy.crash.as_ref()?;
-    let ends_well = |progress: &Survival| {
-        let saved = Crash { key: Survival::Kept, progress: *progress, ..crash.clone() };
-        with_crash(spec, agent, Some(saved)).simulate().is_ok_and(|run| !run.kinds().into_iter().any(is_wrong))
-    };
-    let progress = [crash.progress, Survival::Kept].into_iter().find(ends_well)?;
+
+    // First try saving only the key, and then the progress too.
+    let progress = [crash.progress, Survival::Kept].into_iter().find(|&progress| {
+        let with_saved_state = Crash { key: Survival::Kept, progress, ..crash.clone() };
+        let trial = with_crash(spec, agent, Some(with_saved_state)).simulate();
+        trial.is_ok_and(|trace| !trace.kinds().into_iter().any(is_wrong))
+    })?;
+    let key_is_enough = progress == crash.progress;
+    // Only a `PerRun` key, which is random and held in memory, needs saving.
     let saves = match strategy.key {
-        KeyPolicy::PerRun if progress == crash.progress => "saves its key before the first request",
+        KeyPolicy::PerRun if key_is_enough => "saves its key before the first request",
         KeyPolicy::PerRun => "saves its key and each attempt before sending",
         _ => "saves each attempt before sending",
     };
-    // The suggested JSON needs a crash time, which applies to every run of the file. With saved progress, a crash long
-    // after the report changes none of them. An earlier one would use up an attempt in each.
+
+    // The suggested JSON needs a time, at which the agent will then crash in every run of the user's file. With saved
+    // progress, a crash after 1 h is harmless because the agent has reported. An early crash would use up an attempt.
     let earliest = if progress == Survival::Kept { SimDuration::hours(1) } else { crash.at };
     // Other agents may share the strategy, and a crash before an agent's start is invalid.
-    let at = run.all_agent_settings().map(|(_, _, starts_at)| starts_at).fold(earliest, SimDuration::max);
+    let at = scenario.all_agent_settings().map(|(_, _, starts_at)| starts_at).fold(earliest, SimDuration::max);
     Some(format!(
         r#"If {} {saves}, state that in its strategy: "crash": {{"at": "{at}", "resumeAfter": "{}", "key": "kept", "progress": "{}"}}"#,
-        subject(run, agent),
+        agent_name(scenario, agent),
         crash.resume_after,
         if progress == Survival::Kept { "kept" } else { "lost" },
     ))
 }
 
-fn subject(run: &Scenario, agent: AgentId) -> String {
-    if run.others.is_empty() { "the agent".to_owned() } else { agent.to_string() }
+fn agent_name(scenario: &Scenario, agent: AgentId) -> String {
+    if scenario.others.is_empty() { "the agent".to_owned() } else { agent.to_string() }
 }

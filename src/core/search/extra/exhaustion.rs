@@ -1,8 +1,8 @@
-//! The fault plans that exhaust a policy's attempts.
+//! The runs in which every attempt fails. They test what the agent reports when it gives up.
 //!
-//! Two faults never reach the report that follows a third failed attempt, and an exhaustive search with one fault per
-//! attempt grows exponentially. These plans cover the gap for any number of attempts: the first call gets one fault,
-//! and all later calls get another.
+//! A search with at most two faults never sees a third attempt fail, and allowing one fault per attempt would make it
+//! grow exponentially. So these runs follow a [`Pattern`], which works for any number of attempts. For example, the
+//! first response is lost, and so is every later request. An agent that then reports "failed" is wrong.
 
 use super::under;
 use crate::model::fault::{Call, MessageDelivery};
@@ -19,17 +19,18 @@ const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
 /// A description lists at most this many faulty calls.
 const CALLS_DESCRIBED: usize = 3;
 
-/// One run for each distinct plan, from the shortest plan.
+/// One run for each distinct list of faults, sorted by the number of faults.
 pub(in crate::search) fn runs(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
     let mut runs: Vec<Trace> = Vec::new();
     for loses_lookups in [false, true] {
         for later in AMBIGUOUS {
             let lost = Pattern { first: RequestLost, later, loses_lookups, delay: SimDuration::ZERO };
-            // A late first request arrives just after the client has given up.
-            let delay = lost.run(spec)?.end().since(Time::ZERO) + SimDuration::secs(1);
-            let delay = delays.nearest(delay, spec);
+            // A late first request should arrive just after the client has given up. A run that loses it shows when.
+            let gives_up_after = lost.run(spec)?.end().since(Time::ZERO);
+            let delay = delays.nearest(gives_up_after + SimDuration::secs(1), spec);
+
             for first in AMBIGUOUS.into_iter().chain([RequestLate]) {
-                let run = Pattern { first, delay, ..lost }.run(spec)?;
+                let run = Pattern { first, later, loses_lookups, delay }.run(spec)?;
                 if runs.iter().all(|known| known.scenario().fault != run.scenario().fault) {
                     runs.push(run);
                 }
@@ -57,7 +58,7 @@ pub(in crate::search) fn describe(plan: &FaultPlan) -> String {
     format!("{}; the same up to call {last}{lookups}", start.describe())
 }
 
-/// A rule that assigns a fault to every call.
+/// A fault for the first call, and a fault for all later calls.
 #[derive(Clone, Copy)]
 struct Pattern {
     first: FaultKind,
@@ -70,14 +71,14 @@ struct Pattern {
 impl Pattern {
     /// Simulates the pattern with a plan that lists exactly the messages that the run sends.
     fn run(self, spec: &RunSpec) -> Result<Trace, TooManyEvents> {
-        let run = |count| under(spec, self.plan(count)).simulate();
         // More faults cause more retries, so double the plan until the run sends no call beyond it. The simulator's
         // limit on events bounds this loop.
         let mut covered = 4;
         loop {
-            let sent = MessageCount::of(&run(MessageCount { calls: covered, lookups: covered })?);
+            let trial_plan = self.plan(MessageCount { calls: covered, lookups: covered });
+            let sent = MessageCount::of(&under(spec, trial_plan).simulate()?);
             if sent.calls.max(sent.lookups) <= covered {
-                return run(sent);
+                return under(spec, self.plan(sent)).simulate();
             }
             covered *= 2;
         }
@@ -85,16 +86,20 @@ impl Pattern {
 
     fn plan(self, count: MessageCount) -> FaultPlan {
         let late = MessageDelivery::Delayed(self.delay);
-        let call = |n| if n == 1 { self.first } else { self.later }.of_call(Call::new(n), late, SimDuration::ZERO);
+        let call_faults = (1..=count.calls).map(|number| {
+            let kind = if number == 1 { self.first } else { self.later };
+            kind.of_call(Call::new(number), late, SimDuration::ZERO)
+        });
         let lost_lookups = if self.loses_lookups { count.lookups } else { 0 };
         FaultPlan {
-            calls: (1..=count.calls).map(call).collect(),
+            calls: call_faults.collect(),
             lookups: (1..=lost_lookups).map(|n| LookupLost.of_lookup(Call::new(n), late)).collect(),
             ..FaultPlan::default()
         }
     }
 }
 
+/// The numbers of calls and lookups in a run. Copies of a request do not count.
 #[derive(Clone, Copy, Default)]
 pub(in crate::search) struct MessageCount {
     pub(in crate::search) calls: u32,

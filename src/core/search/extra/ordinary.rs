@@ -1,6 +1,6 @@
 //! The *ordinary events*: a fixed list of everyday faults, such as a 503, that the safety check tries on every policy.
 //!
-//! [`Hazard::ordinary_plan`] gives 12 faults of a call, and 2 of a lookup.
+//! [`Hazard::ordinary_plan`] gives 12 faults of a call, and 2 of a lookup. A *plan* lists the faults of one run.
 //!
 //! | Plans | Number |
 //! |---|---|
@@ -37,8 +37,8 @@ pub(in crate::search) struct OrdinaryCoverage {
     pub(in crate::search) is_partial: bool,
 }
 
-/// Runs the ordinary events within `bounds`. A trace costs far more than a count, so only the first run with each
-/// result is returned.
+/// Runs the ordinary events within `bounds`. Recording a trace costs far more than finding the outcome, so each
+/// variant returns only the first trace with each outcome.
 pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, OrdinaryCoverage) {
     let plans = plans(spec, bounds);
     let mut simulator = Simulator::default();
@@ -48,7 +48,7 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
     for variant in variants(spec) {
         let settings = variant.settings();
         let participants = variant.participants();
-        let mut results = BTreeSet::new();
+        let mut seen_outcomes = BTreeSet::new();
         for plan in &plans {
             let Ok(tally) = simulator.count_under(&participants, plan, settings.seed) else {
                 coverage.is_partial = true;
@@ -57,11 +57,11 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
             coverage.runs += 1;
             coverage.hazards.extend(Hazard::all_in(plan));
 
-            let known = results.len();
             // Keep separate examples of harm that the client can prevent, and of harm that only the service can.
             let needs_service = priority::needs_service(settings, plan);
-            results.extend(tally.kinds(&participants).map(|kind| (kind, needs_service)));
-            if results.len() > known {
+            let seen_before = seen_outcomes.len();
+            seen_outcomes.extend(tally.kinds(&participants).map(|kind| (kind, needs_service)));
+            if seen_outcomes.len() > seen_before {
                 examples.extend(under(&variant, plan.clone()).trace_with(&mut simulator));
             }
         }
@@ -73,11 +73,12 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
 /// The run as it is, with a slow service, and with a second operation unless that exceeds the limit on agents.
 fn variants(spec: &RunSpec) -> Vec<RunSpec> {
     let slow = spec.with(|parts| parts.add(Circumstance::SlowService(slow_processing(spec.settings()))));
-    let repeated = spec.with(|parts| parts.add(CircumstanceKind::SecondOperation.usual(spec.settings())));
+    let two_operations = spec.with(|parts| parts.add(CircumstanceKind::SecondOperation.usual(spec.settings())));
 
     let mut variants = vec![spec.clone(), slow];
-    if repeated.left_out().is_empty() {
-        variants.push(repeated);
+    let fits_agent_limit = two_operations.left_out().is_empty();
+    if fits_agent_limit {
+        variants.push(two_operations);
     }
     variants
 }
@@ -105,26 +106,30 @@ fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     plans
 }
 
-/// One plan for each ordinary fault on `target`, with each of its delays.
+/// One plan for each ordinary fault on the call or lookup with the number `target`, with each of its delays.
 fn single_faults(spec: &RunSpec, bounds: &Bounds, target: Call) -> Vec<FaultPlan> {
-    let delays = |usual| match &bounds.delays {
-        Delays::Critical => vec![bounds.delays.nearest(usual, spec)],
-        Delays::Listed(listed) => listed.clone(),
-    };
-
     let mut plans = Vec::new();
     for hazard in Hazard::VARIANTS {
         let delays = match hazard {
             // The bounds can rule these two out, as `--no-copies` does for the first.
             Hazard::Copy if !bounds.kinds.contains(&FaultKind::Copied) => continue,
             Hazard::LateRequest if !bounds.kinds.contains(&FaultKind::RequestLate) => continue,
-            Hazard::Copy => delays(COPY_DELAY),
-            Hazard::LateRequest | Hazard::LateResponse => delays(usual_delay(spec.settings())),
+            Hazard::Copy => delays_to_try(COPY_DELAY, spec, bounds),
+            Hazard::LateRequest | Hazard::LateResponse => delays_to_try(usual_delay(spec.settings()), spec, bounds),
+            // The other faults ignore the delay.
             _ => vec![SimDuration::ZERO],
         };
         plans.extend(delays.into_iter().filter_map(|delay| hazard.ordinary_plan(target, delay)));
     }
     plans
+}
+
+/// The delays that the user has listed, or else the allowed delay that is nearest to `usual`.
+fn delays_to_try(usual: SimDuration, spec: &RunSpec, bounds: &Bounds) -> Vec<SimDuration> {
+    match &bounds.delays {
+        Delays::Critical => vec![bounds.delays.nearest(usual, spec)],
+        Delays::Listed(listed) => listed.clone(),
+    }
 }
 
 /// The time that a late message takes: three timeouts, but at most the `horizon`, for which a run awaits late messages.
@@ -143,5 +148,7 @@ pub(crate) fn slow_processing(settings: &Scenario) -> SimDuration {
 /// 5 s of work, the check trusts that even slow work ends within 60 s.
 pub(in crate::search) fn trusted_lock(settings: &Scenario) -> Option<SimDuration> {
     let processing = settings.contract.processing;
-    settings.contract.lock.limit().filter(|lock| !processing.is_zero() && processing < *lock)
+    let lock = settings.contract.lock.limit()?;
+    let states_processing_time = !processing.is_zero();
+    if states_processing_time && processing < lock { Some(lock) } else { None }
 }

@@ -8,7 +8,7 @@ use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
 use crate::search::fix::is_unsafe;
 use crate::trace::OutcomeKind;
 
-/// The rank of a failing run. The lowest is shown.
+/// The rank of a failing run. The lowest is shown: the fields are compared in order, and `false` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::search) struct Rank {
     needs_service: bool,
@@ -22,27 +22,34 @@ impl Rank {
     }
 }
 
-/// Whether the run meets a weakness of the service against which a pinned key does not help.
+/// Whether only a change to the service can make this run safe, because even a pinned key does not help.
 pub(crate) fn needs_service(settings: &Scenario, plan: &FaultPlan) -> bool {
     let contract = &settings.contract;
-    // With keys kept for 24 h, the recipe resends for 23 h, so a delay beyond the 1 h margin can outlive the key. If
-    // the margin is the whole retention or more, the recipe sends once, and a late request is harmless.
-    let outlives_key =
-        |delay| margin(settings).is_some_and(|margin| delay > margin && contract.retention.holds(margin));
-    let retry_overlaps = runs_repeats_at_once(contract) && contract.processing > settings.strategy.timeout;
+    let retries_during_work = contract.processing > settings.strategy.timeout;
+    if retries_during_work && runs_repeats_at_once(contract) {
+        return true;
+    }
+    if plan.calls.iter().any(|fault| fault.service == ServiceOutcome::Crash) {
+        return true;
+    }
 
-    retry_overlaps
-        || plan.calls.iter().any(|fault| fault.service == ServiceOutcome::Crash)
-        || plan.calls.iter().any(|fault| match fault.request {
-            RequestDelivery::Copied { apart, .. } | RequestDelivery::Leased { lease: apart, .. } => {
-                !contract.stores_keys()
-                    || runs_repeats_at_once(contract)
-                    || !contract.retention.holds(apart)
-                    || outlives_key(apart)
-            }
-            RequestDelivery::Once(MessageDelivery::Delayed(delay)) => outlives_key(delay),
-            RequestDelivery::Once(_) | RequestDelivery::Refused => false,
-        })
+    plan.calls.iter().any(|fault| match fault.request {
+        // The network or a queue delivers the request again, so only the service can recognise the repeat.
+        RequestDelivery::Copied { apart: delay, .. } | RequestDelivery::Leased { lease: delay, .. } => {
+            let remembers_key = contract.stores_keys() && contract.retention.holds(delay);
+            !remembers_key || runs_repeats_at_once(contract) || can_outlive_key(settings, delay)
+        }
+        RequestDelivery::Once(MessageDelivery::Delayed(delay)) => can_outlive_key(settings, delay),
+        RequestDelivery::Once(_) | RequestDelivery::Refused => false,
+    })
+}
+
+/// Whether a resend with this delay can arrive after the service has forgotten its key.
+fn can_outlive_key(settings: &Scenario, delay: SimDuration) -> bool {
+    let Some(margin) = margin(settings) else { return false };
+    // If the margin takes up the whole retention, the recipe sends only once, and a late request is harmless.
+    let recipe_resends = settings.contract.retention.holds(margin);
+    recipe_resends && delay > margin
 }
 
 /// Whether a service with keys can work on two requests with one key at the same time.
@@ -51,15 +58,17 @@ pub(crate) fn runs_repeats_at_once(contract: &Contract) -> bool {
     contract.stores_keys() && !contract.processing.is_zero() && !is_locked
 }
 
-/// The delay that the recommended key lifetime allows for: one timeout or a 24th of the retention, whichever is longer.
+/// How long before a key expires the recipe stops resending it: one timeout or a 24th of the retention, whichever is
+/// longer. With keys kept for 24 h, the recipe resends for 23 h, which leaves 1 h for the last request to arrive.
+///
 /// `None` if the service has no keys that expire.
 pub(crate) fn margin(settings: &Scenario) -> Option<SimDuration> {
     if !settings.contract.stores_keys() {
         return None;
     }
-    let share = settings.contract.retention.limit()?.as_ms().div_ceil(24);
-    // Nobody configures a lifetime of minutes to the millisecond.
-    let share = if share > 1_000 { share.next_multiple_of(1_000) } else { share };
+    let fraction_ms = settings.contract.retention.limit()?.as_ms().div_ceil(24);
+    // Round up to whole seconds, because nobody configures a lifetime of minutes to the millisecond.
+    let fraction_ms = if fraction_ms > 1_000 { fraction_ms.next_multiple_of(1_000) } else { fraction_ms };
     let timeouts = settings.all_agent_settings().map(|(_, strategy, _)| strategy.timeout);
-    Some(timeouts.fold(SimDuration::ms(share), SimDuration::max))
+    Some(timeouts.fold(SimDuration::ms(fraction_ms), SimDuration::max))
 }

@@ -1,7 +1,13 @@
 //! What a check has found out about each assumption of a policy, such as "no other operation has the same arguments".
 //!
-//! An assumption has *failed* if it explains the check's counterexample or the file's own run, or if the policy breaks
-//! in one of its *witnesses*, the runs in which it does not hold. The verdict names all others as conditions.
+//! An assumption *fails* if it explains a forbidden outcome in one of these runs:
+//!
+//! 1. The *example*, which is the failing run that the check shows.
+//! 2. The run under the fault that the user's scenario file states.
+//! 3. A *witness*, which is a run built so that the assumption does not hold. For the assumption above, a witness adds
+//!    a second operation with the same arguments.
+//!
+//! The verdict *names* all other assumptions as its conditions: "Safe, if every retry arrives within 24 h."
 
 use std::collections::BTreeSet;
 
@@ -30,7 +36,7 @@ pub fn harm_of(failure: &Failure) -> &'static str {
     words(failure.counterexample.kind).action
 }
 
-/// The assumptions of a policy, sorted by what its check has found.
+/// The assumptions of a policy, grouped by what its check has found.
 #[derive(Clone, Debug, Default)]
 pub struct Assumptions {
     /// Those that a run has broken, beginning with the cause of the example. Empty if the check passes.
@@ -49,18 +55,19 @@ pub struct FailedAssumption {
 }
 
 impl Assumptions {
-    /// The failed ones, in at most two sentences.
+    /// "It wrongly assumes that …" for the first failed assumption, and one more sentence if others have failed too.
     pub fn describe_failed(&self) -> Vec<String> {
         wrongly_assumed(self.failed.iter().map(|failed| &failed.assumption))
     }
 
-    /// A sentence that recommends `pinned-key`, if the policy's one key is safe only while no retry changes the
-    /// arguments.
+    /// A sentence that recommends `pinned-key`, if the policy reuses its key but does not save the first arguments.
+    /// Such a policy is safe only while no retry changes them.
     pub fn alternative(&self) -> Option<String> {
         self.named.iter().any(Assumption::is_for_lack_of_record).then(|| PINNED_KEY_NEEDS_LESS.to_owned())
     }
 
-    /// Whether the client never takes effect, even without a fault.
+    /// Whether the client never takes effect, even without a fault. Only a client whose requests the service refuses
+    /// has the assumption `RequestsAccepted`, such as one that sends no key although keys are required.
     pub fn never_works(&self) -> bool {
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.named);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
@@ -68,7 +75,7 @@ impl Assumptions {
 }
 
 impl ExtraRuns {
-    /// Sorts the assumptions of a `file`, whose check has this `example` if it has failed.
+    /// Divides the policy's assumptions into failed and named ones. `example` is `None` if the check has passed.
     pub(crate) fn judge_assumptions(
         &self,
         file: &RunSpec,
@@ -76,49 +83,52 @@ impl ExtraRuns {
         example: Option<&Failure>,
     ) -> Assumptions {
         let Some(example) = example else { return Assumptions { failed: Vec::new(), named: self.assumptions.clone() } };
-        let own = own_failure(file, forbid);
-        let own_causes = own.as_ref().map_or_else(Vec::new, |own| self.causes_of(own));
+        let file_failure = failure_under_file_fault(file, forbid);
+        let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
-        // The example's causes come first, and then those of the file's own fault.
-        let mut sorted = Assumptions::default();
-        let mut shown = BTreeSet::new();
-        for Cause { index, assumption } in self.causes_of(example).iter().chain(&own_causes) {
-            if !shown.insert(*index) {
+        // First list the assumptions that explain the example, and then those that explain the file's run.
+        let mut judged = Assumptions::default();
+        let mut listed_indices = BTreeSet::new();
+        for Cause { index, assumption } in self.causes_of(example).iter().chain(&file_causes) {
+            if !listed_indices.insert(*index) {
                 continue;
             }
-            let is_own = own_causes.iter().any(|cause| cause.index == *index);
-            let witness = if is_own { own.clone() } else { self.broken_witness(*index, forbid) };
-            let failure = witness.unwrap_or_else(|| example.clone());
-            sorted.failed.push(FailedAssumption { assumption: assumption.clone(), failure });
+            // As evidence, prefer the file's run, then a witness, and then the example.
+            let explains_file_run = file_causes.iter().any(|cause| cause.index == *index);
+            let evidence = if explains_file_run { file_failure.clone() } else { self.failing_witness(*index, forbid) };
+            let failure = evidence.unwrap_or_else(|| example.clone());
+            judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure });
         }
 
+        // Each remaining assumption is judged by its witnesses alone.
         for (index, assumption) in self.assumptions.iter().cloned().enumerate() {
-            if shown.contains(&index) {
+            if listed_indices.contains(&index) {
                 continue;
             }
-            match self.broken_witness(index, forbid) {
-                Some(failure) => sorted.failed.push(FailedAssumption { assumption, failure }),
-                None => sorted.named.push(assumption),
+            match self.failing_witness(index, forbid) {
+                Some(failure) => judged.failed.push(FailedAssumption { assumption, failure }),
+                None => judged.named.push(assumption),
             }
         }
-        sorted
+        judged
     }
 
+    /// The assumptions that explain a failure.
     fn causes_of(&self, failure: &Failure) -> Vec<Cause> {
         let Ok(run) = failure.spec().simulate() else { return Vec::new() };
         cause::all_in(&run, failure.counterexample.kind, &self.assumptions)
     }
 
-    /// If the file's own fault breaks an assumption, a witness of that assumption which fails the check too.
-    pub(in crate::search) fn failure_like_own_fault(&self, file: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
-        let causes = self.causes_of(&own_failure(file, forbid)?);
-        causes.into_iter().find_map(|cause| self.broken_witness(cause.index, forbid))
+    /// A witness that fails for the same reason as the run under the file's fault.
+    pub(in crate::search) fn failure_like_file_fault(&self, file: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
+        let causes = self.causes_of(&failure_under_file_fault(file, forbid)?);
+        causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
-    /// The run without faults of a client that never takes effect.
+    /// The failure of a client that never takes effect, because the service refuses its requests even without a fault.
     ///
     /// That is neither a duplicate nor a false report, but a search of such a client has tested nothing. So it fails
-    /// every check that forbids at least the usual outcomes. A shorter list asks a narrower question.
+    /// every check that forbids at least the usual outcomes. A check that forbids less lets it pass.
     pub(crate) fn failure_to_work(&self, forbid: &[Forbid]) -> Option<Failure> {
         if !Forbid::USUAL.iter().all(|usual| forbid.contains(usual)) {
             return None;
@@ -130,19 +140,20 @@ impl ExtraRuns {
     }
 
     /// The first witness of the assumption with this index that fails the check.
-    fn broken_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
+    fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let kind = self.assumptions[index].kind;
         if kind == AssumptionKind::RequestsAccepted {
             return self.failure_to_work(forbid);
         }
-        let witnesses = self.runs.iter().filter(|extra| extra.assumption == Some(index));
+        let witnesses = self.runs.iter().filter(|extra| extra.assumption_index == Some(index));
         let mut failures = witnesses.filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid));
+        // A witness can also go wrong for an unrelated reason, which says nothing about this assumption.
         failures.find(|failure| kind.can_cause(failure.counterexample.kind))
     }
 }
 
 /// The run of the file as it is, if that has a fault and ends in a forbidden outcome.
-fn own_failure(file: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
+fn failure_under_file_fault(file: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
     if file.plain().fault.plan.is_empty() {
         return None;
     }

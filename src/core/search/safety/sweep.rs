@@ -1,4 +1,4 @@
-//! The whole safety check as one [`SweepResult`], which is the form that the advice stores.
+//! The whole safety check as one [`SweepResult`], which is the form that `retryscope advise` stores.
 //!
 //! The check runs every *plan* (list of faults) within the bounds, and then `ExtraRuns`, such as an agent crash.
 
@@ -16,6 +16,7 @@ use crate::trace::OutcomeKind;
 
 /// Checks for a duplicate or any false report. Each simulated plan is added to `progress`.
 pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress: &AtomicU64) -> SweepResult {
+    // The search polls this once for each plan.
     let should_stop = || {
         progress.fetch_add(1, Ordering::Relaxed);
         stop.load(Ordering::Relaxed)
@@ -30,8 +31,10 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
     swept
 }
 
-/// The variants of the scenario's policy that pass a reduced check, without the fixed list of everyday faults and most
-/// tests of assumptions. Only deprecated functions use this, and they do not vary the settings that those runs test.
+/// The variants of the scenario's policy that pass a reduced check. Only deprecated functions use this.
+///
+/// The check leaves out the runs of [`Trigger::OrdinaryEvent`] and [`Trigger::Witness`], because those test settings
+/// that the variants do not change.
 pub(crate) fn safe_policies(
     scenario: &Scenario,
     bounds: &Bounds,
@@ -44,7 +47,8 @@ pub(crate) fn safe_policies(
             return false;
         }
         let variant = RunSpec::of(Scenario { strategy: policy.strategy.clone(), ..scenario.clone() });
-        let mut extra = ExtraRuns::for_every_policy(&variant, bounds).with_witnesses(&variant, bounds);
+        let mut extra = ExtraRuns::crashes_and_exhaustion(&variant, bounds).with_witnesses(&variant, bounds);
+        // This keeps the tests of assumptions that have their own trigger, such as a reworded retry.
         extra.runs.retain(|run| run.trigger != Trigger::Witness);
         extra.add_to(&mut policy.swept, scenario, bounds, is_forbidden);
         policy.swept.is_right()
@@ -52,7 +56,7 @@ pub(crate) fn safe_policies(
     policies
 }
 
-/// The run behind [`SweepResult::wrong`] of a [`check`].
+/// Rebuilds the failing run that [`check`] has stored in [`SweepResult::wrong`].
 ///
 /// That public field holds a fault plan, which cannot express a crash or a circumstance. If the plan alone does not
 /// give the outcome, the run is one of the [`ExtraRuns`].
@@ -74,27 +78,38 @@ impl ExtraRuns {
         bounds: &Bounds,
         is_forbidden: fn(OutcomeKind) -> bool,
     ) {
-        swept.too_long += u64::from(self.too_long);
-        let mut best = swept.wrong.as_ref().map(|(plan, kind)| Rank::of(settings, plan, *kind));
-        for ExtraRun { trigger, run: JudgedRun { trace: run, kinds }, .. } in &self.runs {
-            let plan = &run.scenario().fault.plan;
-            let rank = |kind: &OutcomeKind| Rank::of(run.scenario(), plan, *kind);
-            let wrong = kinds.iter().copied().filter(|kind| is_forbidden(*kind)).min_by_key(rank);
-            if let Some(kind) = wrong
-                && best.is_none_or(|best| rank(&kind) < best)
+        if self.is_partial {
+            swept.too_long += 1;
+        }
+
+        // `swept.wrong` is the failing run to show. A run with a lower rank replaces it.
+        let mut shown_rank = swept.wrong.as_ref().map(|(plan, kind)| Rank::of(settings, plan, *kind));
+        for ExtraRun { trigger, run, .. } in &self.runs {
+            let scenario = run.trace.scenario();
+            let plan = &scenario.fault.plan;
+            let forbidden = run.kinds.iter().copied().filter(|kind| is_forbidden(*kind));
+            let harm = forbidden.map(|kind| (Rank::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
+            if let Some((rank, kind)) = harm
+                && shown_rank.is_none_or(|shown| rank < shown)
             {
-                best = Some(rank(&kind));
+                shown_rank = Some(rank);
                 swept.wrong = Some((plan.clone(), kind));
             }
 
-            // The bounded search has counted such a plan already.
-            let is_within_bounds = plan.len() <= bounds.faults as usize && plan.lookups.is_empty();
-            if *trigger == Trigger::Exhaustion && !is_within_bounds {
-                swept.plans += 1;
-                swept.calls = swept.calls.max(exhaustion::MessageCount::of(run).calls);
-                swept.escalations += u64::from(kinds.contains(&OutcomeKind::HonestUnknown));
-                swept.false_failures += u64::from(kinds.contains(&OutcomeKind::FalseFailure));
-                swept.wrongs += u64::from(wrong.is_some());
+            let is_counted_by_search = plan.len() <= bounds.faults as usize && plan.lookups.is_empty();
+            if *trigger != Trigger::Exhaustion || is_counted_by_search {
+                continue;
+            }
+            swept.plans += 1;
+            swept.calls = swept.calls.max(exhaustion::MessageCount::of(&run.trace).calls);
+            if run.kinds.contains(&OutcomeKind::HonestUnknown) {
+                swept.escalations += 1;
+            }
+            if run.kinds.contains(&OutcomeKind::FalseFailure) {
+                swept.false_failures += 1;
+            }
+            if harm.is_some() {
+                swept.wrongs += 1;
             }
         }
     }

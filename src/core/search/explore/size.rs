@@ -1,0 +1,138 @@
+//! Estimates the size of a search before it runs, so that a very large search can be refused.
+//!
+//! The size is the number of *plans*, each of which says which calls get which faults. A late message adds a plan for
+//! each *critical delay*: one at which the order of events changes. For example, if one of 3 requests can be lost, or
+//! late by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault.
+//!
+//! [`Bounds::at_most`] does that arithmetic. This module estimates its inputs.
+
+use std::ops::ControlFlow;
+
+use crate::model::fault::{FaultPlan, Outage};
+use crate::model::spec::RunSpec;
+use crate::model::strategy::Verify;
+use crate::model::{AgentId, Participants, Scenario, SimDuration};
+use crate::search::bounds::{Bounds, Delays};
+use crate::search::walk::every_plan_while;
+use crate::sim::{EVENTS_MAX, Simulator};
+use crate::trace::{Event, EventKind};
+
+/// The size of a typical run. A longer run counts as several plans in the estimate.
+const EVENTS_PER_PLAN: u64 = 100;
+
+/// The ratio by which the rough estimate guesses the critical delays from the length of a run.
+const EVENTS_PER_CRITICAL_DELAY: u64 = 4;
+
+/// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
+pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
+    is_spec_affordable(&RunSpec::of(scenario.clone()), bounds)
+}
+
+pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
+    let participants = &spec.participants();
+    // Try a cheap bound first: at most two critical delays per event.
+    let critical_delays = 2 * u64::from(EVENTS_MAX);
+    plans_at_most(participants, bounds, critical_delays) <= Bounds::PLANS_MAX
+        || estimate_for(participants, bounds) <= Bounds::PLANS_MAX
+}
+
+/// Estimates an upper bound on the number of plans from the critical delays of the first call. Stops counting above
+/// [`Bounds::PLANS_MAX`].
+pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
+    estimate_for(&RunSpec::of(scenario.clone()).participants(), bounds)
+}
+
+fn estimate_for(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    // Counting the critical delays of a long run could take minutes, so start with a rough estimate.
+    let mut highest = estimate_from_run_length(participants, bounds);
+    if highest > Bounds::PLANS_MAX {
+        return highest;
+    }
+
+    // Then count the critical delays of each kind of late message, on the first call alone.
+    for &kind in &bounds.kinds {
+        if !kind.is_late() || bounds.delays != Delays::Critical {
+            continue;
+        }
+        let one_late_message = Bounds { calls: 1, faults: 1, kinds: vec![kind], ..Bounds::default() };
+        let mut critical_delays = 0;
+        every_plan_while(participants, &one_late_message, |plan, _, _| {
+            // Each plan with a fault tries one delay. The plan without a fault adds 0.
+            critical_delays += plan.len() as u64;
+            highest = highest.max(plans_at_most(participants, bounds, critical_delays));
+            if highest > Bounds::PLANS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+    }
+
+    highest.max(estimate_after_one_fault(participants, bounds))
+}
+
+/// Estimates the number of plans from one run. It has an endless outage if the bounds include outages, else no fault.
+fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    let mut plan = FaultPlan::default();
+    if let Some(&sees) = bounds.outages.first() {
+        plan.outages.push(Outage { from: SimDuration::ZERO, until: SimDuration::MAX, sees });
+    }
+    let mut events = Vec::new();
+    Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
+
+    let critical_delays = (events.len() as u64 / EVENTS_PER_CRITICAL_DELAY).max(1);
+    plans_at_most(participants, bounds, critical_delays)
+}
+
+/// Estimates the number of plans if one fault makes the run much longer.
+///
+/// For example, a stored error is replayed to every attempt. A policy with a thousand attempts then uses them all, and
+/// another late message can arrive between any two events.
+fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    if bounds.faults < 2 {
+        return 0;
+    }
+    let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
+    let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
+    let other_faults = Bounds { faults: bounds.faults - 1, ..bounds.clone() };
+
+    let mut highest: u64 = 0;
+    every_plan_while(participants, &first_fault, |_, _, events| {
+        // The first fault could hit any call, and each event of its run counts as a critical delay for the others.
+        let event_count = events.len() as u64;
+        let variants = jitter_combinations(participants.scenario, bounds, events).saturating_mul(bounds.calls.into());
+        let plans = plans_at_most(participants, &other_faults, event_count).saturating_mul(variants);
+        highest = highest.max(plans.saturating_mul(event_count) / EVENTS_PER_PLAN);
+        ControlFlow::Continue(())
+    });
+    highest
+}
+
+/// The factor by which jitter multiplies the plans: each backoff after the first is tried at two lengths or more.
+fn jitter_combinations(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
+    if !scenario.has_jitter() {
+        return 1;
+    }
+    let backoffs =
+        events.iter().filter(|event| matches!(event.what, EventKind::Paused { .. } | EventKind::Resending { .. }));
+    let searched = bounds.pauses.min(u32::try_from(backoffs.count()).unwrap_or(u32::MAX));
+    2_u64.saturating_pow(searched.saturating_sub(1))
+}
+
+/// [`Bounds::at_most`] for the calls and lookups that these agents can make.
+fn plans_at_most(participants: &Participants<'_>, bounds: &Bounds, critical_delays: u64) -> u64 {
+    let calls = calls_at_most(participants);
+    let looks_up = participants.agents().any(|agent| agent.strategy.verify != Verify::None);
+    let lookups = if looks_up { calls } else { 0 };
+    bounds.at_most(bounds.calls.min(calls), bounds.calls.min(lookups), critical_delays)
+}
+
+/// The number of calls if every agent uses all its attempts, and its SDK all its resends.
+pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
+    let repeats_turn = participants.rules().is_some_and(|rules| rules.turn_repeats_at.is_some());
+    let calls = participants.agents().zip((0..).map(AgentId)).map(|(agent, id)| {
+        let crashes_again = participants.rules().is_some_and(|rules| rules.of(id).second_crash.is_some());
+        let strategy = agent.strategy;
+        let resends = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get());
+        // After each crash or repeated turn, the agent may use all its attempts again.
+        let restarts = u32::from(strategy.crash.is_some()) + u32::from(crashes_again) + u32::from(repeats_turn);
+        strategy.max_attempts.get() * (1 + resends) * (1 + restarts)
+    });
+    calls.fold(0, u32::saturating_add)
+}
