@@ -1,4 +1,11 @@
 //! The faults to inject into the network and the service, call by call.
+//!
+//! A *call* is a request for an effect, such as a charge. A *lookup* only asks whether the effect exists. For example,
+//! this plan loses the response to the first call, and then the first lookup:
+//!
+//! ```json
+//! [{ "call": 1, "response": "lose" }, { "lookup": 1, "request": "lose" }]
+//! ```
 
 use std::sync::LazyLock;
 
@@ -147,16 +154,17 @@ impl FaultPlan {
         self.calls.iter().find(|fault| fault.call.get() == call)
     }
 
-    /// The index of the entry for call number `call`, or `u32::MAX` if there is none.
+    /// The index of the entry for call number `call`, for [`Self::call_at_index`]. If there is no entry, it is
+    /// `u32::MAX`, at which that method finds nothing.
     #[inline]
     pub(crate) fn index_of_call(&self, call: u32) -> u32 {
-        let place = self.calls.iter().position(|fault| fault.call.get() == call);
-        u32::try_from(place.unwrap_or(usize::MAX)).unwrap_or(u32::MAX)
+        let index = self.calls.iter().position(|fault| fault.call.get() == call);
+        u32::try_from(index.unwrap_or(usize::MAX)).unwrap_or(u32::MAX)
     }
 
     #[inline]
-    pub(crate) fn call_at_index(&self, place: u32) -> Option<&CallFault> {
-        self.calls.get(place as usize)
+    pub(crate) fn call_at_index(&self, index: u32) -> Option<&CallFault> {
+        self.calls.get(index as usize)
     }
 
     /// The entry for lookup number `lookup`, if any.
@@ -167,27 +175,27 @@ impl FaultPlan {
 
     /// The entry for a call, inserted if missing.
     pub fn call_mut(&mut self, call: Call) -> &mut CallFault {
-        let place = place(&mut self.calls, |fault| fault.call == call, || CallFault::none(call));
-        &mut self.calls[place]
+        let index = place(&mut self.calls, |fault| fault.call == call, || CallFault::none(call));
+        &mut self.calls[index]
     }
 
     /// The entry for a lookup, inserted if missing.
     pub fn lookup_mut(&mut self, lookup: Call) -> &mut LookupFault {
-        let place = place(&mut self.lookups, |fault| fault.lookup == lookup, || LookupFault::none(lookup));
-        &mut self.lookups[place]
+        let index = place(&mut self.lookups, |fault| fault.lookup == lookup, || LookupFault::none(lookup));
+        &mut self.lookups[index]
     }
 
     /// The fixed length of jittered delay number `pause`, or `None` if it is random.
     pub fn pause(&self, pause: u32) -> Option<SimDuration> {
-        self.pauses.iter().find(|plan| plan.pause.get() == pause).map(|plan| plan.lasts)
+        self.pauses.iter().find(|entry| entry.pause.get() == pause).map(|entry| entry.lasts)
     }
 
     /// How the service appears to clients at `at`, or `None` if it is up.
     #[inline]
     pub fn outage(&self, at: Time) -> Option<OutageResponse> {
         let ms = at.as_ms();
-        let down = |outage: &&Outage| (outage.from.as_ms()..outage.until.as_ms()).contains(&ms);
-        self.outages.iter().find(down).map(|outage| outage.sees)
+        let outage = self.outages.iter().find(|outage| (outage.from.as_ms()..outage.until.as_ms()).contains(&ms))?;
+        Some(outage.sees)
     }
 
     /// The number of entries, not counting `pauses`.
@@ -205,7 +213,7 @@ impl Preset for Fault {
     const OTHERWISE: &'static str = r#"an array of faults such as {"call": 1, "response": "lose"}"#;
 
     fn known() -> &'static [Self] {
-        /// The summary's four faults come first. The delays are from LIMBO (arXiv 2609.29095).
+        /// The summary's four faults come first. The delays are from the paper arXiv 2609.29095 (LIMBO).
         static PRESETS: LazyLock<Vec<Fault>> = LazyLock::new(|| presets(include_str!("../assets/presets/faults.json")));
         &PRESETS
     }

@@ -66,9 +66,11 @@ pub(crate) fn converted<F: DeserializeOwned, T>(
     convert: impl FnOnce(F) -> Result<T, Errors>,
 ) -> Result<T, Errors> {
     let document = Document::parse(text)?;
-    // Finding a position reads the whole text.
-    let first = |errors: Errors| errors.into_iter().take(document::ERRORS_MAX).collect::<Vec<_>>();
-    convert(document.read()?).map_err(|errors| document.placed(first(errors).into()))
+    convert(document.read()?).map_err(|errors| {
+        // Limit the number of errors first, because finding each position reads the whole text.
+        let first_errors: Vec<Error> = errors.into_iter().take(document::ERRORS_MAX).collect();
+        document.placed(first_errors.into())
+    })
 }
 
 /// Formats a value as JSON, but a string without its quotes.

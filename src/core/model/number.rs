@@ -26,14 +26,19 @@ pub fn counted(number: impl TryInto<u64>, noun: &str) -> String {
 /// Formats a probability as a percentage, with enough digits to distinguish it from 0 % and 100 %.
 pub fn percent(share: f64) -> String {
     let percent = share * 100.0;
-    match percent {
-        p if p <= 0.0 || p >= 100.0 => format!("{p:.0} %"),
-        p if p < 0.001 => one_in(share),
-        p if p < 0.1 => format!("{} %", format!("{p:.4}").trim_end_matches('0')),
-        // Never round up to 100 %.
-        p if p > 99.99 => format!("{:.6} %", (p * 1e6).floor() / 1e6),
-        p if p > 99.9 => format!("{p:.3} %"),
-        p => format!("{p:.2} %"),
+    if percent <= 0.0 || percent >= 100.0 {
+        format!("{percent:.0} %")
+    } else if percent < 0.001 {
+        one_in(share)
+    } else if percent < 0.1 {
+        format!("{} %", format!("{percent:.4}").trim_end_matches('0'))
+    } else if percent > 99.99 {
+        // Round down to six decimals, so that 99.9999999 % does not appear as 100 %.
+        format!("{:.6} %", (percent * 1e6).floor() / 1e6)
+    } else if percent > 99.9 {
+        format!("{percent:.3} %")
+    } else {
+        format!("{percent:.2} %")
     }
 }
 
@@ -41,8 +46,10 @@ pub fn percent(share: f64) -> String {
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "positive, and the cast saturates")]
 fn one_in(share: f64) -> String {
     let runs = (1.0 / share).round() as u64;
-    let step = 10_u64.pow(runs.max(1).ilog10().saturating_sub(2));
-    format!("1 in {}", thousands((runs.saturating_add(step / 2)) / step * step))
+    let digits = runs.max(1).ilog10() + 1;
+    let step = 10_u64.pow(digits.saturating_sub(3));
+    let rounded = runs.saturating_add(step / 2) / step * step;
+    format!("1 in {}", thousands(rounded))
 }
 
 /// Describes the error bound of a probability. `None` if the bound is too wide to be useful.
@@ -118,9 +125,10 @@ impl<const MIN: u32, const MAX: u32> schemars::JsonSchema for WholeNumber<MIN, M
 }
 
 /// The index of the first matching item. Appends a new item if none matches.
-pub fn place<T>(list: &mut Vec<T>, is_it: impl Fn(&T) -> bool, thing: impl FnOnce() -> T) -> usize {
-    list.iter().position(is_it).unwrap_or_else(|| {
-        list.push(thing());
-        list.len() - 1
-    })
+pub fn place<T>(list: &mut Vec<T>, is_match: impl Fn(&T) -> bool, new_item: impl FnOnce() -> T) -> usize {
+    if let Some(index) = list.iter().position(is_match) {
+        return index;
+    }
+    list.push(new_item());
+    list.len() - 1
 }

@@ -1,4 +1,6 @@
-//! The complete input of a run.
+//! The complete input of a run, such as `{ "strategy": "naive-retry", "fault": "lost-ack" }`.
+//!
+//! Agent 0 has the scenario's own `task` and `strategy`. Agent 1 is `others[0]`, and so on.
 
 use std::collections::BTreeMap;
 
@@ -194,23 +196,23 @@ impl Scenario {
     }
 
     /// Parses a scenario file and [validates](Scenario::check) it. This type cannot hold `whatIf`, or the keys `pinned`
-    /// and `hashed`, so it refuses them.
+    /// and `hashed`, so it refuses them. `RunSpec::from_json` reads those too.
     pub fn from_json(text: &str) -> Result<Self, json::Errors> {
         json::checked(text, Self::check)
     }
 
     /// The scenario as JSON with presets expanded, so that their fields can be edited.
     pub fn to_expanded_json(&self) -> Value {
-        fn plain(part: &impl Serialize) -> Value {
+        fn to_json(part: &impl Serialize) -> Value {
             serde_json::to_value(part).expect("a scenario is plain JSON")
         }
-        let mut document = plain(self);
-        document["strategy"] = plain(&self.strategy);
-        document["fault"] = plain(&self.fault);
-        document["contract"] = plain(&self.contract);
+        let mut document = to_json(self);
+        document["strategy"] = to_json(&self.strategy);
+        document["fault"] = to_json(&self.fault);
+        document["contract"] = to_json(&self.contract);
         for (n, other) in self.others.iter().enumerate() {
             if let Some(strategy) = &other.strategy {
-                document["others"][n]["strategy"] = plain(strategy);
+                document["others"][n]["strategy"] = to_json(strategy);
             }
         }
         document

@@ -7,10 +7,14 @@
 //! { "strategy": { "key": "pinned" }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
 //! ```
 //!
-//! A spec holds two scenarios. The *plain* one is as the file states it, without `whatIf`, so here it has no crash. The
-//! [`Settings`] have the circumstances applied, so here they have one. Neither can hold the record of a pinned key, so
-//! always simulate the spec itself. A spec is called *plain* too if its plain scenario says everything: it has no
-//! circumstance, and only keys that a [`Strategy`] can state.
+//! A spec has two views of its scenario:
+//!
+//! | View | Is | In the example |
+//! |---|---|---|
+//! | [`RunSpec::plain`] | The scenario as its file states it, without `whatIf` | The strategy has no `crash`. |
+//! | [`RunSpec::settings`] | That scenario with the circumstances applied | The strategy has a `crash`. |
+//!
+//! Neither view can say that the key is pinned, so always simulate the spec itself.
 
 mod check;
 pub(crate) mod conversion;
@@ -38,12 +42,12 @@ use super::{AgentId, Fault, Scenario, SimDuration, Strategy, Text};
 pub struct RunSpec {
     /// Derived from `parts`, if there are any.
     settings: Settings,
-    /// `None` if the spec is plain.
+    /// The user's choices. `None` if they are only a scenario, which `settings` then holds unchanged.
     parts: Option<Arc<Parts>>,
 }
 
-/// The settings of a run, including those that its circumstances change. They are only for reading: a clone is no
-/// [`Scenario`], so it cannot start a run that lacks the record.
+/// A run's scenario with its circumstances applied, for reading only. Simulating it would lose a pinned key, so this
+/// wrapper ensures that `.clone()` does not give a [`Scenario`] by accident.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings(Arc<Scenario>);
 
@@ -63,24 +67,27 @@ pub trait HasSpec {
 }
 
 impl RunSpec {
-    /// A plain spec: this scenario, and nothing else. To vary a run, use [`RunSpec::with`].
+    /// A spec with this scenario, and nothing else. To vary a run, use [`RunSpec::with`].
     pub fn of(scenario: impl Into<Arc<Scenario>>) -> Self {
         Self { settings: Settings(scenario.into()), parts: None }
     }
 
     fn of_parts(mut parts: Parts) -> Self {
-        parts.align_strategies();
-        parts.pin_older_recipe_if_reworded();
-        if parts.is_plain() {
+        parts.reapply_keys();
+        parts.upgrade_pinned_intent_key_if_reworded();
+        if parts.is_only_scenario() {
             return Self::of(parts.plain);
         }
-        let (settings, _) = parts.settings();
+        let settings = parts.apply_circumstances().scenario;
         Self { settings: Settings(Arc::new(settings)), parts: Some(Arc::new(parts)) }
     }
 
     /// A copy with some parts changed. This is the only way to vary a run.
     pub fn with(&self, change: impl FnOnce(&mut Parts)) -> Self {
-        let mut parts = self.parts().map_or_else(|| Parts::of(self.plain().clone()), Parts::clone);
+        let mut parts = match self.parts() {
+            Some(parts) => parts.clone(),
+            None => Parts::of(self.plain().clone()),
+        };
         change(&mut parts);
         Self::of_parts(parts)
     }
@@ -101,14 +108,15 @@ impl RunSpec {
         let Some(parts) = self.parts() else { return self.clone() };
         let mut flat = Parts::of(Scenario::clone(&self.settings));
         rename_changed_presets(&mut flat.plain);
-        for agent in flat.owners() {
+        for agent in flat.policy_owners() {
             flat.set_key_of(agent, parts.key_of(agent).clone());
         }
 
         // Two kinds are not in the settings, and so must stay: those that no field can hold, such as `no-responses`,
         // and those whose agent did not fit into the run.
         let left_out = self.left_out();
-        let stays = |one: &&Circumstance| one.is_rule(&self.settings) || left_out.contains(one);
+        let stays =
+            |circumstance: &&Circumstance| circumstance.is_rule(&self.settings) || left_out.contains(circumstance);
         flat.circumstances = parts.circumstances.iter().filter(stays).cloned().collect();
         Self::of_parts(flat)
     }
@@ -124,7 +132,7 @@ impl RunSpec {
         &self.settings
     }
 
-    /// Whether its scenario says everything about the run.
+    /// Whether the spec is only a scenario: it has no circumstance, and no `pinned` or `hashed` key.
     #[inline]
     pub const fn is_plain(&self) -> bool {
         self.parts.is_none()
@@ -142,15 +150,17 @@ impl RunSpec {
 
     /// Where an agent gets its key.
     pub fn key_of(&self, agent: AgentId) -> &KeySource {
-        match self.parts() {
-            Some(parts) => parts.key_of(agent.index()),
-            None => KeySource::of(self.settings.agent_settings(agent.index()).1),
+        if let Some(parts) = self.parts() {
+            return parts.key_of(agent.index());
         }
+        let (_, strategy, _) = self.settings.agent_settings(agent.index());
+        KeySource::of_strategy(strategy)
     }
 
     /// The IDs of all agents, including those that a circumstance adds.
     pub fn agents(&self) -> impl Iterator<Item = AgentId> + use<> {
-        (0..=u8::MAX).map(AgentId).take(Scenario::AGENTS_MAX.min(1 + self.settings.others.len()))
+        let count = Scenario::AGENTS_MAX.min(1 + self.settings.others.len());
+        (0..=u8::MAX).map(AgentId).take(count)
     }
 
     /// The circumstances, in the order in which they were added.
@@ -158,15 +168,12 @@ impl RunSpec {
         self.parts().map_or(&[], |parts| &parts.circumstances)
     }
 
-    /// The circumstances that are not simulated, because the run has no room for their agent. No check passes such a
-    /// run.
+    /// The circumstances that are not simulated, because they would add an agent beyond [`Scenario::AGENTS_MAX`], as
+    /// `second-worker` does in a file with eight agents. Such a run never counts as a pass.
     pub fn left_out(&self) -> Vec<&Circumstance> {
         let is_full = self.settings.others.len() + 1 >= Scenario::AGENTS_MAX;
         match self.parts() {
-            Some(parts) if is_full => {
-                let (_, left_out) = parts.settings();
-                left_out
-            }
+            Some(parts) if is_full => parts.apply_circumstances().left_out,
             _ => Vec::new(),
         }
     }
@@ -188,7 +195,8 @@ impl RunSpec {
         self.parts.as_deref()
     }
 
-    /// Changes the scenario in place. A live run does that for every request, and is always plain.
+    /// Changes the scenario in place. A run against a real client does that for every request. Such a run has no
+    /// `parts`, so its spec is not rebuilt each time.
     pub(crate) fn change_scenario(&mut self, change: impl FnOnce(&mut Scenario)) {
         if self.parts.is_some() {
             *self = self.with(|parts| change(&mut parts.plain));

@@ -1,4 +1,9 @@
 //! The file format of deliveries: a keyword or an object.
+//!
+//! | Accepted for | Keywords | Objects |
+//! |---|---|---|
+//! | Any message | `"deliver"`, `"lose"`, `"reset"` | `{"delay": "90s"}`, `{"delay": {"from": "40s", "to": "2h"}}` |
+//! | Only a call's request | `"refuse"` | `{"copies": 2, "apart": "1s"}`, `{"lease": "30s", "deliveries": 3}` |
 
 use std::fmt;
 
@@ -9,7 +14,7 @@ use crate::model::by_name::{present, schema};
 use crate::model::json;
 use crate::model::time::SimDuration;
 
-/// The union of the fields of all object forms.
+/// The union of the fields of all object forms. Each may be absent, but not `null`.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct RequestFields {
@@ -115,11 +120,15 @@ impl TryFrom<RequestFields> for RequestDelivery {
             (Some(Delay(delay)), None, None, None, None) => Ok(Self::Once(delay)),
             (None, Some(copies), Some(apart), None, None) => Ok(Self::Copied { copies, apart }),
             (None, None, None, Some(lease), Some(deliveries)) => Ok(Self::Leased { lease, deliveries }),
-            (delay, copies, apart, lease, deliveries) => {
-                let names = ["delay", "copies", "apart", "lease", "deliveries"];
-                let given = [delay.is_some(), copies.is_some(), apart.is_some(), lease.is_some(), deliveries.is_some()];
-                let fields = names.into_iter().zip(given).filter_map(|(name, is_given)| is_given.then_some(name));
-                Err(DeliveryError::UnknownForm(fields.collect()))
+            _ => {
+                let given_fields = [
+                    delay.map(|_| "delay"),
+                    copies.map(|_| "copies"),
+                    apart.map(|_| "apart"),
+                    lease.map(|_| "lease"),
+                    deliveries.map(|_| "deliveries"),
+                ];
+                Err(DeliveryError::UnknownForm(given_fields.into_iter().flatten().collect()))
             }
         }
     }
@@ -127,12 +136,13 @@ impl TryFrom<RequestFields> for RequestDelivery {
 
 impl From<MessageFields> for MessageDelivery {
     fn from(fields: MessageFields) -> Self {
-        fields.delay.0
+        let Delay(delivery) = fields.delay;
+        delivery
     }
 }
 
 impl MessageDelivery {
-    fn of_word(word: &str) -> Option<Self> {
+    fn from_keyword(word: &str) -> Option<Self> {
         match word {
             "deliver" => Some(Self::Delivered),
             "lose" => Some(Self::Lost),
@@ -144,17 +154,17 @@ impl MessageDelivery {
 
 impl<'de> Deserialize<'de> for RequestDelivery {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let word = |word: &str| match word {
+        let from_keyword = |word: &str| match word {
             "refuse" => Some(Self::Refused),
-            word => MessageDelivery::of_word(word).map(Self::Once),
+            word => MessageDelivery::from_keyword(word).map(Self::Once),
         };
-        json::preset_or::<D, Self, RequestFields>(deserializer, &REQUEST_WORDS, REQUEST_FORMS, word)
+        json::preset_or::<D, Self, RequestFields>(deserializer, &REQUEST_WORDS, REQUEST_FORMS, from_keyword)
     }
 }
 
 impl<'de> Deserialize<'de> for MessageDelivery {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        json::preset_or::<D, Self, MessageFields>(deserializer, &MESSAGE_WORDS, MESSAGE_FORM, Self::of_word)
+        json::preset_or::<D, Self, MessageFields>(deserializer, &MESSAGE_WORDS, MESSAGE_FORM, Self::from_keyword)
     }
 }
 

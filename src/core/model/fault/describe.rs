@@ -41,8 +41,7 @@ impl FaultPlan {
 
 impl CallFault {
     fn describe(&self, style: Style) -> String {
-        let clauses =
-            [self.request.describe("request", style), self.service.describe(), self.response.describe("response")];
+        let clauses = [self.request.describe(style), self.service.describe(), self.response.describe("response")];
         describe_entry(&format!("call {}", self.call), clauses, style)
     }
 }
@@ -54,6 +53,7 @@ impl LookupFault {
     }
 }
 
+/// `clauses` are about the request, the service and the response. Each is `None` if that step has no fault.
 fn describe_entry(target: &str, clauses: [Option<String>; 3], style: Style) -> String {
     let clauses: Vec<String> = clauses.into_iter().flatten().collect();
     let faults = if clauses.is_empty() { NO_FAULT.to_owned() } else { clauses.join(", ") };
@@ -80,39 +80,39 @@ impl Outage {
 }
 
 impl RequestDelivery {
-    fn describe(self, what: &str, style: Style) -> Option<String> {
+    fn describe(self, style: Style) -> Option<String> {
         match self {
-            Self::Once(one) => one.describe(what),
+            Self::Once(delivery) => delivery.describe("request"),
             Self::Copied { copies, apart } => {
                 let times = match copies.get() {
                     2 => "twice".to_owned(),
                     n => format!("{n} times"),
                 };
                 if style == Style::Prose && apart.is_zero() {
-                    return Some(format!("the {what} arrives {times} at once"));
+                    return Some(format!("the request arrives {times} at once"));
                 }
-                Some(format!("the {what} arrives {times}, {} apart", apart.human()))
+                Some(format!("the request arrives {times}, {} apart", apart.human()))
             }
             Self::Leased { lease, deliveries } => Some(format!(
-                "a queue redelivers the {what} every {} until it is acknowledged, {deliveries} times at most",
+                "a queue redelivers the request every {} until it is acknowledged, {deliveries} times at most",
                 lease.human()
             )),
-            Self::Refused => Some(format!("the {what} gets no connection")),
+            Self::Refused => Some("the request gets no connection".to_owned()),
         }
     }
 }
 
 impl MessageDelivery {
-    /// Describes the fault for a message called `what`, or returns `None` for normal delivery.
-    fn describe(self, what: &str) -> Option<String> {
+    /// Describes the fault of a message such as "response", or returns `None` for normal delivery.
+    fn describe(self, message: &str) -> Option<String> {
         match self {
             Self::Delivered => None,
-            Self::Lost => Some(format!("the {what} is lost")),
-            Self::Delayed(by) => Some(format!("the {what} takes {} to arrive", by.human())),
+            Self::Lost => Some(format!("the {message} is lost")),
+            Self::Delayed(by) => Some(format!("the {message} takes {} to arrive", by.human())),
             Self::Drawn { from, to } => {
-                Some(format!("the {what} takes from {} to {} to arrive", from.human(), to.human()))
+                Some(format!("the {message} takes from {} to {} to arrive", from.human(), to.human()))
             }
-            Self::Reset => Some(format!("the connection is reset during the {what}")),
+            Self::Reset => Some(format!("the connection is reset during the {message}")),
         }
     }
 }

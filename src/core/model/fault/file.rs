@@ -1,4 +1,8 @@
 //! The file format of a fault plan: a list of entries, optionally with a name.
+//!
+//! ```json
+//! [{ "call": 1, "response": "lose" }, { "down": { "from": "10s", "until": "60s" } }]
+//! ```
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -21,7 +25,7 @@ enum Entry {
     Lookup(LookupFault),
     Pause(Pause),
     Down {
-        #[serde(deserialize_with = "outage")]
+        #[serde(deserialize_with = "nonempty_outage")]
         down: Outage,
         #[serde(default, rename = "request")]
         _request: NoFault,
@@ -53,42 +57,43 @@ pub(super) fn null_as_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + D
     Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
 
-fn outage<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Outage, D::Error> {
-    match Outage::deserialize(deserializer)? {
-        Outage { from, until, .. } if from >= until => {
-            let message = format!("found down from {from} until {until}, allowed: until later than from");
-            Err(de::Error::custom(message))
-        }
-        outage => Ok(outage),
+fn nonempty_outage<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Outage, D::Error> {
+    let outage = Outage::deserialize(deserializer)?;
+    let Outage { from, until, .. } = outage;
+    if from >= until {
+        let message = format!("found down from {from} until {until}, allowed: until later than from");
+        return Err(de::Error::custom(message));
     }
+    Ok(outage)
 }
 
 impl<'de> Deserialize<'de> for FaultPlan {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let plans = Vec::<Entry>::deserialize(deserializer)?;
-        let wrong = |message| Err(de::Error::custom(message));
-        if plans.len() > Fault::LONGEST_PLAN {
-            return wrong(format!("found {} entries, allowed: at most {}", plans.len(), Fault::LONGEST_PLAN));
+        let entries = Vec::<Entry>::deserialize(deserializer)?;
+        let reject = |message| Err(de::Error::custom(message));
+        if entries.len() > Fault::LONGEST_PLAN {
+            return reject(format!("found {} entries, allowed: at most {}", entries.len(), Fault::LONGEST_PLAN));
         }
-        let mut all = Self::default();
-        for plan in plans {
-            match plan {
-                Entry::Call(fault) if all.call(fault.call.get()).is_some() => {
-                    return wrong(format!("found two entries for call {}, allowed: one per call", fault.call));
+
+        let mut plan = Self::default();
+        for entry in entries {
+            match entry {
+                Entry::Call(fault) if plan.call(fault.call.get()).is_some() => {
+                    return reject(format!("found two entries for call {}, allowed: one per call", fault.call));
                 }
-                Entry::Lookup(fault) if all.lookup(fault.lookup.get()).is_some() => {
-                    return wrong(format!("found two entries for lookup {}, allowed: one per lookup", fault.lookup));
+                Entry::Lookup(fault) if plan.lookup(fault.lookup.get()).is_some() => {
+                    return reject(format!("found two entries for lookup {}, allowed: one per lookup", fault.lookup));
                 }
-                Entry::Pause(plan) if all.pause(plan.pause.get()).is_some() => {
-                    return wrong(format!("found two entries for pause {}, allowed: one per pause", plan.pause));
+                Entry::Pause(entry) if plan.pause(entry.pause.get()).is_some() => {
+                    return reject(format!("found two entries for pause {}, allowed: one per pause", entry.pause));
                 }
-                Entry::Call(fault) => all.calls.push(fault),
-                Entry::Lookup(fault) => all.lookups.push(fault),
-                Entry::Pause(plan) => all.pauses.push(plan),
-                Entry::Down { down, .. } => all.outages.push(down),
+                Entry::Call(fault) => plan.calls.push(fault),
+                Entry::Lookup(fault) => plan.lookups.push(fault),
+                Entry::Pause(entry) => plan.pauses.push(entry),
+                Entry::Down { down, .. } => plan.outages.push(down),
             }
         }
-        Ok(all)
+        Ok(plan)
     }
 }
 
@@ -100,7 +105,7 @@ struct NamedPlan {
 }
 
 impl<'de> Deserialize<'de> for Fault {
-    /// A preset's name, an array of plans, or `{"name": .., "plan": [..]}`.
+    /// A preset's name, an array of entries, or `{"name": .., "plan": [..]}`.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct Visitor;
         impl<'de> de::Visitor<'de> for Visitor {

@@ -1,4 +1,7 @@
 //! A serde deserializer over a JSON value that tracks error paths and rejects arrays for structs.
+//!
+//! An error gains its path on the way out. If `"x"` is invalid in `{"fault": [{"call": "x"}]}`, the inner object sets
+//! the path to `call`, the array extends it to `[0].call`, and the outer object to `fault[0].call`.
 
 use std::iter::Enumerate;
 use std::{slice, vec};
@@ -14,6 +17,7 @@ use super::order::Order;
 /// Rename an enum to this with `#[serde(rename)]` to select its variant by the presence of a field.
 const BY_MEMBER: &str = "by member";
 
+/// The deserializer of one value.
 #[derive(Clone, Copy)]
 pub(super) struct Strict<'de> {
     pub(super) value: &'de Value,
@@ -22,6 +26,7 @@ pub(super) struct Strict<'de> {
 }
 
 impl<'de> Strict<'de> {
+    /// Visits fields in the order of their names, instead of the file's order.
     pub(super) const fn sorted(value: &'de Value) -> Self {
         Self { value, order: &Order::Sorted }
     }
@@ -41,15 +46,15 @@ impl<'de> Deserializer<'de> for Strict<'de> {
             },
             Value::String(text) => visitor.visit_borrowed_str(text),
             Value::Array(items) => {
-                let mut access = Items { rest: items.iter().enumerate(), order: self.order };
+                let mut access = Items { remaining: items.iter().enumerate(), order: self.order };
                 let value = visitor.visit_seq(&mut access)?;
                 // Fixed-size arrays must not have leftover items.
-                match access.rest.next() {
+                match access.remaining.next() {
                     None => Ok(value),
                     Some((taken, _)) => Err(Error::found(format!("{} items", items.len()), format!("{taken} items"))),
                 }
             }
-            Value::Object(map) => visitor.visit_map(Members::of(map, self.order)),
+            Value::Object(map) => visitor.visit_map(Fields::new(map, self.order)),
         }
     }
 
@@ -72,8 +77,8 @@ impl<'de> Deserializer<'de> for Strict<'de> {
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self.value {
-            Value::Object(map) => visitor.visit_map(Members::of(map, self.order)),
-            other => Err(no_object(other)),
+            Value::Object(map) => visitor.visit_map(Fields::new(map, self.order)),
+            other => Err(not_an_object(other)),
         }
     }
 
@@ -97,7 +102,7 @@ impl<'de> Deserializer<'de> for Strict<'de> {
     }
 }
 
-fn no_object(found: &Value) -> Error {
+fn not_an_object(found: &Value) -> Error {
     Error::found(described(found), "an object")
 }
 
@@ -107,13 +112,13 @@ pub fn described(value: &Value) -> String {
         Value::String(text) => quote(text),
         Value::Array(_) => "an array".to_owned(),
         Value::Object(_) => "an object".to_owned(),
-        short => short.to_string(),
+        scalar => scalar.to_string(),
     }
 }
 
 /// Iterates over an array, adding the index to error paths.
 struct Items<'de> {
-    rest: Enumerate<slice::Iter<'de, Value>>,
+    remaining: Enumerate<slice::Iter<'de, Value>>,
     order: &'de Order,
 }
 
@@ -121,77 +126,85 @@ impl<'de> SeqAccess<'de> for Items<'de> {
     type Error = Error;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Error> {
-        let Some((index, item)) = self.rest.next() else { return Ok(None) };
+        let Some((index, item)) = self.remaining.next() else { return Ok(None) };
         let item = Strict { value: item, order: self.order.of_item(index) };
         seed.deserialize(item).map(Some).map_err(|error| error.under(&format!("[{index}]")))
     }
 }
 
 /// Iterates over an object, adding the field name to error paths.
-struct Members<'de> {
-    rest: vec::IntoIter<(&'de str, &'de Value, &'de Order)>,
-    /// The current field.
-    name: &'de str,
-    field: Strict<'de>,
+struct Fields<'de> {
+    remaining: vec::IntoIter<(&'de str, &'de Value, &'de Order)>,
+    /// Serde asks for a field's name and its value in two calls. The first call sets these two for the second.
+    current_name: &'de str,
+    current_value: Strict<'de>,
 }
 
-impl<'de> Members<'de> {
-    fn of(map: &'de Map<String, Value>, order: &'de Order) -> Self {
-        Self { rest: order.fields(map).into_iter(), name: "", field: Strict::sorted(&Value::Null) }
+impl<'de> Fields<'de> {
+    fn new(map: &'de Map<String, Value>, order: &'de Order) -> Self {
+        Self { remaining: order.fields(map).into_iter(), current_name: "", current_value: Strict::sorted(&Value::Null) }
     }
 }
 
-impl<'de> MapAccess<'de> for Members<'de> {
+impl<'de> MapAccess<'de> for Fields<'de> {
     type Error = Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Error> {
-        let Some((name, value, order)) = self.rest.next() else { return Ok(None) };
-        self.name = name;
-        self.field = Strict { value, order };
+        let Some((name, value, order)) = self.remaining.next() else { return Ok(None) };
+        self.current_name = name;
+        self.current_value = Strict { value, order };
         seed.deserialize(BorrowedStrDeserializer::new(name)).map(Some)
     }
 
     // Keeps the binary small: one copy per type instead of one per field.
     #[inline(never)]
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
-        seed.deserialize(self.field).map_err(|error| error.in_member(self.name))
+        seed.deserialize(self.current_value).map_err(|error| error.under_field(self.current_name))
     }
 }
 
+/// An enum's variant. Serde reads it as a map with one entry, from the name to the data.
 struct Variant<'de> {
     name: &'de str,
-    /// The variant's data, or `None` if it was written as a plain string.
-    data: Option<&'de Value>,
-    /// Whether the data is nested under the variant's name, which then belongs in error paths.
-    is_nested: bool,
+    data: VariantData<'de>,
+}
+
+/// Where the file has a variant's data.
+enum VariantData<'de> {
+    /// Nowhere, because the variant is only a string: `"crash"`.
+    Absent,
+    /// Under the variant's name, which therefore belongs in error paths: `{"lag": "5s"}`.
+    Nested(&'de Value),
+    /// In the whole object, including the field that names the variant: `{"call": 1, "response": "lose"}`.
+    Inline(&'de Value),
 }
 
 impl<'de> Variant<'de> {
     /// Accepts `"name"` or `{"name": data}`.
     fn by_name(value: &'de Value, variants: &'static [&'static str]) -> Result<Self, Error> {
         if let Value::String(name) = value {
-            return Ok(Self { name, data: None, is_nested: false });
+            return Ok(Self { name, data: VariantData::Absent });
         }
         if let Value::Object(map) = value
             && map.len() == 1
             && let Some((name, data)) = map.iter().next()
             && !data.is_null()
         {
-            return Ok(Self { name, data: Some(data), is_nested: true });
+            return Ok(Self { name, data: VariantData::Nested(data) });
         }
         Err(Error::found(described(value), one_of(variants)))
     }
 
     /// Accepts an object in which exactly one field names a variant, as `call` does in `{"call": 1, "request": …}`.
     fn by_member(value: &'de Value, variants: &'static [&'static str]) -> Result<Self, Error> {
-        let Value::Object(map) = value else { return Err(no_object(value)) };
-        let mut members = variants.iter().filter(|variant| map.contains_key(**variant));
-        let number = match (members.next(), members.next()) {
-            (Some(name), None) => return Ok(Self { name, data: Some(value), is_nested: false }),
+        let Value::Object(map) = value else { return Err(not_an_object(value)) };
+        let mut named_variants = variants.iter().filter(|variant| map.contains_key(**variant));
+        let how_many = match (named_variants.next(), named_variants.next()) {
+            (Some(name), None) => return Ok(Self { name, data: VariantData::Inline(value) }),
             (None, _) => "none",
-            _ => "several",
+            (Some(_), Some(_)) => "several",
         };
-        Err(Error::found(format_args!("{number} of these fields"), format_args!("one of {}", one_of(variants))))
+        Err(Error::found(format_args!("{how_many} of these fields"), format_args!("one of {}", one_of(variants))))
     }
 }
 
@@ -203,11 +216,15 @@ impl<'de> MapAccess<'de> for Variant<'de> {
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
-        // A unit variant deserializes from null.
-        seed.deserialize(Strict::sorted(self.data.unwrap_or(&Value::Null))).map_err(|error| match self.data {
-            None => Error::found("a plain string", "an object"),
-            Some(_) if self.is_nested => error.in_member(self.name),
-            Some(_) => error,
+        let data = match self.data {
+            // A unit variant deserializes from null. A variant that needs data fails, and is reported below.
+            VariantData::Absent => &Value::Null,
+            VariantData::Nested(data) | VariantData::Inline(data) => data,
+        };
+        seed.deserialize(Strict::sorted(data)).map_err(|error| match self.data {
+            VariantData::Absent => Error::found("a plain string", "an object"),
+            VariantData::Nested(_) => error.under_field(self.name),
+            VariantData::Inline(_) => error,
         })
     }
 }

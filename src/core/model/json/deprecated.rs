@@ -73,6 +73,7 @@ pub fn parse(text: &str) -> Result<Node<'_>, Error> {
 const VALIDATED: &str = "the document was validated";
 
 impl<'a> Node<'a> {
+    /// `raw` must be a slice of the document's `text`, because their addresses give its offset.
     fn new(text: &'a str, raw: &'a RawValue) -> Self {
         let source = raw.get();
         let value = serde_json::from_str(source).expect(VALIDATED);
@@ -88,8 +89,10 @@ impl<'a> Node<'a> {
                 _ => Kind::Number(Number::Float(number.as_f64().expect(VALIDATED)), source),
             },
             Value::String(string) => Kind::String(string.clone()),
-            Value::Array(_) => Kind::Array(source::items(raw).into_iter().map(|raw| Self::new(text, raw)).collect()),
-            Value::Object(_) => Kind::Object(source::members(raw).into_iter().map(member).collect()),
+            Value::Array(_) => {
+                Kind::Array(source::raw_items(raw).into_iter().map(|raw| Self::new(text, raw)).collect())
+            }
+            Value::Object(_) => Kind::Object(source::raw_fields(raw).into_iter().map(member).collect()),
         };
         Self { kind, value, text, offset: source.as_ptr().addr() - text.as_ptr().addr() }
     }
@@ -101,14 +104,14 @@ impl<'a> Node<'a> {
 
     /// An error that rejects this value.
     pub fn refused(&self, allowed: impl Display) -> Error {
-        Error::found(described(&self.value), allowed).or_at(|| self.place())
+        Error::found(described(&self.value), allowed).or_position(|| self.place())
     }
 }
 
 macro_rules! forward_to_strict {
     ($($method:ident($($argument:ident: $type:ty),*);)+) => {
         $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, Error> {
-            Strict::sorted(&self.value).$method($($argument,)* visitor).map_err(|error| error.or_at(|| self.place()))
+            Strict::sorted(&self.value).$method($($argument,)* visitor).map_err(|error| error.or_position(|| self.place()))
         })+
     };
 }

@@ -8,7 +8,7 @@ use super::de::Strict;
 use super::error::{Error, Errors};
 use super::order::Order;
 use super::path;
-use super::source::Source;
+use super::source::{FieldPart, Source};
 use super::syntax::{self, line_and_column};
 
 /// The maximum nesting depth.
@@ -25,6 +25,7 @@ pub(super) const ERRORS_MAX: usize = 20;
 pub struct Document<'a> {
     text: &'a str,
     value: Value,
+    /// The order of the fields in `text`, which `value` does not keep.
     order: Order,
 }
 
@@ -42,7 +43,7 @@ impl<'a> Document<'a> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         // Validate the whole text first, so that syntax errors have absolute positions.
         let raw: &RawValue = serde_json::from_str(text).map_err(|error| syntax::explain(text, &error))?;
-        let (value, order) = Source(text).value(raw, 0)?;
+        let (value, order) = Source { text }.parse_root(raw)?;
         Ok(Self { text, value, order })
     }
 
@@ -54,41 +55,55 @@ impl<'a> Document<'a> {
     /// Deserializes the value at `path`, such as `chapters[2].beats[0]`.
     ///
     /// Serde stops at the first error. To find the others, this removes the invalid field from a copy of the document,
-    /// and deserializes again.
+    /// and deserializes again. For `{"seed": -1, "horizon": true}`, the first pass reports `seed`, and the second pass
+    /// sees only `{"horizon": true}` and reports `horizon`.
     pub fn read_at<T: DeserializeOwned>(&self, path: &str) -> Result<T, Errors> {
         let mut error = match deserialize(&self.value, &self.order, path) {
             Ok(value) => return Ok(value),
             Err(error) => error,
         };
+
         let mut search = ErrorSearch { remaining: self.value.clone(), removed_fields: Vec::new(), errors: Vec::new() };
         loop {
             let field = search.field_to_remove(&error);
             search.report(error);
             // Nothing is left to examine once the value at `path` itself is invalid.
             let can_continue = search.errors.len() < ERRORS_MAX && path::is_inside(&field, path);
-            if !can_continue || !search.remove(field) {
+            if !can_continue {
                 break;
             }
+            let was_removed = search.remove(field);
+            if !was_removed {
+                break;
+            }
+
             match deserialize::<T>(&search.remaining, &self.order, path) {
                 Ok(_) => break,
                 Err(next) => error = next,
             }
         }
-        let with_position = |error: Error| Error { at: Some(self.place(&error.path, error.is_of_name())), ..error };
+
+        let with_position = |error: Error| Error { at: Some(self.position_of(&error)), ..error };
         Err(search.errors.into_iter().map(with_position).collect::<Vec<_>>().into())
     }
 
     /// The line and column (from 1, in characters) of the value at `path`, or of its field name if `of_name`. For a
     /// missing value, the position of its parent.
     pub fn place(&self, path: &str, of_name: bool) -> (usize, usize) {
-        let offset = serde_json::from_str(self.text).map(|raw| Source(self.text).find(raw, path, of_name));
+        let part = if of_name { FieldPart::Name } else { FieldPart::Value };
+        let source = Source { text: self.text };
+        let offset = serde_json::from_str(self.text).map(|root| source.offset_of_path(root, path, part));
         line_and_column(self.text, offset.unwrap_or_default())
     }
 
     /// Adds a position to each error and sorts them by position.
     pub fn placed(&self, errors: Errors) -> Errors {
-        errors
-            .each(|error| Error { at: error.at.or_else(|| Some(self.place(&error.path, error.is_of_name()))), ..error })
+        errors.map(|error| Error { at: error.at.or_else(|| Some(self.position_of(&error))), ..error })
+    }
+
+    /// The error for an unknown field points at its name. Any other error points at the value.
+    fn position_of(&self, error: &Error) -> (usize, usize) {
+        self.place(&error.path, error.is_unknown_field())
     }
 }
 
@@ -122,10 +137,11 @@ impl ErrorSearch {
 
     /// Adds an error, unless it only follows from an earlier one.
     fn report(&mut self, error: Error) {
-        let is_caused_by_removal = self.removed_fields.iter().any(|field| path::strip(field, &error.path).is_some());
+        // Removing `strategy.key` can cause an error at that path, or at an enclosing one such as `strategy`.
+        let is_caused_by_removal = self.removed_fields.iter().any(|field| path::starts_with(field, &error.path));
         // After `unknown field "titel"`, there is no need to say that `title` is missing.
         let is_misspelled =
-            self.is_missing(&error.path) && self.errors.iter().any(|earlier| earlier.hints_at(&error.path));
+            self.is_missing(&error.path) && self.errors.iter().any(|earlier| earlier.is_misspelling_of(&error.path));
         if !is_caused_by_removal && !is_misspelled {
             self.errors.push(error);
         }

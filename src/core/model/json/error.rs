@@ -1,4 +1,8 @@
-//! Errors with a path, a position and the allowed values.
+//! Errors with a path, a position and the allowed values:
+//!
+//! ```text
+//! maxAttempts: found 300, allowed: a whole number from 0 to 255 (line 1, column 35)
+//! ```
 
 use std::fmt::{self, Display};
 
@@ -9,7 +13,7 @@ use crate::model::text::{Text, fit};
 /// The maximum width of quoted user text, in columns.
 const QUOTE_COLUMNS: usize = 60;
 /// How many characters are kept at each end of a long path.
-const PATH_COLUMNS: usize = 100;
+const PATH_END_CHARS: usize = 100;
 
 /// What serde says that it expects in place of a `Vec`.
 const SERDE_ARRAY: &str = "a sequence";
@@ -57,7 +61,7 @@ impl Error {
     /// `found "x" (did you mean "b"?), allowed: a, b or c`. `or` describes an additional alternative.
     pub fn unknown_name(name: &str, allowed: &[&str], or: Option<&str>) -> Self {
         let choice = one_of(&[allowed, or.as_slice()].concat());
-        Self::new(format!("found {}{}, allowed: {choice}", quote(name), did_you_mean(nearest(name, allowed))))
+        Self::new(format!("found {}{}, allowed: {choice}", quote(name), did_you_mean(similar_name(name, allowed))))
     }
 
     /// Whether a required field is missing.
@@ -65,50 +69,54 @@ impl Error {
         self.kind == ErrorKind::MissingField
     }
 
-    /// Whether the error is about the field's name rather than its value.
-    pub(super) const fn is_of_name(&self) -> bool {
+    pub(super) const fn is_unknown_field(&self) -> bool {
         matches!(self.kind, ErrorKind::UnknownField { .. })
     }
 
-    /// Prefixes the error's path with `path`.
+    /// Prefixes the error's path with `path`. Under `fault`, `name` becomes `fault.name` and `[0]` becomes `fault[0]`.
     pub(super) fn under(mut self, path: &str) -> Self {
-        let joint = if path.is_empty() || self.path.is_empty() || self.path.starts_with('[') { "" } else { "." };
-        self.path = format!("{path}{joint}{}", self.path);
+        let needs_dot = !path.is_empty() && !self.path.is_empty() && !self.path.starts_with('[');
+        let separator = if needs_dot { "." } else { "" };
+        self.path = format!("{path}{separator}{}", self.path);
         self
     }
 
     /// Prefixes the error's path with a field name.
     #[cold]
-    pub(super) fn in_member(self, name: &str) -> Self {
-        self.under(&step(name))
+    pub(super) fn under_field(self, name: &str) -> Self {
+        self.under(&field_segment(name))
     }
 
-    /// Whether this error reports a misspelling of the field at `path`.
-    pub(super) fn hints_at(&self, path: &str) -> bool {
-        let name = path.rsplit('.').next().unwrap_or_default();
-        matches!(self.kind, ErrorKind::UnknownField { suggestion, .. } if suggestion == Some(name))
-            && self.path.rsplit_once('.').map(|(object, _)| object) == path.rsplit_once('.').map(|(object, _)| object)
+    /// Whether this error reports a misspelling of the field at `path`, such as `strategy.kye` for `strategy.key`.
+    pub(super) fn is_misspelling_of(&self, path: &str) -> bool {
+        let ErrorKind::UnknownField { suggestion: Some(suggestion), .. } = self.kind else { return false };
+        match (self.path.rsplit_once('.'), path.rsplit_once('.')) {
+            (Some((error_object, _)), Some((object, name))) => error_object == object && suggestion == name,
+            // Both are fields of the root.
+            (None, None) => suggestion == path,
+            _ => false,
+        }
     }
 
     /// Sets the position, unless the error already has one.
-    pub(super) fn or_at(mut self, place: impl FnOnce() -> (usize, usize)) -> Self {
-        self.at = self.at.or_else(|| Some(place()));
+    pub(super) fn or_position(mut self, position: impl FnOnce() -> (usize, usize)) -> Self {
+        self.at = self.at.or_else(|| Some(position()));
         self
     }
 }
 
 /// A field name as a path segment: `delay`, or `["a b"]` if it needs quoting.
-pub(super) fn step(name: &str) -> String {
-    let plain = !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_' || b == b'-');
-    if plain { fit(name, QUOTE_COLUMNS, "…") } else { format!("[{}]", quote(name)) }
+pub(super) fn field_segment(name: &str) -> String {
+    let is_identifier = !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_' || b == b'-');
+    if is_identifier { fit(name, QUOTE_COLUMNS, "…") } else { format!("[{}]", quote(name)) }
 }
 
 impl Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let length = self.path.chars().count();
-        if length > 2 * PATH_COLUMNS {
-            let head: String = self.path.chars().take(PATH_COLUMNS).collect();
-            let tail: String = self.path.chars().skip(length - PATH_COLUMNS).collect();
+        if length > 2 * PATH_END_CHARS {
+            let head: String = self.path.chars().take(PATH_END_CHARS).collect();
+            let tail: String = self.path.chars().skip(length - PATH_END_CHARS).collect();
             write!(f, "{head}…{tail}: ")?;
         } else if length > 0 {
             write!(f, "{}: ", self.path)?;
@@ -124,30 +132,30 @@ impl Display for Error {
 impl std::error::Error for Error {}
 
 impl Errors {
-    pub(super) fn each(self, change: impl Fn(Error) -> Error) -> Self {
+    pub(super) fn map(self, change: impl Fn(Error) -> Error) -> Self {
         self.0.into_iter().map(change).collect::<Vec<_>>().into()
     }
 
     /// Prefixes each error's path with `path`.
     pub fn under(self, path: &str) -> Self {
-        self.each(|error| error.under(path))
+        self.map(|error| error.under(path))
     }
 
     /// Removes the positions, for generated text that the user never sees.
     pub fn without_lines(self) -> Self {
-        self.each(|error| Error { at: None, ..error })
+        self.map(|error| Error { at: None, ..error })
     }
 
     /// Moves the errors to line `line` (from 1), for a document that is one line of a file.
     pub fn on_line(self, line: usize) -> Self {
-        self.each(|error| Error { at: Some((line, error.at.map_or(1, |(_, column)| column))), ..error })
+        self.map(|error| Error { at: Some((line, error.at.map_or(1, |(_, column)| column))), ..error })
     }
 }
 
 impl Display for Errors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let each: Vec<String> = self.0.iter().map(Error::to_string).collect();
-        f.write_str(&each.join("\n"))
+        let lines: Vec<String> = self.0.iter().map(Error::to_string).collect();
+        f.write_str(&lines.join("\n"))
     }
 }
 
@@ -180,9 +188,9 @@ impl de::Error for Error {
     }
 
     fn invalid_type(found: Unexpected<'_>, allowed: &dyn Expected) -> Self {
-        let found = describe(&found);
+        let found = describe_found(&found);
         let allowed = allowed.to_string();
-        let error = Self::found(&found, in_words(&allowed));
+        let error = Self::found(&found, describe_expected(&allowed));
         if allowed == SERDE_ARRAY { Self { kind: ErrorKind::NotAnArray { found }, ..error } } else { error }
     }
 
@@ -199,9 +207,9 @@ impl de::Error for Error {
     }
 
     fn unknown_field(field: &str, allowed: &'static [&'static str]) -> Self {
-        let suggestion = nearest(field, allowed);
-        let message = format!("unknown field{}; allowed: {}", did_you_mean(suggestion), listed(allowed));
-        Self { kind: ErrorKind::UnknownField { suggestion, allowed }, ..Self::at_path(step(field), message) }
+        let suggestion = similar_name(field, allowed);
+        let message = format!("unknown field{}; allowed: {}", did_you_mean(suggestion), field_list(allowed));
+        Self { kind: ErrorKind::UnknownField { suggestion, allowed }, ..Self::at_path(field_segment(field), message) }
     }
 
     fn missing_field(field: &'static str) -> Self {
@@ -209,21 +217,23 @@ impl de::Error for Error {
     }
 }
 
-/// Adds what a schema knows about the error's path: the `allowed` values of that field, or else the `home` in which a
-/// field of that name belongs.
+/// Improves an error's message with facts from the file's schema.
+///
+/// `allowed` describes the valid values at the error's path, if the schema has that path. `home` says where a field of
+/// this name belongs, for a mistake such as writing `maxAttempts` outside `strategy`.
 pub fn explained(mut error: Error, allowed: Option<&str>, home: Option<&str>) -> Error {
     error.message = match (&error.kind, allowed, home) {
         (ErrorKind::MissingField, Some(allowed), _) => format!("{}, allowed: {allowed}", error.message),
         (ErrorKind::NotAnArray { found }, Some(allowed), _) => Error::found(found, allowed).message,
         (ErrorKind::UnknownField { suggestion: None, allowed: fields }, None, Some(home)) => {
-            format!("unknown field here, it belongs {home}; allowed: {}", listed(fields))
+            format!("unknown field here, it belongs {home}; allowed: {}", field_list(fields))
         }
         _ => return error,
     };
     error
 }
 
-fn listed(fields: &[&str]) -> String {
+fn field_list(fields: &[&str]) -> String {
     if fields.is_empty() { "none".to_owned() } else { fields.join(", ") }
 }
 
@@ -248,8 +258,8 @@ fn did_you_mean(suggestion: Option<&str>) -> String {
     suggestion.map(|name| format!(" (did you mean \"{name}\"?)")).unwrap_or_default()
 }
 
-/// The allowed name of which this one may be a misspelling.
-fn nearest<'a>(name: &str, allowed: &[&'a str]) -> Option<&'a str> {
+/// The allowed name that `name` probably misspells: `maxAttempts` for `maxAttemps`.
+fn similar_name<'a>(name: &str, allowed: &[&'a str]) -> Option<&'a str> {
     let length = name.chars().count();
     // The distance is quadratic in the length, and no allowed name is anywhere near as long.
     if length > QUOTE_COLUMNS {
@@ -266,21 +276,21 @@ fn nearest<'a>(name: &str, allowed: &[&'a str]) -> Option<&'a str> {
 }
 
 /// Translates serde's expectation, such as `u8`, for the file's author.
-fn in_words(allowed: &str) -> String {
+fn describe_expected(allowed: &str) -> String {
     match allowed {
         "a boolean" => "true or false".to_owned(),
         SERDE_ARRAY => "an array".to_owned(),
         "f32" | "f64" => "a number".to_owned(),
         "unit" => "a plain string".to_owned(),
         _ => match allowed.strip_prefix('u').and_then(|bits| bits.parse::<u32>().ok()) {
-            // Capped at the largest safe integer.
+            // Even a `u64` is limited to 53 bits, beyond which double precision rounds integers.
             Some(bits) => format!("a whole number from 0 to {}", (1_u64 << bits.min(53)) - 1),
             None => allowed.to_owned(),
         },
     }
 }
 
-fn describe(found: &Unexpected<'_>) -> String {
+fn describe_found(found: &Unexpected<'_>) -> String {
     match found {
         Unexpected::Str(text) => quote(text),
         Unexpected::Bool(value) => value.to_string(),

@@ -15,7 +15,7 @@ use super::error::{Error, one_of};
 pub fn whole<'de, D: Deserializer<'de>>(deserializer: D, range: RangeInclusive<u64>) -> Result<u64, D::Error> {
     let value = Value::deserialize(deserializer)?;
     let allowed = format_args!("a whole number from {} to {}", range.start(), range.end());
-    value.as_u64().filter(|number| range.contains(number)).ok_or_else(|| wrong(&value, allowed))
+    value.as_u64().filter(|number| range.contains(number)).ok_or_else(|| invalid_value(&value, allowed))
 }
 
 /// Reads a string and parses it with `read`. `allowed` describes the valid values in errors.
@@ -25,16 +25,17 @@ pub fn text<'de, D: Deserializer<'de>, T>(
     read: impl FnOnce(&str) -> Result<T, String>,
 ) -> Result<T, D::Error> {
     let value = Value::deserialize(deserializer)?;
-    let Some(text) = value.as_str() else { return Err(wrong(&value, allowed)) };
+    let Some(text) = value.as_str() else { return Err(invalid_value(&value, allowed)) };
     read(text).map_err(D::Error::custom)
 }
 
-fn wrong<E: serde::de::Error>(found: &Value, allowed: impl Display) -> E {
+fn invalid_value<E: serde::de::Error>(found: &Value, allowed: impl Display) -> E {
     E::custom(Error::found(described(found), allowed).message)
 }
 
-/// Like [`text_or`], for a preset's name or a full value. `names` lists the presets and `otherwise` describes an `F`,
-/// such as "an object".
+/// Reads a `T` from a preset's name, such as `"naive-retry"`, or from an object, which is read as an `F` first.
+///
+/// `preset` looks up a name. An error lists `names`, followed by `otherwise`, such as "an object".
 pub fn preset_or<'de, D, T, F>(
     deserializer: D,
     names: &[&str],
@@ -45,13 +46,15 @@ where
     D: Deserializer<'de>,
     F: Deserialize<'de> + TryInto<T, Error: Display>,
 {
-    text_or::<D, T, F>(deserializer, &one_of(&[names, &[otherwise]].concat()), |name| {
+    let allowed = one_of(&[names, &[otherwise]].concat());
+    text_or::<D, T, F>(deserializer, &allowed, |name| {
         preset(name).ok_or_else(|| Error::unknown_name(name, names, Some(otherwise)).message)
     })
 }
 
-/// Parses a string with `read`, or reads an object as an `F` and converts it. `allowed` describes the valid values in
-/// errors.
+/// Reads a `T` from a string or an object, as a delay is either `"90s"` or `{"from": "40s", "to": "2h"}`.
+///
+/// `read` parses a string. An object is read as an `F`, and then converted. `allowed` describes both in errors.
 pub fn text_or<'de, D, T, F>(
     deserializer: D,
     allowed: &str,
@@ -61,18 +64,18 @@ where
     D: Deserializer<'de>,
     F: Deserialize<'de> + TryInto<T, Error: Display>,
 {
-    deserializer.deserialize_any(TextOr { allowed, read, form: PhantomData::<fn() -> (T, F)> })
+    deserializer.deserialize_any(TextOrObjectVisitor { allowed, read, types: PhantomData::<fn() -> (T, F)> })
 }
 
-struct TextOr<'a, R, T, F> {
+struct TextOrObjectVisitor<'a, Parse, T, F> {
     allowed: &'a str,
-    read: R,
-    form: PhantomData<fn() -> (T, F)>,
+    read: Parse,
+    types: PhantomData<fn() -> (T, F)>,
 }
 
-impl<'de, R, T, F> Visitor<'de> for TextOr<'_, R, T, F>
+impl<'de, Parse, T, F> Visitor<'de> for TextOrObjectVisitor<'_, Parse, T, F>
 where
-    R: FnOnce(&str) -> Result<T, String>,
+    Parse: FnOnce(&str) -> Result<T, String>,
     F: Deserialize<'de> + TryInto<T, Error: Display>,
 {
     type Value = T;

@@ -1,4 +1,6 @@
 //! The order in which a document lists its fields. A parsed [`Value`] has forgotten it, because it sorts them.
+//!
+//! For `{"b": [7], "a": 1}`, the order is `Fields([("b", Items([Sorted])), ("a", Sorted)])`.
 
 use serde_json::{Map, Value};
 
@@ -7,9 +9,11 @@ use super::path;
 /// The order within one value and everything in it.
 #[derive(Clone, Debug)]
 pub(super) enum Order {
-    /// The value is a scalar, or its text is not available.
+    /// No order was recorded, because the value is a scalar or its text is not available. Any fields stay sorted.
     Sorted,
+    /// An object's field names as written, each with the order within its value.
     Fields(Vec<(String, Order)>),
+    /// The order within each item of an array.
     Items(Vec<Order>),
 }
 
@@ -21,12 +25,14 @@ impl Order {
         }
         let inner = match self {
             Self::Sorted => None,
-            Self::Fields(fields) => {
-                fields.iter().find_map(|(name, field)| Some(field.at(path::strip_field(path, name)?)))
-            }
-            Self::Items(items) => {
-                items.iter().enumerate().find_map(|(index, item)| Some(item.at(path::strip_index(path, index)?)))
-            }
+            Self::Fields(fields) => fields.iter().find_map(|(name, field)| {
+                let inner_path = path::strip_field(path, name)?;
+                Some(field.at(inner_path))
+            }),
+            Self::Items(items) => items.iter().enumerate().find_map(|(index, item)| {
+                let inner_path = path::strip_index(path, index)?;
+                Some(item.at(inner_path))
+            }),
         };
         inner.unwrap_or(&Self::Sorted)
     }
@@ -38,7 +44,7 @@ impl Order {
         }
     }
 
-    /// The fields of an object in this order, each with the order within its value.
+    /// The fields of an object in this order, each with the order within its value. Skips names that `map` lacks.
     pub(super) fn fields<'a>(&'a self, map: &'a Map<String, Value>) -> Vec<(&'a str, &'a Value, &'a Self)> {
         match self {
             Self::Fields(fields) => {

@@ -5,31 +5,40 @@
 
 use serde_json::Value;
 
-use super::error::step;
+use super::error::field_segment;
 
-/// The rest of `path` after the whole segments in `start`: `b[0]` for `a.b[0]` and `a`.
-pub(super) fn strip<'p>(path: &'p str, start: &str) -> Option<&'p str> {
+/// The rest of `path` after the whole segments in `start`. Stripping `a` from `a.b[0]` leaves `b[0]`, but stripping it
+/// from `ab` fails.
+fn strip_segments<'p>(path: &'p str, start: &str) -> Option<&'p str> {
     let rest = path.strip_prefix(start)?;
     let ends_segment = start.is_empty() || rest.is_empty() || rest.starts_with(['.', '[']);
-    ends_segment.then(|| rest.strip_prefix('.').unwrap_or(rest))
+    if !ends_segment {
+        return None;
+    }
+    Some(rest.strip_prefix('.').unwrap_or(rest))
 }
 
 /// The rest of `path`, if it starts with the field `name`.
 pub(super) fn strip_field<'p>(path: &'p str, name: &str) -> Option<&'p str> {
-    strip(path, &step(name))
+    strip_segments(path, &field_segment(name))
 }
 
 /// The rest of `path`, if it starts with this array index.
 pub(super) fn strip_index(path: &str, index: usize) -> Option<&str> {
-    strip(path, &format!("[{index}]"))
+    strip_segments(path, &format!("[{index}]"))
+}
+
+/// Whether `path` names the value at `outer`, or a part of that value.
+pub(super) fn starts_with(path: &str, outer: &str) -> bool {
+    strip_segments(path, outer).is_some()
 }
 
 /// Whether `path` names a part of the value at `outer`, and not that value itself.
 pub(super) fn is_inside(path: &str, outer: &str) -> bool {
-    strip(path, outer).is_some_and(|rest| !rest.is_empty())
+    strip_segments(path, outer).is_some_and(|rest| !rest.is_empty())
 }
 
-/// `a.b` for `a.b[0][1]`.
+/// Removes the indices at the end: `a.b` for `a.b[0][1]`.
 pub(super) fn without_indices(path: &str) -> &str {
     match path.strip_suffix(']').and_then(|open| open.rsplit_once('[')) {
         Some((array, index)) if index.parse::<usize>().is_ok() => without_indices(array),
@@ -60,16 +69,17 @@ pub(super) fn remove_field(value: &mut Value, path: &str) -> bool {
     match value {
         Value::Object(fields) => {
             let first_step = fields.keys().find_map(|name| strip_field(path, name).map(|rest| (name.clone(), rest)));
-            match first_step {
-                None => false,
-                Some((name, "")) => fields.remove(&name).is_some(),
-                Some((name, rest)) => fields.get_mut(&name).is_some_and(|field| remove_field(field, rest)),
+            let Some((name, rest)) = first_step else { return false };
+            if rest.is_empty() {
+                return fields.remove(&name).is_some();
             }
+            fields.get_mut(&name).is_some_and(|field| remove_field(field, rest))
         }
-        Value::Array(items) => items
-            .iter_mut()
-            .enumerate()
-            .any(|(index, item)| strip_index(path, index).is_some_and(|rest| remove_field(item, rest))),
+        Value::Array(items) => {
+            let first_step = (0..items.len()).find_map(|index| strip_index(path, index).map(|rest| (index, rest)));
+            let Some((index, rest)) = first_step else { return false };
+            remove_field(&mut items[index], rest)
+        }
         _ => false,
     }
 }

@@ -1,4 +1,7 @@
 //! Walks the source text of a document: converts it to a value under the rules of I-JSON, and finds a path in it.
+//!
+//! I-JSON (RFC 7493) forbids JSON that parsers disagree about: duplicate fields, half of a surrogate pair, and numbers
+//! that do not fit in double precision. A [`RawValue`] is the unparsed text of one value, such as `[1, 2]`.
 
 use std::fmt;
 
@@ -17,50 +20,64 @@ const RESERVED: &str = "$serde_json::private::";
 
 /// The source text. Raw values are slices of it, so their addresses give their positions.
 #[derive(Clone, Copy)]
-pub(super) struct Source<'a>(pub(super) &'a str);
+pub(super) struct Source<'a> {
+    pub(super) text: &'a str,
+}
+
+/// The part of `"name": value` that a position refers to.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FieldPart {
+    Name,
+    Value,
+}
 
 impl<'a> Source<'a> {
+    /// Returns the document's value, and the order in which the text lists its fields.
+    pub(super) fn parse_root(self, root: &'a RawValue) -> Result<(Value, Order), Error> {
+        self.parse_value(root, 0)
+    }
+
     /// The byte offset of a slice of the text.
     fn offset(self, raw: &RawValue) -> usize {
-        raw.get().as_ptr().addr() - self.0.as_ptr().addr()
+        raw.get().as_ptr().addr() - self.text.as_ptr().addr()
     }
 
     /// Gives an error the position of `raw`, unless it has a more exact one.
     fn locate(self, error: Error, raw: &RawValue) -> Error {
-        error.or_at(|| line_and_column(self.0, self.offset(raw)))
+        error.or_position(|| line_and_column(self.text, self.offset(raw)))
     }
 
     /// `depth` is the number of arrays and objects around `raw`.
-    pub(super) fn value(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
+    fn parse_value(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
         let scalar = |value| (value, Order::Sorted);
         let written = raw.get();
-        match written.as_bytes()[0] {
+        let parsed = match written.as_bytes()[0] {
             b'{' | b'[' if depth == DEPTH_MAX => {
                 Err(Error::new(format!("nested too deep, allowed: {DEPTH_MAX} levels")))
             }
-            b'{' => self.object(raw, depth + 1),
-            b'[' => self.array(raw, depth + 1),
-            b'"' => string(raw).map(Value::String).map(scalar),
-            b'-' | b'0'..=b'9' => number(written).map(scalar),
+            b'{' => self.parse_object(raw, depth + 1),
+            b'[' => self.parse_array(raw, depth + 1),
+            b'"' => parse_string(raw).map(Value::String).map(scalar),
+            b'-' | b'0'..=b'9' => parse_number(written).map(scalar),
             _ => Ok(scalar(serde_json::from_str(written).expect("true, false or null"))),
-        }
-        .map_err(|error| self.locate(error, raw))
+        };
+        parsed.map_err(|error| self.locate(error, raw))
     }
 
-    fn array(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
-        let item = |(index, raw)| self.value(raw, depth).map_err(|error| error.under(&format!("[{index}]")));
-        let (values, orders) = items(raw).into_iter().enumerate().map(item).collect::<Result<_, _>>()?;
+    fn parse_array(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
+        let item = |(index, raw)| self.parse_value(raw, depth).map_err(|error| error.under(&format!("[{index}]")));
+        let (values, orders) = raw_items(raw).into_iter().enumerate().map(item).collect::<Result<_, _>>()?;
         Ok((Value::Array(values), Order::Items(orders)))
     }
 
-    fn object(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
+    fn parse_object(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
         let mut map = Map::new();
         let mut fields = Vec::new();
-        for (raw_name, raw_value) in members(raw) {
-            let name = string(raw_name).map_err(|error| self.locate(error, raw_name))?;
-            let (value, order) = self.value(raw_value, depth).map_err(|error| error.in_member(&name))?;
+        for (raw_name, raw_value) in raw_fields(raw) {
+            let name = parse_string(raw_name).map_err(|error| self.locate(error, raw_name))?;
+            let (value, order) = self.parse_value(raw_value, depth).map_err(|error| error.under_field(&name))?;
 
-            let error_in_name = |problem: &str| self.locate(Error::new(problem).in_member(&name), raw_name);
+            let error_in_name = |problem: &str| self.locate(Error::new(problem).under_field(&name), raw_name);
             if map.contains_key(&name) {
                 return Err(error_in_name("duplicate field, allowed: each field once"));
             }
@@ -75,31 +92,37 @@ impl<'a> Source<'a> {
     }
 
     /// The byte offset of the value at `path` or of its name. For a missing value, the offset of its parent.
-    pub(super) fn find(self, raw: &'a RawValue, path: &str, of_name: bool) -> usize {
-        let inner = match raw.get().as_bytes()[0] {
-            b'{' => members(raw).into_iter().find_map(|(name, value)| {
-                let rest = path::strip_field(path, &string(name).ok()?)?;
-                Some(if of_name && rest.is_empty() { self.offset(name) } else { self.find(value, rest, of_name) })
-            }),
-            b'[' => items(raw)
-                .into_iter()
-                .enumerate()
-                .find_map(|(index, item)| Some(self.find(item, path::strip_index(path, index)?, of_name))),
-            _ => None,
-        };
-        inner.unwrap_or_else(|| self.offset(raw))
+    pub(super) fn offset_of_path(self, raw: &'a RawValue, path: &str, part: FieldPart) -> usize {
+        if raw.get().starts_with('{') {
+            for (raw_name, raw_value) in raw_fields(raw) {
+                let Ok(name) = parse_string(raw_name) else { continue };
+                let Some(inner_path) = path::strip_field(path, &name) else { continue };
+                if inner_path.is_empty() && part == FieldPart::Name {
+                    return self.offset(raw_name);
+                }
+                return self.offset_of_path(raw_value, inner_path, part);
+            }
+        } else if raw.get().starts_with('[') {
+            for (index, item) in raw_items(raw).into_iter().enumerate() {
+                if let Some(inner_path) = path::strip_index(path, index) {
+                    return self.offset_of_path(item, inner_path, part);
+                }
+            }
+        }
+        // The path ends here, or names something that `raw` does not contain.
+        self.offset(raw)
     }
 }
 
 /// `Document::parse` validates the syntax before anything else.
 const VALIDATED: &str = "the syntax was already validated";
 
-pub(super) fn items(raw: &RawValue) -> Vec<&RawValue> {
+pub(super) fn raw_items(raw: &RawValue) -> Vec<&RawValue> {
     serde_json::from_str(raw.get()).expect(VALIDATED)
 }
 
-/// The raw fields of an object, including duplicates.
-pub(super) fn members(raw: &RawValue) -> Vec<(&RawValue, &RawValue)> {
+/// The name and the value of each field of an object, including duplicates.
+pub(super) fn raw_fields(raw: &RawValue) -> Vec<(&RawValue, &RawValue)> {
     struct Pairs;
     impl<'de> Visitor<'de> for Pairs {
         type Value = Vec<(&'de RawValue, &'de RawValue)>;
@@ -113,33 +136,39 @@ pub(super) fn members(raw: &RawValue) -> Vec<(&RawValue, &RawValue)> {
     serde_json::Deserializer::from_str(raw.get()).deserialize_map(Pairs).expect(VALIDATED)
 }
 
-fn string(raw: &RawValue) -> Result<String, Error> {
+fn parse_string(raw: &RawValue) -> Result<String, Error> {
     serde_json::from_str(raw.get())
         .map_err(|_| Error::found("half of a surrogate pair in a \\u escape", "whole characters"))
 }
 
-/// Rejects integers such as 2^53 + 1. Canonical JSON would round it to 2^53, giving two different intents the same key.
-fn number(written: &str) -> Result<Value, Error> {
+/// Rejects integers such as 2^53 + 1. Canonical JSON would round it to 2^53, giving different arguments the same key.
+fn parse_number(written: &str) -> Result<Value, Error> {
     let refused = |allowed: &str| Err(Error::found(crate::model::text::fit(written, 60, "…"), allowed));
     let Ok(double) = serde_json::from_str::<f64>(written) else {
         return refused("a number up to 1.7976931348623157e308");
     };
-    // 1.0 equals 1, both in JSON Schema and in canonical JSON.
-    if let Some(whole) = double.to_string().parse::<i64>().ok().filter(|whole| whole.unsigned_abs() <= WHOLE_MAX) {
+    // Read 1.0 as the integer 1, because they are equal both in JSON Schema and in canonical JSON.
+    if let Ok(whole) = double.to_string().parse::<i64>()
+        && whole.unsigned_abs() <= WHOLE_MAX
+    {
         return Ok(whole.into());
     }
 
     // A large integer is accepted if the double, printed with as many digits, has the digits that were written.
-    let wanted = digits(written);
-    let is_whole = written.bytes().all(|b| b == b'-' || b.is_ascii_digit());
-    if is_whole && digits(&format!("{double:.*e}", wanted.len().saturating_sub(1))) != wanted {
-        return refused("a number that fits in double precision; write longer numbers as strings");
+    // 10000000000000000 passes, but 9007199254740993 comes back as 9.007199254740992e15.
+    let is_written_as_integer = written.bytes().all(|b| b == b'-' || b.is_ascii_digit());
+    if is_written_as_integer {
+        let written_digits = significant_digits(written);
+        let decimals = written_digits.len().saturating_sub(1);
+        if significant_digits(&format!("{double:.decimals$e}")) != written_digits {
+            return refused("a number that fits in double precision; write longer numbers as strings");
+        }
     }
     Ok(Value::from(double))
 }
 
-/// The digits of a number without sign, point, exponent, and zeros at either end.
-fn digits(written: &str) -> String {
+/// The digits of a number without sign, point, exponent, and zeros at either end: `12` for `-1200` or `1.2e3`.
+fn significant_digits(written: &str) -> String {
     let mantissa = written.split('e').next().unwrap_or_default();
     let digits: String = mantissa.chars().filter(char::is_ascii_digit).collect();
     digits.trim_matches('0').to_owned()

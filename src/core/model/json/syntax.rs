@@ -3,7 +3,7 @@
 use super::error::Error;
 
 const COMMENT: &str = "found a comment, allowed: a value or a name (JSON has no comments)";
-/// What other languages allow: how the text at the error starts, and the message for it.
+/// Syntax that other languages allow, but JSON does not. Each pair is the start of such syntax and its error message.
 const HINTS: [(&str, &str); 6] = [
     ("NaN", "found NaN, allowed: a number (JSON has no NaN)"),
     ("Infinity", "found Infinity, allowed: a number (JSON has no Infinity)"),
@@ -17,7 +17,7 @@ const HINTS: [(&str, &str); 6] = [
 pub fn utf8(bytes: Vec<u8>) -> Result<String, Error> {
     String::from_utf8(bytes).map_err(|error| {
         let valid = String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]);
-        Error::found("invalid UTF-8", "text in UTF-8").or_at(|| line_and_column(&valid, valid.len()))
+        Error::found("invalid UTF-8", "text in UTF-8").or_position(|| line_and_column(&valid, valid.len()))
     })
 }
 
@@ -35,32 +35,33 @@ fn char_start(text: &str, offset: usize) -> usize {
 
 /// Rewrites a `serde_json` syntax error for the file's author.
 pub(super) fn explain(text: &str, error: &serde_json::Error) -> Error {
-    let original = error.to_string();
-    let original = original.rsplit_once(" at line ").map_or(original.as_str(), |(message, _)| message);
-    let is_control_character = original.starts_with("control character");
+    let with_position = error.to_string();
+    let serde_message = with_position.rsplit_once(" at line ").map_or(with_position.as_str(), |(message, _)| message);
+    let is_control_character = serde_message.starts_with("control character");
 
+    // serde_json counts lines and columns from 1, and columns in bytes.
     let line_start: usize = text.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
     let mut offset = char_start(text, line_start + error.column().saturating_sub(1));
     if is_control_character {
         // serde_json points at the character before the invalid one.
         offset += text[offset..].chars().next().map_or(0, char::len_utf8);
     }
-    let (before, rest) = text.split_at(offset);
+    let (before, from_error) = text.split_at(offset);
 
-    let message = if let Some((_, hint)) = HINTS.iter().find(|(start, _)| rest.starts_with(start)) {
+    let message = if let Some((_, hint)) = HINTS.iter().find(|(start, _)| from_error.starts_with(start)) {
         (*hint).to_owned()
-    } else if rest.starts_with(['}', ']']) && before.trim_end().ends_with(',') {
+    } else if from_error.starts_with(['}', ']']) && before.trim_end().ends_with(',') {
         "trailing comma is not allowed in JSON".to_owned()
-    } else if original == "trailing characters" {
+    } else if serde_message == "trailing characters" {
         "found text after the end, allowed: one JSON value".to_owned()
-    } else if original == "EOF while parsing a value" && text.trim().is_empty() {
+    } else if serde_message == "EOF while parsing a value" && text.trim().is_empty() {
         "found nothing, allowed: a JSON value".to_owned()
     } else if is_control_character {
         "found a control character in a string, allowed: its escape, such as \\n or \\t".to_owned()
     } else if error.is_eof() {
-        format!("unexpected end of input ({original})")
+        format!("unexpected end of input ({serde_message})")
     } else {
-        format!("invalid JSON: {original}")
+        format!("invalid JSON: {serde_message}")
     };
-    Error::new(message).or_at(|| line_and_column(text, offset))
+    Error::new(message).or_position(|| line_and_column(text, offset))
 }

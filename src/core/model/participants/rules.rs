@@ -2,6 +2,12 @@
 //!
 //! A call's arguments can change in two ways. Under a *rewording*, the model uses other words after an operation's
 //! first call. A strategy's *drift* changes them from a given attempt on. So an agent has up to four sets of arguments.
+//! For example, with a drift that adds a timestamp:
+//!
+//! | | First call | Later call |
+//! |---|---|---|
+//! | Before the drift | "March invoice" | "Bill for March" |
+//! | After the drift | "March invoice", timestamp | "Bill for March", timestamp |
 
 use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
 use crate::model::circumstance::Circumstance;
@@ -20,8 +26,11 @@ pub(crate) struct RunRules<'a> {
     /// Whether an agent without a record sends the intent key, which is computed from the operation ID and the call. A
     /// pinned key must then differ from that, or the service would take the two agents' requests for repeats.
     pub(crate) has_derived_key: bool,
+    /// Every response is lost.
     pub(crate) loses_responses: bool,
+    /// The first request that takes effect gets HTTP 500.
     pub(crate) fails_first_effect: bool,
+    /// Every request gets HTTP 402, and nothing takes effect.
     pub(crate) rejects_requests: bool,
     /// The earliest time at which the first agent runs its operation again.
     pub(crate) turn_repeats_at: Option<Time>,
@@ -32,7 +41,7 @@ pub(crate) struct RunRules<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
-    /// A restart at another time than the crash of its strategy.
+    /// The crash of `agent-restarts`, if the strategy's only `crash` field already holds one at another time.
     pub(crate) second_crash: Option<&'a Crash>,
     /// The first attempt to which the strategy's own `drift` applies.
     drifts_from: Option<u32>,
@@ -48,20 +57,21 @@ struct Wordings {
 }
 
 impl<'a> RunRules<'a> {
-    /// Adds to `table` the arguments that only these rules can produce.
+    /// `parts` has the user's keys and circumstances, and `settings` is the scenario with the circumstances applied.
+    /// Adds the reworded arguments to `table`.
     pub(super) fn new(parts: &'a Parts, settings: &Scenario, table: &mut IdTable<'_>) -> Self {
         let specs = table.agents.clone();
-        let agents = specs.iter().enumerate().map(|(index, spec)| AgentRules {
-            second_crash: parts.circumstances.iter().find_map(|one| one.second_crash_of(index, settings)),
-            ..AgentRules::new(parts, index, spec, table)
-        });
-        let agents: Vec<AgentRules<'a>> = agents.collect();
-        let derives_key = |own: &AgentRules<'_>| {
-            matches!(own.key, KeySource::PerIntent | KeySource::HashedWithId | KeySource::AfterFirst)
-        };
+        let agents: Vec<AgentRules<'a>> = specs
+            .iter()
+            .enumerate()
+            .map(|(index, spec)| AgentRules::new(parts, settings, index, spec, table))
+            .collect();
+        let has_derived_key = agents
+            .iter()
+            .any(|agent| matches!(agent.key, KeySource::PerIntent | KeySource::HashedWithId | KeySource::AfterFirst));
 
         let mut rules = Self {
-            has_derived_key: agents.iter().any(derives_key),
+            has_derived_key,
             agents,
             args: table.args.clone(),
             loses_responses: false,
@@ -83,7 +93,7 @@ impl<'a> RunRules<'a> {
             Circumstance::Rejected => self.rejects_requests = true,
             Circumstance::TurnRepeats(after) => self.turn_repeats_at = Some(Time::ZERO + *after),
             Circumstance::PersonDecides(after) => self.person_waits = Some(*after),
-            // A rewording and a second crash are in the rules of each agent, and the others are settings.
+            // `AgentRules` holds a rewording and a second crash. The other circumstances only change scenario fields.
             Circumstance::LongerTimeout(_)
             | Circumstance::NoRetry
             | Circumstance::Rewording(_)
@@ -105,12 +115,13 @@ impl<'a> RunRules<'a> {
     }
 
     pub(crate) fn args(&self, id: ArgsId) -> &Args {
-        &self.args[id.index()].1
+        let (_task, args) = &self.args[id.index()];
+        args
     }
 }
 
 impl<'a> AgentRules<'a> {
-    fn new(parts: &'a Parts, index: usize, spec: &AgentSpec<'_>, table: &mut IdTable<'_>) -> Self {
+    fn new(parts: &'a Parts, settings: &Scenario, index: usize, spec: &AgentSpec<'_>, table: &mut IdTable<'_>) -> Self {
         let key = parts.key_of(index);
         let strategy = spec.strategy;
         let drift = strategy.drift.as_ref();
@@ -118,25 +129,29 @@ impl<'a> AgentRules<'a> {
         // `per-intent` alone does not say whether new words change the key, so `RunSpec::check` rejects it under a
         // rewording. If such a run is simulated anyway, the agent keeps its first arguments.
         let reworded = match parts.rewording() {
-            Some(rewording) if key.decides_rewording(strategy) => table.number_patched(spec.args, rewording.retry()),
+            Some(rewording) if key.decides_rewording(strategy) => table.intern_patched(spec.args, rewording.retry()),
             _ => spec.args,
         };
         // The drift is applied last, so that a rewording of the same argument does not cancel it.
         let reworded_and_drifted = match drift {
-            Some(drift) => table.number_patched(reworded, &drift.args),
+            Some(drift) => table.intern_patched(reworded, &drift.args),
             None => reworded,
         };
 
         Self {
             key,
-            second_crash: None,
+            second_crash: parts
+                .circumstances
+                .iter()
+                .find_map(|circumstance| circumstance.second_crash_of(index, settings)),
             drifts_from: drift.map(|drift| drift.from_attempt.get()),
             before_drift: Wordings { first: spec.args, later: reworded },
             after_drift: Wordings { first: spec.drifted, later: reworded_and_drifted },
         }
     }
 
-    /// What the model writes for the agent's `nth` attempt. `is_repeat` if any agent has called this operation before.
+    /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent
+    /// has called this operation before.
     pub(crate) fn written(self, nth: u32, is_repeat: bool) -> ArgsId {
         let has_drifted = self.drifts_from.is_some_and(|from| nth >= from);
         let wordings = if has_drifted { self.after_drift } else { self.before_drift };

@@ -1,4 +1,6 @@
 //! Validation across fields: errors for contradictions, and warnings for valid but risky settings.
+//!
+//! Agent 0 has the scenario's own `task` and `strategy`. Agent 1 is `others[0]`, which inherits them by default.
 
 use super::{Expect, Scenario, agent_path};
 use crate::model::Task;
@@ -24,7 +26,7 @@ impl Scenario {
             refuse("contract.ledger", format!("found {prior} charges, allowed: at most {}", Contract::LEDGER_MAX));
         }
 
-        // Each agent is compared with all before it, so those beyond the limit are left out.
+        // Skip agents beyond the limit, because comparing each agent with all earlier ones takes quadratic time.
         for agent in (0..=self.others.len()).take(Self::AGENTS_MAX) {
             self.check_agent(&mut refuse, agent);
         }
@@ -37,18 +39,19 @@ impl Scenario {
     }
 
     fn check_expect(&self, refuse: &mut impl FnMut(&str, String), expect: &Expect) {
-        let found = expect.agents.len();
+        let outcomes = expect.agents.len();
         let agents = 1 + self.others.len();
         // An empty list means that the file expects nothing of single agents.
-        if found != 0 && found != agents {
-            refuse("expect.agents", format!("found {found} outcomes, allowed: {agents}, one for each agent"));
+        if outcomes != 0 && outcomes != agents {
+            refuse("expect.agents", format!("found {outcomes} outcomes, allowed: {agents}, one for each agent"));
         }
+
         let ids: Vec<&str> = self.tasks().iter().map(|task| &*task.id).collect();
-        for named in expect.tasks.keys().filter(|named| !ids.contains(&named.as_str())) {
+        for unknown_id in expect.tasks.keys().filter(|id| !ids.contains(&id.as_str())) {
             let known: Vec<String> = ids.iter().map(|id| quote(id)).collect();
             refuse(
                 "expect.tasks",
-                format!("found {}, allowed: a task of this file: {}", quote(named), known.join(", ")),
+                format!("found {}, allowed: a task of this file: {}", quote(unknown_id), known.join(", ")),
             );
         }
     }
@@ -89,7 +92,8 @@ impl Scenario {
         }
     }
 
-    /// One sentence for each setting that is valid but probably a mistake.
+    /// One sentence for each setting that is valid but probably a mistake. A warning that applies to only some agents
+    /// starts with their numbers, such as `[agents 1, 3]`.
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings: Vec<(String, Vec<AgentId>)> = Vec::new();
         for ((task, strategy, _), agent) in self.all_agent_settings().zip((0..).map(AgentId)) {
@@ -101,11 +105,11 @@ impl Scenario {
             }
         }
 
-        let of_agents = warnings.into_iter().map(|(warning, agents)| {
-            let applies_to_all = agents.len() > self.others.len();
+        let agent_warnings = warnings.into_iter().map(|(warning, agents)| {
+            let applies_to_all = agents.len() == 1 + self.others.len();
             if applies_to_all { warning } else { format!("[{}] {warning}", AgentId::named(&agents)) }
         });
-        of_agents.chain(misleading_name("contract", &self.contract.name, &self.contract)).collect()
+        agent_warnings.chain(misleading_name_warning("contract", &self.contract.name, &self.contract)).collect()
     }
 
     fn warnings_about(&self, task: &Task, strategy: &Strategy) -> Vec<String> {
@@ -113,7 +117,8 @@ impl Scenario {
         let verifies = strategy.verify != Verify::None;
         let Contract { keys, reads, .. } = self.contract;
         let has_look_alike = self.contract.ledger.iter().any(|prior| prior.looks_like(&task.args, task.effect()));
-        let warnings = [
+
+        let checks = [
             (!keyless && keys == Keys::Ignored, "The strategy sends an idempotency key, but the service ignores it."),
             (!keyless && keys == Keys::Refused, "The service refuses every request that has an idempotency key."),
             (keyless && keys == Keys::Required, "The service refuses every request without an idempotency key."),
@@ -140,14 +145,16 @@ impl Scenario {
                 "The arguments change on a later attempt, but only one attempt is allowed.",
             ),
         ];
+
+        // `reword` replaces "charge" with the word for this task's effect.
         let warnings =
-            warnings.into_iter().filter(|(holds, _)| *holds).map(|(_, warning)| task.effect().reword(warning));
-        warnings.chain(misleading_name("strategy", &strategy.name, strategy)).collect()
+            checks.into_iter().filter(|(applies, _)| *applies).map(|(_, warning)| task.effect().reword(warning));
+        warnings.chain(misleading_name_warning("strategy", &strategy.name, strategy)).collect()
     }
 }
 
 /// Warns if a value has a preset's name but different contents.
-fn misleading_name<T: Preset>(what: &str, name: &str, value: &T) -> Option<String> {
-    let is_another = T::named(name).is_some_and(|preset| preset != *value);
-    is_another.then(|| format!("The {what} is called {name}, but differs from the preset of that name."))
+fn misleading_name_warning<T: Preset>(what: &str, name: &str, value: &T) -> Option<String> {
+    let differs_from_preset = T::named(name).is_some_and(|preset| preset != *value);
+    differs_from_preset.then(|| format!("The {what} is called {name}, but differs from the preset of that name."))
 }

@@ -1,5 +1,6 @@
 //! The errors and warnings of a `RunSpec`: a scenario plus its circumstances and its pinned or hashed keys.
-//! `parts.plain` is the scenario as its file states it, and `settings()` has the circumstances applied.
+//! `parts.plain` is the scenario as its file states it, and `settings()` has the circumstances applied. A spec without
+//! `parts()` is only a scenario.
 
 use super::file::short_strategy_json;
 use super::{KeySource, Parts, Pin, RunSpec};
@@ -25,32 +26,24 @@ impl RunSpec {
             return Err(errors.into());
         }
 
-        // A file with one agent and `second-worker` may expect one outcome or two. The scenario's check would insist on
-        // two, so it does not get to see the shorter list.
+        // A file with one agent and `second-worker` may expect one outcome or two. `Scenario::check` would insist on
+        // two, so a list that omits only added agents is cleared from this copy.
         let mut settings = Scenario::clone(self.settings());
-        let lengths = 1 + parts.plain.others.len()..=settings.others.len();
-        if let Some(expect) = settings.expect.as_mut().filter(|expect| lengths.contains(&expect.agents.len())) {
+        let agents_in_file = 1 + parts.plain.others.len();
+        let agents_in_run = 1 + settings.others.len();
+        if let Some(expect) = &mut settings.expect
+            && (agents_in_file..agents_in_run).contains(&expect.agents.len())
+        {
             expect.agents.clear();
         }
         settings.check()
     }
 
-    /// One sentence for each setting that is valid but probably a mistake, and for each circumstance that is left out.
+    /// One sentence for each setting that is valid but probably a mistake, and for each circumstance that is not
+    /// simulated because the run already has the maximum number of agents.
     pub fn warnings(&self) -> Vec<String> {
         let Some(parts) = self.parts() else { return self.settings().warnings() };
-        let mut stated = parts.clone();
-        if !stated.plain.contract.stores_keys() {
-            // A pinned key with a lifetime of zero is never sent to such a service, so no warning may say that it is.
-            // The name goes too, or the changed strategy could get a warning for differing from its preset.
-            stated.change_policies(|strategy, key| {
-                if key.pin().is_some_and(Pin::sends_once) {
-                    *key = KeySource::None;
-                    strategy.name = Text::default();
-                }
-            });
-        }
-
-        let mut warnings = stated.plain.warnings();
+        let mut warnings = parts.scenario_without_unsent_keys().warnings();
         warnings.extend(self.setup().left_out.iter().map(|clause| capital(clause) + "."));
         if self.person_waits().is_some() && !self.participants().has_person() {
             warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
@@ -60,6 +53,22 @@ impl RunSpec {
 }
 
 impl Parts {
+    /// A pinned key with a lifetime of zero is never sent to a service that does not store keys. This removes such
+    /// keys, to avoid the false warning "The strategy sends an idempotency key, but the service ignores it."
+    fn scenario_without_unsent_keys(&self) -> Scenario {
+        let mut parts = self.clone();
+        if !parts.plain.contract.stores_keys() {
+            parts.change_policies(|strategy, key| {
+                if key.pin().is_some_and(Pin::sends_once) {
+                    *key = KeySource::None;
+                    // With its name, the changed strategy could get a warning for differing from its preset.
+                    strategy.name = Text::default();
+                }
+            });
+        }
+        parts.plain
+    }
+
     fn circumstance_errors(&self) -> Vec<Error> {
         let mut errors = Vec::new();
         for (index, circumstance) in self.circumstances.iter().enumerate() {
@@ -67,7 +76,8 @@ impl Parts {
             let error =
                 |problem: &str| Error::at_path(format!("whatIf[{index}]"), format!("found {} {problem}", kind.name()));
 
-            if self.circumstances[..index].iter().any(|earlier| earlier.kind() == kind) {
+            let is_repeated = self.circumstances[..index].iter().any(|earlier| earlier.kind() == kind);
+            if is_repeated {
                 errors.push(error("again, allowed: each circumstance once"));
             } else if let Circumstance::Rewording(rewording) = circumstance
                 && let Some(problem) = self.problem_with_rewording(rewording)
@@ -78,7 +88,7 @@ impl Parts {
         errors
     }
 
-    /// The end of the sentence "found model-rewords …".
+    /// The end of the sentence "found model-rewords …", or `None` if the rewording is valid.
     fn problem_with_rewording(&self, rewording: &Rewording) -> Option<String> {
         if rewording.retry().is_empty() {
             return Some("without new words, allowed: at least one argument in retry".to_owned());
@@ -86,9 +96,11 @@ impl Parts {
         if let Some(error) = self.plain.tasks().into_iter().find_map(|task| rewording.check(&task.args).err()) {
             return Some(format!("with an invalid argument: {error}"));
         }
-        let is_decided = |agent: usize| self.key_of(agent).decides_rewording(self.strategy_of(agent));
-        let undecided = (0..=self.plain.others.len()).find(|agent| !is_decided(*agent))?;
-        let strategy = self.strategy_of(undecided);
+
+        // The key `per-intent` is ambiguous: the harness could resend its first key, or compute one from the new words.
+        let ambiguous_agent = (0..=self.plain.others.len())
+            .find(|&agent| !self.key_of(agent).decides_rewording(self.strategy_of(agent)))?;
+        let strategy = self.strategy_of(ambiguous_agent);
         Some(format!(
             "with the key per-intent of the strategy {}, which does not say what becomes of new words; allowed: a \
              strategy with the key \"pinned\" or \"hashed\". To pin its key, write \"strategy\": {}",
@@ -107,14 +119,14 @@ impl Parts {
         names.dedup();
 
         let mut errors = Vec::new();
-        for agent in self.owners() {
+        for agent in self.policy_owners() {
             let Some(Pin { material: Some(material), .. }) = self.key_of(agent).pin() else { continue };
             let Some(unknown) = material.iter().find(|name| names.binary_search(&name.as_str()).is_err()) else {
                 continue;
             };
 
-            let listed: Vec<String> = names.iter().take(NAMES_LISTED).map(|name| quote(name)).collect();
-            let listed = one_of(&listed.iter().map(String::as_str).collect::<Vec<_>>());
+            let quoted: Vec<String> = names.iter().take(NAMES_LISTED).map(|name| quote(name)).collect();
+            let listed = one_of(&quoted.iter().map(String::as_str).collect::<Vec<_>>());
             let example = if names.is_empty() { String::new() } else { format!(", such as {listed}") };
             let message = format!("found {}, allowed: the name of an argument of the task{example}", quote(unknown));
             errors.push(Error::at_path(agent_path(agent, "strategy.material"), message));
@@ -123,5 +135,5 @@ impl Parts {
     }
 }
 
-/// The most names of arguments in an error.
+/// The maximum number of argument names that an error suggests.
 const NAMES_LISTED: usize = 8;

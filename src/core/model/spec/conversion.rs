@@ -1,6 +1,13 @@
-//! Converts between a `RunSpec`, which has circumstances and pinned or hashed keys, and a *plain* [`Scenario`], which
-//! has neither. A scenario imitates them in its strategy. A restart is its `crash`. A rewording is its `drift`, which
-//! changes arguments on a later attempt, and a hashed key is a drift with `key_follows`.
+//! Converts between a [`RunSpec`], which has circumstances and pinned or hashed keys, and a [`Scenario`], which has
+//! neither. A scenario can only imitate them:
+//!
+//! | In a `RunSpec` | In a `Scenario` |
+//! |---|---|
+//! | The agent restarts | The strategy has a `crash`. |
+//! | The model rewords its retry | The strategy has a `drift`, which changes arguments on a later attempt. |
+//! | A hashed key | The drift has `key_follows`, so the key is computed from the changed arguments. |
+//! | A pinned key with a lifetime of zero | The strategy makes one attempt, and then reports unknown. |
+//! | No response ever comes | The fault plan loses the response to each attempt. |
 //!
 //! Only this module infers a circumstance from a scenario's fields.
 
@@ -14,7 +21,10 @@ use crate::model::strategy::{Attempts, Drift, KeyPolicy, OnExhausted};
 use crate::model::wording::is_free_text;
 use crate::model::{Fault, Scenario, Strategy, Text};
 
-/// The circumstances that a scenario states as part of its strategy, although they could happen to any other.
+/// The number of the attempt that is the first retry.
+const FIRST_RETRY: u32 = 2;
+
+/// The rewording and the restart in a scenario's strategy, as circumstances that can be applied to other strategies.
 pub fn found_in(scenario: &Scenario) -> Vec<Circumstance> {
     let rewording = rewording_in(scenario).map(Circumstance::Rewording);
     let restart = scenario.strategy.crash.clone().map(|crash| Circumstance::Restart { crash, hits_all: true });
@@ -25,7 +35,7 @@ pub fn found_in(scenario: &Scenario) -> Vec<Circumstance> {
 /// rewording.
 pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
     let drift = scenario.strategy.drift.as_ref()?;
-    let is_rewording = drift.from_attempt.get() == 2 && changes_only_prose(drift);
+    let is_rewording = drift.from_attempt.get() == FIRST_RETRY && changes_only_prose(drift);
     is_rewording.then(|| Rewording::to(&scenario.task, drift.args.clone()))
 }
 
@@ -33,7 +43,10 @@ pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
 pub fn changes_only_prose(drift: &Drift) -> bool {
     let is_prose = |(name, value): (&String, &Value)| {
         let Some(text) = value.as_str() else { return false };
-        is_free_text(name, text) || (drift.key_follows && name != "customer" && text.contains(' '))
+        // `is_free_text` needs a known name, such as `description`. If the key is hashed, several words under any
+        // name count too, except for a customer such as "Acme Ltd".
+        let looks_like_prose = name != "customer" && text.contains(' ');
+        is_free_text(name, text) || (drift.key_follows && looks_like_prose)
     };
     !drift.args.is_empty() && drift.args.iter().all(is_prose)
 }
@@ -41,19 +54,21 @@ pub fn changes_only_prose(drift: &Drift) -> bool {
 impl Drift {
     /// A drift that changes no argument. A [`Strategy`] needs one to say that its key is hashed.
     pub(super) fn unchanged() -> Self {
-        Self { from_attempt: WholeNumber::new(2), args: serde_json::Map::new(), key_follows: false }
+        Self { from_attempt: WholeNumber::new(FIRST_RETRY), args: serde_json::Map::new(), key_follows: false }
     }
 }
 
 impl RunSpec {
-    /// The plain scenario that behaves most like this spec, only for a public type or JSON field that cannot hold
-    /// more. It has a `drift` in place of a hash and a rewording, and does not retry if the record would block that.
+    /// The scenario that behaves most like this spec. It loses information, so use it only for a public type or a JSON
+    /// field that cannot hold a spec.
     pub fn to_scenario(&self) -> Scenario {
         let mut scenario = Scenario::clone(self.settings());
         let others = scenario.others.iter_mut().map(|other| other.strategy.as_mut());
-        for (agent, strategy) in self.agents().zip(std::iter::once(Some(&mut scenario.strategy)).chain(others)) {
+        let strategies = std::iter::once(Some(&mut scenario.strategy)).chain(others);
+        for (agent, strategy) in self.agents().zip(strategies) {
+            // An agent without a strategy inherits the first agent's.
             if let Some(strategy) = strategy {
-                add_drift(strategy, self.key_of(agent), self.rewording());
+                imitate_hash_and_rewording(strategy, self.key_of(agent), self.rewording());
             }
         }
 
@@ -65,15 +80,17 @@ impl RunSpec {
                 scenario.strategy.key = KeyPolicy::None;
             }
         }
+
         for circumstance in self.circumstances() {
-            approximate(circumstance, &mut scenario);
+            imitate_circumstance(circumstance, &mut scenario);
         }
         scenario
     }
 }
 
-fn add_drift(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
-    // A pinned key resends its saved arguments. So does `per-intent` without a drift.
+fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
+    // A pinned key resends its first arguments, and so does `per-intent` without a drift, for which
+    // `decides_rewording` is false.
     let sends_new_words = key.pin().is_none() && key.decides_rewording(strategy);
     if *key == KeySource::Hashed {
         strategy.drift.get_or_insert_with(Drift::unchanged).key_follows = true;
@@ -88,10 +105,10 @@ fn add_drift(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Reword
 }
 
 /// Imitates a circumstance that the scenario does not reflect yet, if its fields allow that.
-fn approximate(circumstance: &Circumstance, scenario: &mut Scenario) {
+fn imitate_circumstance(circumstance: &Circumstance, scenario: &mut Scenario) {
     match circumstance {
         Circumstance::NoResponses => lose_responses(scenario),
-        // Those up to `Restart` are in the scenario already. The last four are not imitated.
+        // The variants up to `Restart` have already changed the scenario. The last four are not imitated.
         Circumstance::LongerTimeout(_)
         | Circumstance::NoRetry
         | Circumstance::Rewording(_)

@@ -5,7 +5,6 @@ use serde::Serialize;
 use super::{KeySource, Pin, RunSpec};
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::{KeyRecording, Keys};
-use crate::model::strategy::Drift;
 use crate::model::strategy::habit::Habit;
 use crate::model::text::shown;
 use crate::model::{AgentId, Contract, Scenario, Strategy, Text};
@@ -16,7 +15,7 @@ use crate::model::{AgentId, Contract, Scenario, Strategy, Text};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Setup {
-    /// The first agent's key, and that of each agent with another one.
+    /// The first agent's key, and each key that differs from it: `pinned key, agent 2: hashed key`.
     pub key: String,
     /// What the service does with a key, as a clause.
     pub service: String,
@@ -40,23 +39,18 @@ impl RunSpec {
     /// The run's key, service and circumstances.
     pub fn setup(&self) -> Setup {
         let settings = self.settings();
-        let others = self.agents().filter(|agent| self.key_of(*agent) != self.key());
-        let others = others.map(|agent| format!(", {agent}: {}", self.key_of(agent).phrase_with_lifetime()));
+        let agents_with_other_keys = self.agents().filter(|agent| self.key_of(*agent) != self.key());
+        let other_keys: Vec<String> = agents_with_other_keys
+            .map(|agent| format!(", {agent}: {}", self.key_of(agent).phrase_with_lifetime()))
+            .collect();
 
         let left_out = self.left_out();
-        let simulated = self.circumstances().iter().filter(|one| !left_out.contains(one));
-        let reason = |one: &&Circumstance| {
-            format!(
-                "the circumstance {} is left out, because a run has at most {} agents",
-                one.kind().name(),
-                Scenario::AGENTS_MAX
-            )
-        };
+        let simulated = self.circumstances().iter().filter(|circumstance| !left_out.contains(circumstance));
         Setup {
-            key: self.key().phrase_with_lifetime() + &others.collect::<String>(),
-            service: service(&settings.contract),
-            circumstances: simulated.map(|one| one.describe_in(settings)).collect(),
-            left_out: left_out.iter().map(reason).collect(),
+            key: self.key().phrase_with_lifetime() + &other_keys.concat(),
+            service: describe_service(&settings.contract),
+            circumstances: simulated.map(|circumstance| circumstance.describe_in(settings)).collect(),
+            left_out: left_out.iter().copied().map(describe_left_out).collect(),
         }
     }
 
@@ -74,13 +68,16 @@ impl RunSpec {
         let (_, strategy, _) = self.settings().agent_settings(agent.index());
         let mut strategy = strategy.clone();
         let key = self.key_of(agent);
+
         // A `drift` changes the arguments of a retry, and says whether the key changes too. Whatever it says, a hashed
         // key does change, and a pinned key does not.
-        let is_pinned_or_hashed = !key.is_plain();
-        if is_pinned_or_hashed {
-            strategy.drift = strategy.drift.map(|drift| Drift { key_follows: key.is_hashed(), ..drift });
+        let is_pinned_or_hashed = matches!(key, KeySource::Pinned(_) | KeySource::Hashed);
+        if is_pinned_or_hashed && let Some(drift) = &mut strategy.drift {
+            drift.key_follows = key.is_hashed();
         }
+
         let sentence = |habit: Habit| match habit {
+            // The strategy's own `key` field cannot say that the key is pinned or hashed.
             Habit::Key(_) => key.describe(),
             _ if key.pin().is_some() => habit.sentence_with_record(),
             _ => habit.sentence(),
@@ -89,12 +86,17 @@ impl RunSpec {
     }
 }
 
-fn service(contract: &Contract) -> String {
+fn describe_left_out(circumstance: &Circumstance) -> String {
+    let name = circumstance.kind().name();
+    format!("the circumstance {name} is left out, because a run has at most {} agents", Scenario::AGENTS_MAX)
+}
+
+fn describe_service(contract: &Contract) -> String {
     let keys = match (contract.keys, contract.retention.limit()) {
         (Keys::Ignored, _) => return "the service ignores keys".to_owned(),
         (Keys::Refused, _) => return "the service refuses keys".to_owned(),
         (Keys::Stored | Keys::Required, None) => "the service honours keys".to_owned(),
-        (Keys::Stored | Keys::Required, Some(kept)) => format!("the service keeps keys for {}", kept.human()),
+        (Keys::Stored | Keys::Required, Some(retention)) => format!("the service keeps keys for {}", retention.human()),
     };
     match contract.recorded {
         KeyRecording::WithEffect => keys,

@@ -1,13 +1,19 @@
-//! The format of a scenario file, which adds `pinned`, `hashed` and `whatIf` to that of a [`Scenario`].
+//! Reads a scenario file into a [`RunSpec`]. The format adds `pinned`, `hashed` and `whatIf` to that of a [`Scenario`]:
 //!
-//! The structs here mirror the public ones. With `#[serde(flatten)]`, errors would lose their positions and their
-//! suggestions.
+//! ```json
+//! { "strategy": { "key": "pinned", "material": ["amountCents"] }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
+//! ```
 //!
-//! A file is read into a `RunSpec`. Its *plain* scenario is the part without those three additions. A `Policy` is a
-//! strategy with the source of its key, and the *owners* are the agents that have a strategy of their own.
+//! The *plain* scenario is the part without those three additions. A [`Policy`] is a strategy with its key's source.
+//!
+//! The structs here repeat the fields of the public ones. With `#[serde(flatten)]`, errors would lose their positions
+//! and their suggestions.
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::{Value, json};
+mod write;
+
+use serde::{Deserialize, Deserializer};
+
+pub(crate) use write::short_strategy_json;
 
 use super::{KeySource, Parts, Pin, Policy, RunSpec};
 use crate::model::by_name::{self, Preset as _, present, unnamed};
@@ -64,8 +70,8 @@ struct AgentFile {
 struct PolicyFile {
     policy: Policy,
     is_preset: bool,
-    /// An option of a pinned key that was given with another key.
-    misplaced: Option<&'static str>,
+    /// `keyLifetime` or `material`, if the file has that field although the key is not pinned. It is reported later.
+    misplaced_pin_option: Option<&'static str>,
 }
 
 #[derive(Deserialize)]
@@ -116,13 +122,23 @@ struct StrategyFile {
     crash: Option<Crash>,
 }
 
+impl StrategyFile {
+    fn misplaced_pin_option(&self) -> Option<&'static str> {
+        if matches!(self.key, KeySource::Pinned(_)) {
+            None
+        } else if self.key_lifetime.is_some() {
+            Some("keyLifetime")
+        } else if self.material.is_some() {
+            Some("material")
+        } else {
+            None
+        }
+    }
+}
+
 impl From<StrategyFile> for PolicyFile {
     fn from(file: StrategyFile) -> Self {
-        let misplaced = match (&file.key, file.key_lifetime, &file.material) {
-            (KeySource::Pinned(_), _, _) | (_, None, None) => None,
-            (_, Some(_), _) => Some("keyLifetime"),
-            (_, None, Some(_)) => Some("material"),
-        };
+        let misplaced_pin_option = file.misplaced_pin_option();
 
         let pin = Pin {
             key_lifetime: file.key_lifetime.unwrap_or(Pin::KEY_LIFETIME),
@@ -151,18 +167,20 @@ impl From<StrategyFile> for PolicyFile {
             crash: file.crash,
         };
         let key = match file.key {
+            // The word `pinned` was read with default options, because the real ones are separate fields.
             KeySource::Pinned(_) => KeySource::Pinned(pin),
             KeySource::Hashed => KeySource::Hashed,
-            // The word alone is not enough: `per-intent` with `drift.keyFollows` is a key source of its own.
-            _ => KeySource::of(&strategy).clone(),
+            // This needs the whole strategy, because `per-intent` with `drift.keyFollows` means `HashedWithId`.
+            _ => KeySource::of_strategy(&strategy).clone(),
         };
-        Self { policy: Policy { strategy, key }, is_preset: false, misplaced }
+        Self { policy: Policy { strategy, key }, is_preset: false, misplaced_pin_option }
     }
 }
 
 impl<'de> Deserialize<'de> for PolicyFile {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let preset = |name: &str| Some(Self { policy: Policy::named(name)?, is_preset: true, misplaced: None });
+        let preset =
+            |name: &str| Some(Self { policy: Policy::named(name)?, is_preset: true, misplaced_pin_option: None });
         json::preset_or::<D, Self, StrategyFile>(deserializer, &Policy::names(), Policy::OTHERWISE, preset)
     }
 }
@@ -174,57 +192,64 @@ impl PolicyFile {
     }
 }
 
-/// Reads a built-in policy.
-pub(super) fn policy(text: &str) -> Policy {
+/// Reads a strategy object that is part of the program, and so must be valid.
+pub(super) fn built_in_policy(text: &str) -> Policy {
     PolicyFile::from(serde_json::from_str::<StrategyFile>(text).expect("a built-in policy")).policy
 }
 
 impl SpecFile {
-    /// The spec, with `task` if the file names none, and the errors of its check.
-    pub(crate) fn resolve(&self, task: &Task) -> (RunSpec, Result<(), Errors>) {
-        let Self { name, task: own, strategy, fault, contract, network, horizon, seed, others, what_if, about, expect } =
+    /// Builds the spec, with `default_task` if the file has no task. Returns it even if it is invalid, together with
+    /// the result of its validation.
+    pub(crate) fn resolve(&self, default_task: &Task) -> (RunSpec, Result<(), Errors>) {
+        let mut parts = Parts::of(self.plain_scenario(default_task));
+
+        // A file with too many agents or entries is refused anyway, and resolving all of it could take long.
+        if self.others.len() < Scenario::AGENTS_MAX {
+            let entries = self.what_if.iter().take(ENTRIES_MAX);
+            parts.circumstances = entries.map(|entry| entry.resolve(&parts.plain)).collect();
+        }
+
+        // The keys come after the circumstances, because a rewording affects a preset's material arguments.
+        parts.set_key(self.strategy.key_in(&parts));
+        for (agent, other) in (1..Scenario::AGENTS_MAX).zip(&self.others) {
+            if let Some(strategy) = &other.strategy {
+                parts.set_key_of(agent, strategy.key_in(&parts));
+            }
+        }
+
+        let spec = RunSpec::of_parts(parts);
+        let checked = self.check_pin_options().and_then(|()| spec.check());
+        (spec, checked)
+    }
+
+    fn plain_scenario(&self, default_task: &Task) -> Scenario {
+        let Self { name, task, strategy, fault, contract, network, horizon, seed, others, what_if: _, about, expect } =
             self.clone();
-        let agent = |other: AgentFile| Agent {
+        let others = others.into_iter().map(|other| Agent {
             starts_at: other.starts_at,
             task: other.task,
-            strategy: other.strategy.map(|own| own.policy.strategy),
-        };
-        let plain = Scenario {
+            strategy: other.strategy.map(|file| file.policy.strategy),
+        });
+        Scenario {
             name,
-            task: own.unwrap_or_else(|| task.clone()),
+            task: task.unwrap_or_else(|| default_task.clone()),
             strategy: strategy.policy.strategy,
             fault,
             contract,
             network,
             horizon,
             seed,
-            others: others.into_iter().map(agent).collect(),
+            others: others.collect(),
             about,
             expect,
-        };
-
-        // A file beyond these limits is refused anyway, and resolving all of it could take long.
-        let is_too_large = plain.others.len() >= Scenario::AGENTS_MAX;
-        let entries = what_if.iter().take(if is_too_large { 0 } else { ENTRIES_MAX });
-        let mut parts = Parts::of(plain);
-        parts.circumstances = entries.map(|entry| entry.resolve(&parts.plain)).collect();
-        parts.set_key(self.strategy.key_in(&parts));
-        for (agent, other) in (1..Scenario::AGENTS_MAX).zip(&self.others) {
-            if let Some(own) = &other.strategy {
-                parts.set_key_of(agent, own.key_in(&parts));
-            }
         }
-
-        let spec = RunSpec::of_parts(parts);
-        let checked = self.check_options().and_then(|()| spec.check());
-        (spec, checked)
     }
 
     /// Refuses an option of a pinned key in a strategy with another key.
-    fn check_options(&self) -> Result<(), Errors> {
+    fn check_pin_options(&self) -> Result<(), Errors> {
         let others = self.others.iter().map(|other| other.strategy.as_ref());
         for (agent, policy) in std::iter::once(Some(&self.strategy)).chain(others).enumerate() {
-            if let Some(PolicyFile { misplaced: Some(name), .. }) = policy {
+            if let Some(PolicyFile { misplaced_pin_option: Some(name), .. }) = policy {
                 let message = format!("found {name} with another key, allowed: if key is \"pinned\"");
                 return Err(Error::at_path(agent_path(agent, &format!("strategy.{name}")), message).into());
             }
@@ -244,76 +269,5 @@ impl RunSpec {
             let (spec, checked) = file.resolve(&Task::default());
             checked.map(|()| spec)
         })
-    }
-
-    /// The spec as JSON with presets expanded, so that their fields can be edited.
-    pub fn to_expanded_json(&self) -> Value {
-        self.with_own_fields(self.plain().to_expanded_json())
-    }
-
-    /// The spec as JSON in which every preset is a name. A saved file spells out a pinned or a hashed key instead.
-    pub fn to_json_with_names(&self) -> Value {
-        let mut document = json!(self);
-        let Some(parts) = self.parts() else { return document };
-        for agent in parts.owners() {
-            if let Some(name) = parts.preset_name_of(agent) {
-                *strategy_field(&mut document, agent) = json!(name);
-            }
-        }
-        document
-    }
-
-    /// Adds what the JSON of the plain scenario lacks.
-    fn with_own_fields(&self, mut document: Value) -> Value {
-        let Some(parts) = self.parts() else { return document };
-        for agent in parts.owners().into_iter().filter(|agent| !parts.key_of(*agent).is_plain()) {
-            *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), parts.key_of(agent));
-        }
-        if !parts.circumstances.is_empty() {
-            let entries = parts.circumstances.iter().map(|circumstance| WhatIfEntry::of(circumstance, &parts.plain));
-            document["whatIf"] = json!(entries.collect::<Vec<_>>());
-        }
-        document
-    }
-}
-
-fn strategy_field(document: &mut Value, agent: usize) -> &mut Value {
-    match agent.checked_sub(1) {
-        Some(index) => &mut document["others"][index]["strategy"],
-        None => &mut document["strategy"],
-    }
-}
-
-/// A strategy with a pinned or a hashed key.
-fn strategy_json(strategy: &Strategy, key: &KeySource) -> Value {
-    let mut object = json!(strategy);
-    object["key"] = json!(key);
-    if let Some(pin) = key.pin() {
-        object["keyLifetime"] = json!(pin.key_lifetime);
-        if let Some(material) = &pin.material {
-            object["material"] = json!(material);
-        }
-    }
-    object
-}
-
-/// Like [`strategy_json`], without the name and the fields that have their default, for a user to paste.
-pub(crate) fn short_strategy_json(strategy: &Strategy, pin: Pin) -> Value {
-    let usual = policy(r#"{"key": "pinned"}"#);
-    let usual = strategy_json(&usual.strategy, &usual.key);
-    let mut object = strategy_json(strategy, &KeySource::Pinned(pin));
-    if let Some(fields) = object.as_object_mut() {
-        fields.retain(|name, value| name == "key" || (name != "name" && usual[name] != *value));
-    }
-    object
-}
-
-impl Serialize for RunSpec {
-    /// Writes a scenario file that gives exactly this run.
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.is_plain() {
-            return self.plain().serialize(serializer);
-        }
-        self.with_own_fields(json!(self.plain())).serialize(serializer)
     }
 }

@@ -6,6 +6,9 @@
 //!
 //! The *intent key* is computed from the operation ID, the tool and the arguments. A strategy's `drift` changes the
 //! arguments on a later attempt, and its `key_follows` says whether the intent key is then computed again.
+//!
+//! A [`Strategy`] names its key with a [`KeyPolicy`], which has no value for a pinned or hashed key. [`KeySource`] is
+//! the complete list. [`Parts`] is the editable form of a run, and `parts.plain` is its scenario before circumstances.
 
 use std::collections::BTreeSet;
 
@@ -60,9 +63,9 @@ pub struct Pin {
 }
 
 impl Policy {
-    /// A strategy with the key that it states itself.
+    /// The policy whose key is given by the strategy's own fields.
     pub fn of(strategy: Strategy) -> Self {
-        Self { key: KeySource::of(&strategy).clone(), strategy }
+        Self { key: KeySource::of_strategy(&strategy).clone(), strategy }
     }
 }
 
@@ -73,8 +76,8 @@ impl From<KeyPolicy> for KeySource {
 }
 
 impl KeySource {
-    /// The key that a strategy states itself.
-    pub(super) fn of(strategy: &Strategy) -> &'static Self {
+    /// The source that a strategy's `key` and `drift` describe. It is never `Hashed` or `Pinned`.
+    pub(super) fn of_strategy(strategy: &Strategy) -> &'static Self {
         let follows_arguments = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
         match strategy.key {
             KeyPolicy::PerIntent if follows_arguments => &Self::HashedWithId,
@@ -92,7 +95,7 @@ impl KeySource {
         }
     }
 
-    /// The value of a strategy's `key` field.
+    /// The closest value for a strategy's `key` field.
     pub const fn to_key_policy(&self) -> KeyPolicy {
         match self {
             Self::None => KeyPolicy::None,
@@ -103,14 +106,15 @@ impl KeySource {
         }
     }
 
-    /// Whether a [`Strategy`] can state it.
-    pub(super) const fn is_plain(&self) -> bool {
+    /// Whether the fields of a [`Strategy`] can describe this source exactly.
+    pub(super) const fn fits_in_strategy(&self) -> bool {
         !matches!(self, Self::Hashed | Self::Pinned(_))
     }
 
     /// Writes as much of this key into a strategy as that type can hold.
-    pub(super) fn state_in(&self, strategy: &mut Strategy) {
+    pub(super) fn write_into(&self, strategy: &mut Strategy) {
         strategy.key = self.to_key_policy();
+        // These two have the same `key`, and differ only in `key_follows`.
         match (self, &mut strategy.drift) {
             (Self::HashedWithId, drift) => drift.get_or_insert_with(Drift::unchanged).key_follows = true,
             (Self::PerIntent, Some(drift)) => drift.key_follows = false,
@@ -147,22 +151,24 @@ impl Pin {
 
     /// The options that the recipe gives this run: every argument is material, except for the model's own words.
     /// An amount stays material even if a rewording changes it.
+    ///
+    /// For example, of `customer`, `amountCents` and `description: "March invoice"`, the first two are material.
     pub fn for_run(parts: &Parts) -> Self {
         let task = &parts.plain.task;
-        let free_text = Wordings::name_for(task);
-        let names = task.args.map().keys().filter(|name| *name != free_text && !parts.rewords(name));
+        let free_text_name = Wordings::name_for(task);
+        let names = task.args.map().keys().filter(|name| *name != free_text_name && !parts.is_reworded_on_retry(name));
         let mut material: BTreeSet<String> = names.cloned().collect();
 
-        // Another agent's task may have further arguments.
-        for other in parts.plain.others.iter().filter_map(|other| other.task.as_ref()) {
-            let further = other.args.map().keys().filter(|name| !task.args.map().contains_key(*name));
-            let their_free_text = Wordings::name_for(other);
-            material.extend(further.filter(|name| *name != their_free_text && *name != free_text).cloned());
+        // Another agent's task may have extra arguments. They are material too, except for either task's free text.
+        for other_task in parts.plain.others.iter().filter_map(|other| other.task.as_ref()) {
+            let extra_names = other_task.args.map().keys().filter(|name| !task.args.map().contains_key(*name));
+            let free_text_names = [free_text_name, Wordings::name_for(other_task)];
+            material.extend(extra_names.filter(|name| !free_text_names.contains(&name.as_str())).cloned());
         }
         Self { material: Some(material), ..Self::default() }
     }
 
-    /// Whether the harness knows that the service takes no keys.
+    /// Whether the harness knows that the service takes no keys, and so does not resend after a timeout.
     pub const fn sends_once(&self) -> bool {
         self.key_lifetime.is_zero()
     }
@@ -180,7 +186,8 @@ impl Pin {
 }
 
 impl RunSpec {
-    /// A copy in which the first agent pins its key as the recipe says, if its key is derived from the call.
+    /// A copy in which the first agent pins its key as the recipe says, if that key is `per-intent`, hashed or already
+    /// pinned. With any other key, such as `per-attempt`, the copy is unchanged.
     pub fn with_record(&self) -> Self {
         if self.key().to_key_policy() != KeyPolicy::PerIntent {
             return self.clone();
@@ -195,13 +202,12 @@ impl Parts {
         self.set_key(KeySource::Pinned(Pin::for_run(self)));
     }
 
-    /// Whether a retry gives this argument of the first task other words with the same meaning.
-    fn rewords(&self, name: &str) -> bool {
+    /// Whether a retry gives this argument of the first task other words with the same meaning. The new words come
+    /// from the strategy's `drift`, or from the circumstance `model-rewords`.
+    fn is_reworded_on_retry(&self, name: &str) -> bool {
         let task = &self.plain.task;
-        if let Some(drift) = &self.plain.strategy.drift
-            && drift.args.contains_key(name)
-            && !task.is_material(name)
-        {
+        let is_drifted = self.plain.strategy.drift.as_ref().is_some_and(|drift| drift.args.contains_key(name));
+        if is_drifted && !task.is_material(name) {
             return true;
         }
 

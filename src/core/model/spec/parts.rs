@@ -1,8 +1,11 @@
-//! The editable form of a run's input: a scenario, its circumstances, and its pinned or hashed keys. *Plain* means
-//! without the last two. A *policy* is a strategy with the source of its key.
+//! The editable form of a run's input: a scenario, its circumstances, and its pinned or hashed keys.
+//!
+//! A *policy* is a strategy with the source of its key. A [`Strategy`] has no value for the keys `pinned` and `hashed`.
+//! For those, its `key` field says `per-intent`, and [`Parts`] keeps the real source beside it.
 //!
 //! An agent *owns* its policy if it is the first, or has a strategy of its own. Every other agent shares the first
-//! one's strategy and key.
+//! one's strategy and key. With `"others": [{}, {"strategy": "naive-retry"}]`, agents 0 and 2 own their policies, and
+//! agent 1 shares that of agent 0.
 
 use std::collections::BTreeMap;
 
@@ -10,21 +13,28 @@ use super::{KeySource, Policy};
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::{Scenario, Strategy};
 
-/// What the user chose.
+/// The user's choices for a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parts {
-    /// The scenario without the circumstances. Editing it never removes a record or a hash: only
+    /// The scenario without the circumstances. Editing it never removes a pinned or hashed key: only
     /// [`Parts::set_key`] and [`Parts::set_policy`] do.
     pub plain: Scenario,
     /// In the order in which they were added, which does not affect the run.
     pub circumstances: Vec<Circumstance>,
-    /// The keys that a `Strategy` cannot state, by the index of the agent that owns them.
-    keys: BTreeMap<usize, KeySource>,
+    /// By the index of the agent that owns the policy. Any other kind of key is only in the agent's strategy.
+    pinned_or_hashed_keys: BTreeMap<usize, KeySource>,
+}
+
+/// The result of [`Parts::apply_circumstances`].
+pub(super) struct AppliedCircumstances<'a> {
+    pub(super) scenario: Scenario,
+    /// The circumstances that would have added an agent beyond [`Scenario::AGENTS_MAX`].
+    pub(super) left_out: Vec<&'a Circumstance>,
 }
 
 impl Parts {
     pub(super) const fn of(plain: Scenario) -> Self {
-        Self { plain, circumstances: Vec::new(), keys: BTreeMap::new() }
+        Self { plain, circumstances: Vec::new(), pinned_or_hashed_keys: BTreeMap::new() }
     }
 
     /// Where the first agent gets its key.
@@ -51,12 +61,12 @@ impl Parts {
 
     /// The strategy and the key of each agent that owns a policy.
     pub(crate) fn policies(&self) -> impl Iterator<Item = (&Strategy, &KeySource)> {
-        self.owners().into_iter().map(|agent| (self.strategy_of(agent), self.key_of(agent)))
+        self.policy_owners().into_iter().map(|agent| (self.strategy_of(agent), self.key_of(agent)))
     }
 
     /// Edits each of [`Parts::policies`], in that order.
     pub(crate) fn change_policies(&mut self, mut change: impl FnMut(&mut Strategy, &mut KeySource)) {
-        for agent in self.owners() {
+        for agent in self.policy_owners() {
             let before = self.key_of(agent).clone();
             let mut key = before.clone();
             change(self.own_strategy_mut(agent), &mut key);
@@ -68,49 +78,52 @@ impl Parts {
 
     /// Gives an agent its own copy of the policy that it has shared until now, and returns its strategy.
     pub(crate) fn unshare(&mut self, agent: usize) -> &mut Strategy {
-        if self.owner_of(agent) != agent {
+        if !self.owns_policy(agent) {
             self.set_key_of(agent, self.key().clone());
         }
         self.own_strategy_mut(agent)
     }
 
     /// The indices of the agents that own a policy.
-    pub(super) fn owners(&self) -> Vec<usize> {
-        (0..=self.plain.others.len()).filter(|agent| self.owner_of(*agent) == *agent).collect()
+    pub(super) fn policy_owners(&self) -> Vec<usize> {
+        (0..=self.plain.others.len()).filter(|agent| self.owns_policy(*agent)).collect()
     }
 
-    /// The agent whose policy this one has. An agent that a circumstance adds has the first one's.
-    fn owner_of(&self, agent: usize) -> usize {
-        let other = agent.checked_sub(1).and_then(|index| self.plain.others.get(index));
-        if other.is_some_and(|other| other.strategy.is_some()) { agent } else { 0 }
+    /// An agent that a circumstance adds is not in `plain.others`, and shares the first agent's policy.
+    fn owns_policy(&self, agent: usize) -> bool {
+        agent == 0 || self.plain.others.get(agent - 1).is_some_and(|other| other.strategy.is_some())
+    }
+
+    fn policy_owner_of(&self, agent: usize) -> usize {
+        if self.owns_policy(agent) { agent } else { 0 }
     }
 
     pub(crate) fn key_of(&self, agent: usize) -> &KeySource {
-        self.keys.get(&self.owner_of(agent)).unwrap_or_else(|| KeySource::of(self.strategy_of(agent)))
+        self.pinned_or_hashed_keys
+            .get(&self.policy_owner_of(agent))
+            .unwrap_or_else(|| KeySource::of_strategy(self.strategy_of(agent)))
     }
 
-    /// The agent owns its policy afterwards.
+    /// Replaces an agent's key. An agent that shared a policy owns a copy afterwards.
     pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
-        key.state_in(self.own_strategy_mut(agent));
-        if key.is_plain() {
-            self.keys.remove(&agent);
+        key.write_into(self.own_strategy_mut(agent));
+        if key.fits_in_strategy() {
+            self.pinned_or_hashed_keys.remove(&agent);
         } else {
-            self.keys.insert(agent, key);
+            self.pinned_or_hashed_keys.insert(agent, key);
         }
     }
 
     /// An agent's strategy without the circumstances.
     pub(super) fn strategy_of(&self, agent: usize) -> &Strategy {
-        let (_, strategy, _) = self.plain.agent_settings(self.owner_of(agent));
+        let (_, strategy, _) = self.plain.agent_settings(self.policy_owner_of(agent));
         strategy
     }
 
+    /// An agent without a strategy of its own first gets a copy of the first agent's.
     fn own_strategy_mut(&mut self, agent: usize) -> &mut Strategy {
         let Scenario { strategy: first, others, .. } = &mut self.plain;
-        match agent.checked_sub(1) {
-            Some(index) => others[index].strategy.get_or_insert_with(|| first.clone()),
-            None => first,
-        }
+        if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }
     }
 
     pub(crate) fn rewording(&self) -> Option<&Rewording> {
@@ -120,21 +133,22 @@ impl Parts {
         })
     }
 
-    /// After an edit of `plain`, gives each strategy its agent's key again. The keys of removed agents go too.
-    pub(super) fn align_strategies(&mut self) {
-        for (agent, key) in std::mem::take(&mut self.keys) {
-            if self.owner_of(agent) == agent {
+    /// Writes the pinned and hashed keys into their strategies again, because an edit of `plain` may have replaced
+    /// those. Drops the key of an agent that was removed, or no longer owns a policy.
+    pub(super) fn reapply_keys(&mut self) {
+        for (agent, key) in std::mem::take(&mut self.pinned_or_hashed_keys) {
+            if self.owns_policy(agent) {
                 self.set_key_of(agent, key);
             }
         }
     }
 
-    pub(super) fn is_plain(&self) -> bool {
-        self.circumstances.is_empty() && self.keys.is_empty()
+    pub(super) fn is_only_scenario(&self) -> bool {
+        self.circumstances.is_empty() && self.pinned_or_hashed_keys.is_empty()
     }
 
-    /// The plain scenario with the settings of the circumstances, and the circumstances for which it has no room.
-    pub(super) fn settings(&self) -> (Scenario, Vec<&Circumstance>) {
+    /// Applies the circumstances to a copy of `plain`. They are sorted first, so that the user's order has no effect.
+    pub(super) fn apply_circumstances(&self) -> AppliedCircumstances<'_> {
         let mut in_order: Vec<&Circumstance> = self.circumstances.iter().collect();
         in_order.sort_by_key(|circumstance| circumstance.kind());
 
@@ -145,6 +159,6 @@ impl Parts {
                 left_out.push(circumstance);
             }
         }
-        (scenario, left_out)
+        AppliedCircumstances { scenario, left_out }
     }
 }

@@ -1,12 +1,17 @@
 //! The names that `--strategy` and a file's `"strategy"` accept.
 //!
-//! Most are presets of [`Strategy`]. That type cannot state a record or a hash, so `pinned-key` and `hashed-key` are
-//! presets of [`Policy`] only, and lists such as `--strategies all` do not have them.
+//! Most are presets of [`Strategy`], which cannot describe a pinned or hashed key. A [`Policy`] is a strategy plus the
+//! source of its key, and has two more presets. Lists such as `--strategies all` do not include those two.
 //!
-//! `pinned-key` is *the recipe*. Its *older name* is `pinned-intent-key`, which sends the same key but has no record.
-//! That preset does not say what becomes of a reworded call, so under a rewording it means `pinned-key`.
+//! | Name | Preset of | Key |
+//! |---|---|---|
+//! | `pinned-key`, *the recipe* | `Policy` only | Saved in a record, with the first arguments |
+//! | `hashed-key` | `Policy` only | A hash of each call |
+//! | `pinned-intent-key`, the recipe's *older name* | Both | The same on every attempt, but without a record |
 //!
-//! A *comparison*, such as the table of 16 runs, has one *column* for each strategy. Both names share a column.
+//! `pinned-intent-key` does not say what is sent after the model rewords a call, so it gets a record in such a run.
+//!
+//! A *comparison*, such as the table of 16 runs, has one *column* for each strategy. The recipe's two names share one.
 
 use std::sync::LazyLock;
 
@@ -15,16 +20,16 @@ use crate::model::by_name::Preset;
 use crate::model::{Scenario, Strategy};
 
 static PINNED_KEY: LazyLock<Policy> =
-    LazyLock::new(|| file::policy(include_str!("../../assets/presets/pinned-key.json")));
+    LazyLock::new(|| file::built_in_policy(include_str!("../../assets/presets/pinned-key.json")));
 
 static HASHED_KEY: LazyLock<Policy> =
-    LazyLock::new(|| file::policy(include_str!("../../assets/presets/hashed-key.json")));
+    LazyLock::new(|| file::built_in_policy(include_str!("../../assets/presets/hashed-key.json")));
 
 /// The index of the recipe among the summary's four strategies, which list it under its older name.
 const RECIPE_COLUMN: usize = 3;
 
 /// The talk's strategies come first, and the recipe before its older name.
-static ALL: LazyLock<Vec<Policy>> = LazyLock::new(|| {
+static PRESETS: LazyLock<Vec<Policy>> = LazyLock::new(|| {
     let mut all: Vec<Policy> = Strategy::all().into_iter().map(Policy::of).collect();
     all.insert(RECIPE_COLUMN, PINNED_KEY.clone());
     all.insert(RECIPE_COLUMN + 1, HASHED_KEY.clone());
@@ -35,7 +40,7 @@ impl Preset for Policy {
     const OTHERWISE: &'static str = Strategy::OTHERWISE;
 
     fn known() -> &'static [Self] {
-        &ALL
+        &PRESETS
     }
 
     fn name(&self) -> &str {
@@ -54,9 +59,10 @@ impl Policy {
         HASHED_KEY.clone()
     }
 
-    /// The policy of a preset that a released type holds as a [`Strategy`]. Any other strategy states its own key.
+    /// Restores the key of a preset that was passed around as a [`Strategy`]: the strategy of `pinned-key` gets its
+    /// pinned key back. A strategy that equals no preset keeps the key in its own fields.
     pub fn of_preset(strategy: &Strategy) -> Self {
-        match ALL.iter().find(|preset| preset.strategy == *strategy) {
+        match PRESETS.iter().find(|preset| preset.strategy == *strategy) {
             Some(preset) => preset.clone(),
             None => Self::of(strategy.clone()),
         }
@@ -64,7 +70,7 @@ impl Policy {
 
     /// Whether a strategy is that of the recipe, under either name. A comparison shows it with a record.
     pub fn stands_for_recipe(strategy: &Strategy) -> bool {
-        *strategy == PINNED_KEY.strategy || strategy == older_recipe()
+        *strategy == PINNED_KEY.strategy || strategy == pinned_intent_key()
     }
 
     /// Whether a comparison has one column for both strategies.
@@ -72,14 +78,14 @@ impl Policy {
         one == other || (Self::stands_for_recipe(one) && Self::stands_for_recipe(other))
     }
 
-    /// Whether a user means the column of `strategy` by this name.
+    /// Whether `name` selects the column of `strategy`, as `pinned-key` selects that of `pinned-intent-key`.
     pub fn names_column(name: &str, strategy: &Strategy) -> bool {
         *name == *strategy.name
             || Self::named(name).is_some_and(|named| Self::is_same_column(&named.strategy, strategy))
     }
 }
 
-fn older_recipe() -> &'static Strategy {
+fn pinned_intent_key() -> &'static Strategy {
     &Strategy::known()[RECIPE_COLUMN]
 }
 
@@ -107,7 +113,7 @@ impl RunSpec {
 }
 
 impl Parts {
-    /// The key that a preset has in this run.
+    /// A preset's key. A pinned key gets its material arguments from this run's tasks.
     pub(super) fn key_of_preset(&self, preset: &Policy) -> KeySource {
         match &preset.key {
             KeySource::Pinned(_) => KeySource::Pinned(Pin::for_run(self)),
@@ -117,17 +123,17 @@ impl Parts {
 
     /// The name of the preset that gives an agent exactly its strategy and its key.
     pub(super) fn preset_name_of(&self, agent: usize) -> Option<&'static str> {
-        let preset = ALL.iter().find(|preset| preset.strategy == *self.strategy_of(agent))?;
+        let preset = PRESETS.iter().find(|preset| preset.strategy == *self.strategy_of(agent))?;
         if self.key_of_preset(preset) == *self.key_of(agent) { Some(preset.name()) } else { None }
     }
 
     /// Under a rewording, gives `pinned-intent-key` a record, so that it resends its first key and arguments.
-    pub(super) fn pin_older_recipe_if_reworded(&mut self) {
+    pub(super) fn upgrade_pinned_intent_key_if_reworded(&mut self) {
         if self.rewording().is_none() {
             return;
         }
-        for agent in self.owners() {
-            if *self.key_of(agent) == KeySource::PerIntent && self.strategy_of(agent) == older_recipe() {
+        for agent in self.policy_owners() {
+            if *self.key_of(agent) == KeySource::PerIntent && self.strategy_of(agent) == pinned_intent_key() {
                 self.set_key_of(agent, self.key_of_preset(&PINNED_KEY));
             }
         }

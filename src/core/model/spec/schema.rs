@@ -16,10 +16,11 @@ pub fn schema_of_file<T: JsonSchema>() -> Schema {
 
 /// Like [`schema_of_file`], with the definitions that `generator` already has.
 pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Schema {
-    let entry = generator.subschema_for::<WhatIfEntry>();
+    let what_if_entry = generator.subschema_for::<WhatIfEntry>();
     let duration = generator.subschema_for::<SimDuration>();
     let mut root = generator.into_root_schema_for::<T>().to_value();
 
+    // A strategy is a preset's name (alternative 0) or an object. Files also accept `pinned-key` and `hashed-key`.
     root["$defs"]["StrategyByName"]["anyOf"][0]["enum"] = json!(Policy::names());
 
     let keys = root["$defs"]["KeyPolicy"]["oneOf"].as_array_mut().expect("the keys are a list of words");
@@ -40,11 +41,12 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
             a reworded call goes to a person.",
     });
 
+    // The root type has no entry in `$defs`.
     let is_scenario = T::schema_name() == Scenario::schema_name();
     let scenario = if is_scenario { &mut root } else { &mut root["$defs"]["Scenario"] };
     scenario["properties"]["whatIf"] = json!({
         "type": "array",
-        "items": entry,
+        "items": what_if_entry,
         "default": [],
         "description": "Circumstances that hold for the whole run, in any order. Each is a word, or an object that \
             also gives its times.",
