@@ -54,12 +54,12 @@ pub struct Chapter {
     #[serde(default)]
     pub extra: bool,
     /// The number of beats.
-    #[serde(deserialize_with = "count")]
+    #[serde(deserialize_with = "count_beats")]
     pub beats: usize,
 }
 
 /// Counts the beats without parsing them.
-fn count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
+fn count_beats<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
     Vec::<IgnoredAny>::deserialize(deserializer).map(|beats| beats.len())
 }
 
@@ -85,6 +85,7 @@ pub enum View {
     CompareFaults,
 }
 
+/// One option of a multiple-choice question.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Choice {
@@ -118,11 +119,13 @@ pub enum Pane {
 pub struct ResolvedBeat {
     /// The index of its chapter.
     pub chapter: usize,
+    /// The title of its chapter.
     pub title: Text,
     /// The run. It is only an approximation if the file has `whatIf` or the key `pinned` or `hashed`, which this type
     /// cannot hold.
     pub scenario: Scenario,
     pub screen: View,
+    /// The time up to which the page plays the run.
     pub at: Time,
     /// Whether future events are hidden.
     pub hidden: bool,
@@ -143,21 +146,21 @@ pub struct ResolvedQuestion {
     pub right: usize,
     /// The run shown with the answer; `None` continues the beat's run.
     pub reveal_run: Option<Scenario>,
+    /// The time up to which the answer page plays its run.
     pub reveal_at: Time,
     /// The narration of the answer page.
     pub reveal_say: Vec<Text>,
 }
 
 impl Lesson {
-    /// The main chapters of [`Talk::built_in`].
+    /// The chapters of [`Talk::built_in`], without those of [`Self::advanced`].
     pub fn built_in() -> Self {
-        let [main, _] = Talk::built_in().split();
-        main
+        Talk::built_in().into_main_lesson()
     }
 
     /// The optional chapters that the last page of the built-in lesson links to.
     pub fn advanced() -> Self {
-        let [_, advanced] = Talk::built_in().split();
+        let advanced = Talk::built_in().into_advanced_lesson();
         let about = "Answers about operation IDs, crashes, key expiry, SDK retries and the service's half of the fix.";
         Self { title: Text::new("Questions from the audience"), about: Text::new(about), ..advanced }
     }
@@ -167,7 +170,8 @@ impl Lesson {
     pub fn short(mut self) -> Self {
         self.beats.retain(|beat| !self.chapters[beat.chapter].extra);
         for beat in &mut self.beats {
-            beat.chapter -= self.chapters[..beat.chapter].iter().filter(|chapter| chapter.extra).count();
+            let skipped_before = self.chapters[..beat.chapter].iter().filter(|chapter| chapter.extra).count();
+            beat.chapter -= skipped_before;
         }
         self.chapters.retain(|chapter| !chapter.extra);
         self

@@ -2,21 +2,23 @@
 //!
 //! A *beat* is one step of a lesson. Resolving it means simulating its run, which it may inherit from the beat before,
 //! and turning a position such as `{"event": "committed"}` into a time. Errors are collected, so that all are reported.
+//! Every `path` is the place in the file that an error names, such as `chapters[0].beats[2]`.
 
+mod code;
 mod marks;
 mod question;
 mod staging;
 mod stop;
 
-use stop::StoppingPage;
-
-use super::presentation::hides_picture;
+use stop::PlayingPage;
 
 use super::form::{Beat, ChapterOutline, Future, Outline, ScreenName};
 use super::limits::{self, Limit};
 use super::moment::Moment;
-use super::presentation::versus_run;
-use super::{BeatStaging, Chapter, Finding, Lesson, ResolvedBeat, Talk, Versus, earlier, paragraph, style, template};
+use super::presentation::{hides_picture, versus_run};
+use super::{
+    BeatStaging, Chapter, Finding, Lesson, ResolvedBeat, Staging, Talk, Versus, earlier, paragraph, style, template,
+};
 use crate::model::spec::RunSpec;
 use crate::model::spec::file::SpecFile;
 use crate::model::{Fault, Scenario, Strategy, Task, Text, Time, json};
@@ -27,29 +29,32 @@ const CHAPTERS_MAX: usize = 100;
 const BEATS_MAX: usize = 500;
 const SENTENCES_MAX: usize = 2;
 
-/// Parses and validates a lesson. [`Talk::from_json`] also returns how its pages are presented, and is the
-/// only one that keeps `whatIf` and the keys `pinned` and `hashed`.
+/// Parses and validates a lesson. Use [`Talk::from_json`] to get what a [`Lesson`] cannot hold: how its pages are
+/// presented, `whatIf`, and the keys `pinned` and `hashed`.
 ///
 /// # Errors
 ///
 /// Returns all errors in file order. If the JSON or the chapter structure is invalid, the beats are not checked.
 pub fn from_str(text: &str) -> Result<Lesson, json::Errors> {
-    talk(text).map(|talk| talk.lesson)
+    parse_talk(text).map(|talk| talk.lesson)
 }
 
-pub(super) fn talk(text: &str) -> Result<Talk, json::Errors> {
-    let text = template::expanded(text)?;
+pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
+    let text = template::fill_if_template(text)?;
     let document = json::Document::parse(&text)?;
     let outline: Outline = document.read()?;
     let Resolver { beats, mut staging, errors, .. } = resolve(&outline, &document);
     if !errors.is_empty() {
         return Err(document.placed(errors.into()));
     }
-    earlier::add_records(&mut staging);
+    earlier::upgrade_imitated_pins(&mut staging);
+
     let Outline { title, about, chapters, .. } = outline;
     let is_advanced: Vec<bool> = chapters.iter().map(|chapter| chapter.advanced).collect();
-    let chapter = |ChapterOutline { title, extra, beats, .. }| Chapter { title, extra, beats };
-    let chapters = chapters.into_iter().map(chapter).collect();
+    let chapters = chapters
+        .into_iter()
+        .map(|ChapterOutline { title, extra, beats, .. }| Chapter { title, extra, beats })
+        .collect();
     Ok(Talk::with_advanced_chapters_last(Lesson { title, about, chapters, beats }, staging, &is_advanced))
 }
 
@@ -68,19 +73,20 @@ pub fn idle_marks(text: &str) -> Vec<Finding> {
     findings(text, |resolver| resolver.idle_marks)
 }
 
-/// Resolves a lesson file, and gives the selected findings their positions.
+/// Resolves a lesson file, and gives the selected findings their lines and columns.
 fn findings(text: &str, select: impl FnOnce(Resolver) -> Vec<Finding>) -> Vec<Finding> {
-    let Ok(text) = template::expanded(text) else { return Vec::new() };
+    let Ok(text) = template::fill_if_template(text) else { return Vec::new() };
     let Ok(document) = json::Document::parse(&text) else { return Vec::new() };
-    let Ok(lesson) = document.read() else { return Vec::new() };
-    document.placed(select(resolve(&lesson, &document)).into()).into_iter().collect()
+    let Ok(outline) = document.read() else { return Vec::new() };
+    let selected = select(resolve(&outline, &document));
+    document.placed(selected.into()).into_iter().collect()
 }
 
 /// Resolves every beat. The list of beats is complete only if there are no errors.
 fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
     let mut resolver = Resolver { task: lesson.task.clone(), ..Resolver::default() };
-    let beats = lesson.chapters.iter().map(|chapter| chapter.beats).sum();
-    for (what, found, most) in [("chapters", lesson.chapters.len(), CHAPTERS_MAX), ("beats", beats, BEATS_MAX)] {
+    let beat_count = lesson.chapters.iter().map(|chapter| chapter.beats).sum();
+    for (what, found, most) in [("chapters", lesson.chapters.len(), CHAPTERS_MAX), ("beats", beat_count, BEATS_MAX)] {
         if found > most {
             resolver.error("chapters", format!("found {found} {what}, allowed: at most {most}"));
         }
@@ -88,79 +94,209 @@ fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
     if !resolver.errors.is_empty() {
         return resolver;
     }
+
     resolver.check_text("title", &lesson.title, limits::TITLE);
     resolver.check_text("about", &lesson.about, limits::ABOUT);
     if lesson.chapters.is_empty() {
         resolver.error("chapters", "found no chapters, allowed: at least one");
+    } else if lesson.chapters.iter().all(|chapter| chapter.advanced) {
+        resolver.error("chapters[0].advanced", "found only advanced chapters, allowed: at least one other chapter");
     }
-    resolver.check_advanced_chapters(&lesson.chapters);
-    for (chapter, outline @ ChapterOutline { title, beats, .. }) in lesson.chapters.iter().enumerate() {
-        let limit = if outline.advanced { limits::ADVANCED_CHAPTER } else { limits::CHAPTER };
-        resolver.check_text(format!("chapters[{chapter}].title"), title, limit);
-        if *beats == 0 {
-            resolver.error(format!("chapters[{chapter}].beats"), "found no beats, allowed: at least one");
-        }
-        for n in 0..*beats {
-            let path = format!("chapters[{chapter}].beats[{n}]");
-            match document.read_at(&path) {
-                Ok(beat) => resolver.beat(&path, chapter, outline, beat),
-                // Later beats that inherit this run cannot be resolved either.
-                Err(errors) => {
-                    resolver.errors.extend(errors);
-                    resolver.current = InheritedRun::Unreadable;
-                }
-            }
-        }
+
+    for (index, chapter) in lesson.chapters.iter().enumerate() {
+        resolver.add_chapter(index, chapter, document);
     }
     resolver
 }
 
 #[derive(Default)]
 struct Resolver {
-    /// The lesson's task.
+    /// The task of every run that names none.
     task: Task,
-    /// Each distinct run so far, with its trace unless it has too many events.
-    runs: Vec<(RunSpec, Option<Trace>)>,
-    current: InheritedRun,
+    /// Each distinct run so far, so that none is simulated twice.
+    runs: Vec<SimulatedRun>,
+    inherited_run: InheritedRun,
     beats: Vec<ResolvedBeat>,
+    /// How each of `beats` is presented: its headline, code, hidden columns and the like.
     staging: Vec<BeatStaging>,
     errors: Vec<Finding>,
     warnings: Vec<Finding>,
     idle_marks: Vec<Finding>,
 }
 
+/// An index into [`Resolver::runs`].
+type RunIndex = usize;
+
+struct SimulatedRun {
+    spec: RunSpec,
+    /// `None` if the run has too many events. That error has been reported.
+    trace: Option<Trace>,
+}
+
 /// The run that a beat inherits if it names none.
 #[derive(Clone, Copy, Default)]
 enum InheritedRun {
-    /// None has been named yet.
     #[default]
-    Unnamed,
-    /// The beat that named it was invalid.
-    Unreadable,
-    /// An index into `runs`.
-    Run(usize),
+    NotYetNamed,
+    /// An earlier beat was unreadable or lacked a run. That error has been reported.
+    Invalid,
+    Run(RunIndex),
 }
 
 impl Resolver {
-    fn error(&mut self, path: impl Into<String>, message: impl Into<String>) {
-        self.errors.push(Finding::at_path(path, message));
-    }
+    fn add_chapter(&mut self, index: usize, chapter: &ChapterOutline, document: &json::Document<'_>) {
+        let title_limit = if chapter.advanced { limits::ADVANCED_CHAPTER } else { limits::CHAPTER };
+        self.check_text(format!("chapters[{index}].title"), &chapter.title, title_limit);
+        if chapter.beats == 0 {
+            self.error(format!("chapters[{index}].beats"), "found no beats, allowed: at least one");
+        }
 
-    fn check_text(&mut self, path: impl Into<String>, text: &str, limit: Limit) {
-        if let Some(message) = limits::text_error(text) {
-            self.error(path, message);
-        } else if let Some(message) = limit.overflow(text) {
-            self.warnings.push(Finding::at_path(path, message));
+        for n in 0..chapter.beats {
+            let path = format!("chapters[{index}].beats[{n}]");
+            match document.read_at(&path) {
+                Ok(beat) => self.add_beat(&path, index, chapter, beat),
+                Err(errors) => {
+                    self.errors.extend(errors);
+                    // This beat may have named a run, so it is unknown what the next one inherits.
+                    self.inherited_run = InheritedRun::Invalid;
+                }
+            }
         }
     }
 
-    fn check_advanced_chapters(&mut self, chapters: &[ChapterOutline]) {
-        if !chapters.is_empty() && chapters.iter().all(|chapter| chapter.advanced) {
-            self.error("chapters[0].advanced", "found only advanced chapters, allowed: at least one other chapter");
+    /// Checks a beat, and adds it if it can be resolved. An early return means that an error has been reported. Each
+    /// comes as late as possible, so that it hides no other error.
+    fn add_beat(&mut self, path: &str, chapter_index: usize, chapter: &ChapterOutline, beat: Beat) {
+        let mut staging = self.resolve_staging(path, chapter, &beat);
+        self.check_beat_narration(path, &beat, &staging.page);
+        if let Some(note) = &beat.note {
+            self.check_text(format!("{path}.note"), note, limits::NOTE);
+        }
+        if let Some(question) = &beat.question {
+            self.check_question(&format!("{path}.question"), question);
+            if beat.future == Future::Shown {
+                let message = "found \"shown\" on a question, allowed: hidden, so that the answer is not given away";
+                self.error(format!("{path}.future"), message);
+            }
+        }
+
+        let Some(run) = self.stated_or_inherited_run(path, &beat) else { return };
+        self.check_marks(path, &beat.mark, beat.screen, run);
+        self.check_versus_run(path, beat.versus.as_ref(), run);
+        let at = self.resolve_time(format!("{path}.at"), beat.at, run);
+        let has_question = beat.question.is_some();
+        let question = beat.question.and_then(|question| self.resolve_question(path, question, run, at, &mut staging));
+        let has_invalid_question = has_question && question.is_none();
+
+        let Some(at) = at else { return };
+        if let Some(stop) = &beat.stop {
+            let page = PlayingPage { screen: beat.screen, staging: &staging.page, run, end: at };
+            staging.page.stop = self.resolve_stop(path, stop, page);
+        }
+        if has_invalid_question {
+            return;
+        }
+
+        staging.run = Some(self.runs[run].spec.clone());
+        self.staging.push(staging);
+        self.beats.push(ResolvedBeat {
+            chapter: chapter_index,
+            title: chapter.title.clone(),
+            scenario: self.runs[run].spec.to_scenario(),
+            screen: beat.screen.view(),
+            at,
+            hidden: beat.future == Future::Hidden,
+            say: beat.say.unwrap_or_default(),
+            note: beat.note,
+            question,
+            mark: beat.mark,
+        });
+    }
+
+    fn stated_or_inherited_run(&mut self, path: &str, beat: &Beat) -> Option<RunIndex> {
+        if let Some(file) = &beat.run {
+            self.inherited_run = InheritedRun::Run(self.add_stated_run(path, file));
+        }
+        match self.inherited_run {
+            InheritedRun::Run(run) => Some(run),
+            InheritedRun::Invalid => None,
+            // A lesson may open with slides, before it names a run. A user who leaves the lesson there still needs a
+            // run to see.
+            InheritedRun::NotYetNamed if beat.screen.is_slide() => {
+                let [naive_retry, ..] = Strategy::presets();
+                let [no_fault, ..] = Fault::presets();
+                let healthy = Scenario { task: self.task.clone(), ..Scenario::new(naive_retry, no_fault) };
+                Some(self.find_or_simulate(path, RunSpec::of(healthy), Ok(())))
+            }
+            InheritedRun::NotYetNamed => {
+                self.error(path, "found no run, allowed: a run in the first beat; later beats inherit it");
+                // Report this once, not for every later beat.
+                self.inherited_run = InheritedRun::Invalid;
+                None
+            }
         }
     }
 
-    fn check_narration(&mut self, path: &str, sentences: &[Text], limit: limits::Limit) {
+    fn add_stated_run(&mut self, path: &str, file: &SpecFile) -> RunIndex {
+        let (spec, validation) = file.resolve(&self.task);
+        self.find_or_simulate(path, spec, validation)
+    }
+
+    /// Checks the second run of a page with `versus`, which is its main run under another fault.
+    fn check_versus_run(&mut self, path: &str, versus: Option<&Versus>, main_run: RunIndex) {
+        if let Some(versus) = versus {
+            let spec = versus_run(versus, &self.runs[main_run].spec);
+            let validation = spec.check();
+            self.find_or_simulate(&format!("{path}.versus"), spec, validation);
+        }
+    }
+
+    /// Finds a run in `runs`, or else simulates and adds it. Also reports the errors of its `validation`.
+    fn find_or_simulate(&mut self, path: &str, spec: RunSpec, validation: Result<(), json::Errors>) -> RunIndex {
+        let known_index = self.runs.iter().position(|run| run.spec == spec);
+        if let Err(errors) = validation {
+            // An invalid run is reported only for the first beat that states it. If the run itself is valid, the errors
+            // are in this beat's JSON, so no earlier beat has reported them.
+            let is_already_reported = known_index.is_some() && spec.check().is_err();
+            if !is_already_reported {
+                self.errors.extend(errors.under(&format!("{path}.run")));
+            }
+        }
+        if let Some(index) = known_index {
+            return index;
+        }
+
+        let trace = spec.simulate();
+        if let Err(error) = &trace {
+            self.error(format!("{path}.run"), error.to_string());
+        }
+        self.runs.push(SimulatedRun { spec, trace: trace.ok() });
+        self.runs.len() - 1
+    }
+
+    /// The time of a moment in a run. `None` after an error, which has been reported.
+    fn resolve_time(&mut self, path: String, moment: Moment, run: RunIndex) -> Option<Time> {
+        let trace = self.runs[run].trace.as_ref()?;
+        moment.time_in(trace).map_err(|message| self.error(path, message)).ok()
+    }
+
+    fn check_beat_narration(&mut self, path: &str, beat: &Beat, page: &Staging) {
+        // On a text slide, `say` holds whole paragraphs, which `check_text_page` checks.
+        if beat.screen == ScreenName::Text {
+            return;
+        }
+
+        let is_optional = beat.screen.is_slide() || beat.headline.is_some() || beat.question.is_some();
+        if let Some(say) = &beat.say {
+            let is_question_without_picture = beat.question.is_some() && hides_picture(page);
+            let limit = if is_question_without_picture { limits::SAY_WITHOUT_PICTURE } else { limits::SAY };
+            self.check_narration(path, say, limit);
+        } else if !is_optional {
+            self.error(format!("{path}.say"), "missing field; a page needs a headline or a sentence");
+        }
+    }
+
+    fn check_narration(&mut self, path: &str, sentences: &[Text], limit: Limit) {
         let path = format!("{path}.say");
         match sentences.len() {
             0 => return self.error(path, "found no sentences, allowed: one or two"),
@@ -175,129 +311,16 @@ impl Resolver {
         self.check_text(path, &paragraph(sentences), limit);
     }
 
-    fn check_sentences(&mut self, path: &str, beat: &Beat, page: &super::Staging) {
-        // The paragraphs of a text page are checked with its slide.
-        if beat.screen == ScreenName::Text {
-            return;
-        }
-        let has_other_words = beat.screen.is_slide() || beat.headline.is_some() || beat.question.is_some();
-        if let Some(say) = &beat.say {
-            let limit = if beat.question.is_some() && hides_picture(page) { limits::SAY_ALONE } else { limits::SAY };
-            self.check_narration(path, say, limit);
-        } else if !has_other_words {
-            self.error(format!("{path}.say"), "missing field; a page needs a headline or a sentence");
-        }
+    fn error(&mut self, path: impl Into<String>, message: impl Into<String>) {
+        self.errors.push(Finding::at_path(path, message));
     }
 
-    fn beat(&mut self, path: &str, chapter: usize, outline: &ChapterOutline, beat: Beat) {
-        let mut staging = self.staging(path, outline, &beat);
-        self.check_sentences(path, &beat, &staging.page);
-        if let Some(note) = &beat.note {
-            self.check_text(format!("{path}.note"), note, limits::NOTE);
+    /// Rejects a blank or huge text, and warns about one that does not fit in `limit`.
+    fn check_text(&mut self, path: impl Into<String>, text: &str, limit: Limit) {
+        if let Some(message) = limits::text_error(text) {
+            self.error(path, message);
+        } else if let Some(message) = limit.overflow(text) {
+            self.warnings.push(Finding::at_path(path, message));
         }
-        if let Some(question) = &beat.question {
-            self.check_question(&format!("{path}.question"), question);
-            if beat.future == Future::Shown {
-                let message = "found \"shown\" on a question, allowed: hidden, so that the answer is not given away";
-                self.error(format!("{path}.future"), message);
-            }
-        }
-
-        let Some(run) = self.current_run(path, beat.run.as_ref(), beat.screen) else { return };
-        self.check_marks(path, &beat.mark, beat.screen, run);
-        self.check_versus_run(path, beat.versus.as_ref(), run);
-        let at = self.instant(format!("{path}.at"), beat.at, run);
-        let has_question = beat.question.is_some();
-        let question = beat.question.and_then(|question| self.reveal(path, question, run, at, &mut staging));
-        let Some(at) = at else { return };
-        let page = StoppingPage { screen: beat.screen, staging: &staging.page, run, end: at };
-        staging.page.stop = self.stop(path, beat.stop.as_ref(), page);
-        let has_invalid_question = has_question && question.is_none();
-        if has_invalid_question {
-            return;
-        }
-
-        staging.run = Some(self.runs[run].0.clone());
-        self.staging.push(staging);
-        self.beats.push(ResolvedBeat {
-            chapter,
-            title: outline.title.clone(),
-            scenario: self.runs[run].0.to_scenario(),
-            screen: beat.screen.view(),
-            at,
-            hidden: beat.future == Future::Hidden,
-            say: beat.say.unwrap_or_default(),
-            note: beat.note,
-            question,
-            mark: beat.mark,
-        });
-    }
-
-    /// The index in `runs` of a run that the file states. One that names no task gets the lesson's.
-    fn stated_run(&mut self, path: &str, file: &SpecFile) -> usize {
-        let (spec, checked) = file.resolve(&self.task);
-        self.run_index(path, spec, checked)
-    }
-
-    /// The index of a run in `runs`. On its first use, it is simulated, and the errors of its check are reported.
-    fn run_index(&mut self, path: &str, spec: RunSpec, checked: Result<(), json::Errors>) -> usize {
-        let known = self.runs.iter().position(|(known, _)| *known == spec);
-        // A run that two beats state is reported only once. But if the run itself is valid, the errors are in how this
-        // beat wrote it, so they are new.
-        if let Err(errors) = checked
-            && (known.is_none() || spec.check().is_ok())
-        {
-            self.errors.extend(errors.under(&format!("{path}.run")));
-        }
-        if let Some(index) = known {
-            return index;
-        }
-
-        let trace = spec.simulate();
-        if let Err(error) = &trace {
-            self.error(format!("{path}.run"), error.to_string());
-        }
-        self.runs.push((spec, trace.ok()));
-        self.runs.len() - 1
-    }
-
-    /// Checks the second run of a page: the one at index `own` of `runs`, under the fault of `versus`.
-    fn check_versus_run(&mut self, path: &str, versus: Option<&Versus>, own: usize) {
-        if let Some(versus) = versus {
-            let spec = versus_run(versus, &self.runs[own].0);
-            let checked = spec.check();
-            self.run_index(&format!("{path}.versus"), spec, checked);
-        }
-    }
-
-    /// The index of the beat's own or inherited run, if that is valid.
-    fn current_run(&mut self, path: &str, own: Option<&SpecFile>, screen: ScreenName) -> Option<usize> {
-        if let Some(file) = own {
-            self.current = InheritedRun::Run(self.stated_run(path, file));
-        }
-        match self.current {
-            InheritedRun::Run(run) => Some(run),
-            InheritedRun::Unreadable => None,
-            // A lesson may open with slides, before it names a run. A user who leaves the lesson there still needs a
-            // run to see, and gets naive retry without a fault.
-            InheritedRun::Unnamed if screen.is_slide() => {
-                let [strategy, ..] = Strategy::presets();
-                let [fault, ..] = Fault::presets();
-                let healthy = Scenario { task: self.task.clone(), ..Scenario::new(strategy, fault) };
-                Some(self.run_index(path, RunSpec::of(healthy), Ok(())))
-            }
-            InheritedRun::Unnamed => {
-                self.error(path, "found no run, allowed: a run in the first beat; later beats inherit it");
-                // Report this once, not for every later beat.
-                self.current = InheritedRun::Unreadable;
-                None
-            }
-        }
-    }
-
-    /// The time of a moment in a run. `None` after an error, which has been reported.
-    fn instant(&mut self, path: String, when: Moment, run: usize) -> Option<Time> {
-        let trace = self.runs[run].1.as_ref()?;
-        when.instant(trace).map_err(|message| self.error(path, message)).ok()
     }
 }

@@ -1,47 +1,65 @@
 //! Upgrades lesson files of earlier releases, which could not simulate the record in which a harness pins its key.
 //!
-//! Such a file imitated a pinned key with the key `per-intent`, and listed the model's words for each attempt in the
-//! page's `model` field. Here its run gets a real record, but only if that changes none of its events. Only a *plain*
-//! run can be that old: one without circumstances, and without the key `pinned` or `hashed`.
+//! Such a file *imitated* a pinned key. Its run had the key `per-intent`, which sends the same request on every
+//! attempt. A reworded retry was only a caption, in the page's `model` field: "March invoice", then "Bill for March".
+//!
+//! The upgrade gives that run a real record and a real rewording, but only if none of its events changes.
 
 use super::BeatStaging;
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::spec::conversion::rewording_in;
 use crate::model::spec::{Policy, RunSpec};
+use crate::model::{Scenario, Text};
 
-pub(super) fn add_records(beats: &mut [BeatStaging]) {
-    let runs = beats.iter().filter_map(|beat| beat.run.as_ref()).filter(|run| run.is_plain()).map(RunSpec::plain);
-    let mut rewordings: Vec<Rewording> = runs.filter_map(rewording_in).collect();
+pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
+    // A caption is free text, so the reworded arguments are taken from the lesson's runs that really send them.
+    let scenarios = beats.iter().filter_map(|beat| old_format_scenario(beat.run.as_ref()?));
+    let mut rewordings: Vec<Rewording> = scenarios.filter_map(rewording_in).collect();
     rewordings.dedup();
 
     for beat in beats {
-        let model = &beat.page.model;
-        let is_reworded = model.iter().any(|words| *words != model[0]);
         if let Some(run) = &mut beat.run {
-            add_record(run, model.len() > 1, if is_reworded { &rewordings } else { &[] });
+            upgrade_run(run, &beat.page.model, &rewordings);
         }
         if let Some(run) = &mut beat.answer_run {
-            let draws_record = false;
-            add_record(run, draws_record, &[]);
+            // An answer page with a separate run has no captions.
+            upgrade_run(run, &[], &rewordings);
         }
     }
 }
 
-/// Pins the key of `run`, if its strategy is the recipe's or its page lists the words of a retry (`draws_record`).
-/// `rewordings` come from all runs of the lesson. The first that starts with this run's words is added too.
-fn add_record(run: &mut RunSpec, draws_record: bool, rewordings: &[Rewording]) {
-    let scenario = run.plain();
-    let is_called_pinned = draws_record || Policy::stands_for_recipe(&scenario.strategy);
-    if !run.is_plain() || !is_called_pinned || run.key().decides_rewording(&scenario.strategy) {
+/// The scenario of a run that an earlier release could state: one without circumstances, and without the key `pinned`
+/// or `hashed`.
+fn old_format_scenario(run: &RunSpec) -> Option<&Scenario> {
+    if run.is_plain() { Some(run.plain()) } else { None }
+}
+
+/// Upgrades `run` if it imitates a pinned key. `captions` has the model's words for each attempt.
+fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
+    let Some(scenario) = old_format_scenario(run) else { return };
+
+    // Only a bare `per-intent` can be an imitation. Any other key already says what is sent after a rewording.
+    if run.key().decides_rewording(&scenario.strategy) {
+        return;
+    }
+    let has_retry_caption = captions.len() > 1;
+    let is_pinned_key_preset = Policy::stands_for_recipe(&scenario.strategy);
+    if !has_retry_caption && !is_pinned_key_preset {
         return;
     }
 
-    let rewording = rewordings.iter().find(|words| words.is_first_call_of(&scenario.task));
-    let reworded = run.with(|parts| parts.circumstances.extend(rewording.cloned().map(Circumstance::Rewording)));
-    let pinned = reworded.with_record();
-    if let (Ok(()), Ok(before), Ok(after)) = (pinned.check(), run.simulate(), pinned.simulate())
+    let captions_differ = captions.iter().any(|caption| *caption != captions[0]);
+    let rewording = if captions_differ {
+        rewordings.iter().find(|rewording| rewording.is_first_call_of(&scenario.task)).cloned()
+    } else {
+        None
+    };
+    let upgraded = run.with(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_record();
+
+    if upgraded.check().is_ok()
+        && let (Ok(before), Ok(after)) = (run.simulate(), upgraded.simulate())
         && before.events() == after.events()
     {
-        *run = pinned;
+        *run = upgraded;
     }
 }

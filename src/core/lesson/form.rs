@@ -1,11 +1,14 @@
-//! The file format of a lesson.
+//! The file format of a lesson, before validation. `docs/reference/lessons.md` has examples.
+//!
+//! A lesson has chapters, and a chapter has *beats*. A beat is one page, or two if it asks a question. A field that is
+//! read with `present` may be omitted, but must not be `null`.
 
 use serde::Deserialize;
 use strum::Display;
 
 use super::moment::{Moment, NthEvent};
 use super::staging::{Bar, Comparison};
-use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, Versus, View, count};
+use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, Versus, View, count_beats};
 use crate::model::by_name::present;
 use crate::model::spec::file::SpecFile;
 use crate::model::{SimDuration, Task, Text};
@@ -38,7 +41,8 @@ pub(super) struct ChapterOutline {
     /// The same under `--short`, if it differs.
     #[serde(default, deserialize_with = "present")]
     pub(super) short_duration: Option<SimDuration>,
-    #[serde(deserialize_with = "count")]
+    /// The number of beats.
+    #[serde(deserialize_with = "count_beats")]
     pub(super) beats: usize,
 }
 
@@ -51,13 +55,14 @@ pub(super) struct Beat {
     pub(super) run: Option<SpecFile>,
     #[serde(default)]
     pub(super) screen: ScreenName,
+    /// The clock position up to which the page plays.
     #[serde(default)]
     pub(super) at: Moment,
     #[serde(default)]
     pub(super) future: Future,
     #[serde(default, deserialize_with = "present")]
     pub(super) headline: Option<Text>,
-    /// It may be omitted on a slide, below a headline and before a question.
+    /// The narration. It may be omitted on a slide, below a headline and before a question.
     #[serde(default, deserialize_with = "present")]
     pub(super) say: Option<Vec<Text>>,
     #[serde(default, deserialize_with = "present")]
@@ -67,8 +72,10 @@ pub(super) struct Beat {
     /// The cells to highlight in the summary.
     #[serde(default)]
     pub(super) mark: Vec<MarkedRun>,
+    /// The panes to highlight.
     #[serde(default)]
     pub(super) focus: Vec<Pane>,
+    /// The panes to replace with a question mark.
     #[serde(default)]
     pub(super) hide: Vec<Pane>,
     /// The model's words for each attempt.
@@ -81,6 +88,7 @@ pub(super) struct Beat {
     pub(super) code: Option<Code>,
     #[serde(default, deserialize_with = "present")]
     pub(super) chat: Option<Chat>,
+    /// The title of a text slide.
     #[serde(default, deserialize_with = "present")]
     pub(super) title: Option<Text>,
     #[serde(default, deserialize_with = "present")]
@@ -88,6 +96,7 @@ pub(super) struct Beat {
     /// What each party provides, on a diagram slide.
     #[serde(default, deserialize_with = "present")]
     pub(super) roles: Option<Roles>,
+    /// The bar chart of a text slide.
     #[serde(default)]
     pub(super) bars: Vec<Bar>,
     #[serde(default, deserialize_with = "present")]
@@ -137,7 +146,7 @@ impl ScreenName {
         matches!(self, Self::Text | Self::Code | Self::Diagram)
     }
 
-    /// The view of the beat's run. A slide covers the run screen, which appears when the lesson is left.
+    /// The view of the beat's run. For a slide, it is what appears if the user leaves the lesson there.
     pub(super) const fn view(self) -> View {
         match self {
             Self::Run | Self::Text | Self::Code | Self::Diagram => View::Run,
@@ -181,7 +190,7 @@ pub(super) struct Reveal {
     /// The narration of the answer page. It may be omitted below a headline.
     #[serde(default, deserialize_with = "present")]
     pub(super) say: Option<Vec<Text>>,
-    /// Without one, the answer page has the note of its question.
+    /// The presenter note. The default is the note of the question.
     #[serde(default, deserialize_with = "present")]
     pub(super) note: Option<Text>,
     #[serde(default, deserialize_with = "present")]

@@ -1,6 +1,7 @@
 //! The space available to each text of a lesson on the smallest supported screen, 60×18.
 //!
-//! Text within these limits is shown in full. Longer text gets a warning and may be truncated.
+//! Text within these limits is shown in full. Longer text gets a warning and may be truncated. Most limits are
+//! named after the field of a lesson file that they apply to.
 
 use crate::model::text::{fit, width, wrap};
 
@@ -19,6 +20,7 @@ pub(super) const ADVANCED_CHAPTER: Limit = Limit { rows: 1, columns: 41 };
 /// All sentences of one page, together.
 pub const SAY: Limit = Limit { rows: 3, columns: 58 };
 pub const NOTE: Limit = Limit { rows: 3, columns: 58 };
+/// The text of a question.
 pub const ASK: Limit = Limit { rows: 2, columns: 56 };
 pub const OPTION: Limit = Limit { rows: 1, columns: 50 };
 /// Why an option is right or tempting.
@@ -29,7 +31,7 @@ pub(super) const HEADLINE: Limit = Limit { rows: 2, columns: 56 };
 pub(super) const TEXT_PAGE: Limit = Limit { rows: 14, columns: 56 };
 /// One message of a chat.
 pub(super) const CHAT: Limit = Limit { rows: 2, columns: 50 };
-/// What one party in the diagram provides.
+/// What one party, such as the harness, provides on a diagram slide.
 pub(super) const ROLE: Limit = Limit { rows: 2, columns: 48 };
 /// The name of a fix in the title row, and the verb of a step.
 pub(super) const NAME: Limit = Limit { rows: 1, columns: 20 };
@@ -40,7 +42,7 @@ pub(super) const CODE_PANE: Limit = Limit { rows: 8, columns: 54 };
 /// Code on a page of its own, at 80×24.
 pub(super) const CODE_PAGE: Limit = Limit { rows: 18, columns: 76 };
 /// The sentences of a question without a picture.
-pub(super) const SAY_ALONE: Limit = Limit { rows: 7, columns: 58 };
+pub(super) const SAY_WITHOUT_PICTURE: Limit = Limit { rows: 7, columns: 58 };
 
 /// The hard limit for any text. It bounds the cost of wrapping text on every frame.
 const CHARACTERS_MAX: usize = 2_000;

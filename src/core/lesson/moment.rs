@@ -4,7 +4,6 @@
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 
-use crate::model::json::plain;
 use crate::model::number::WholeNumber;
 use crate::model::{Time, json};
 use crate::sim::EVENTS_MAX;
@@ -21,8 +20,65 @@ pub(super) enum Moment {
     Event(NthEvent),
 }
 
+impl Moment {
+    /// The time in `trace`. Fails if the run ends earlier or has no such event.
+    pub(super) fn time_in(self, trace: &Trace) -> Result<Time, String> {
+        match self {
+            Self::Start => Ok(Time::ZERO),
+            Self::End => Ok(trace.end()),
+            Self::Time(at) if at <= trace.end() => Ok(at),
+            Self::Time(at) => {
+                Err(format!("found {at}, allowed: from {} to {}, where the run ends", Time::ZERO, trace.end()))
+            }
+            Self::Event(event) => event.find(trace).map(|occurrence| occurrence.at),
+        }
+    }
+
+    pub(super) const fn first(event: LessonEvent) -> Self {
+        Self::Event(NthEvent { event, nth: first() })
+    }
+}
+
+impl<'de> Deserialize<'de> for Moment {
+    /// `start`, `end`, a time, or `{"event": .., "nth": ..}`.
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        const OTHERWISE: &str = r#"a time such as 37s or 00:37, or an event such as {"event": "committed", "nth": 2}"#;
+        let parse_word = |word: &str| match word {
+            "start" => Some(Self::Start),
+            "end" => Some(Self::End),
+            time => time.parse().ok().map(Self::Time),
+        };
+        json::preset_or::<D, Self, NthEvent>(deserializer, &["start", "end"], OTHERWISE, parse_word)
+    }
+}
+
 /// Which occurrence of an event, counted from 1.
 type Nth = WholeNumber<1, EVENTS_MAX>;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NthEvent {
+    event: LessonEvent,
+    #[serde(default = "first")]
+    nth: Nth,
+}
+
+const fn first() -> Nth {
+    Nth::new(1)
+}
+
+impl NthEvent {
+    pub(super) fn find(self, trace: &Trace) -> Result<Occurrence, String> {
+        let mut matching = occurrences(trace).filter(|occurrence| occurrence.kind == self.event);
+        matching.nth(self.nth.get() as usize - 1).ok_or_else(|| no_such_event(trace, self.event, self.nth))
+    }
+}
+
+impl From<NthEvent> for Moment {
+    fn from(event: NthEvent) -> Self {
+        Self::Event(event)
+    }
+}
 
 /// An event as lesson files name it, such as `attempt-started`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,14 +117,17 @@ pub(super) enum LessonEvent {
 }
 
 impl LessonEvent {
-    /// All kinds that match an event. A lost message counts as both sent and lost.
-    fn each(trace: &Trace, event: &Event) -> impl Iterator<Item = Self> {
-        let is_lost = matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. }));
-        Self::of(trace, event).into_iter().chain(is_lost.then_some(Self::MessageLost))
+    /// All names by which a lesson can refer to an event. A lost message counts as both sent and lost.
+    fn all_names_for(trace: &Trace, event: &Event) -> impl Iterator<Item = Self> {
+        let lost = match event.what {
+            EventKind::Sent(Message { delivery: Delivery::Lost, .. }) => Some(Self::MessageLost),
+            _ => None,
+        };
+        Self::main_name_for(trace, event).into_iter().chain(lost)
     }
 
-    /// The main kind of an event, or `None` if lessons cannot refer to it.
-    fn of(trace: &Trace, event: &Event) -> Option<Self> {
+    /// `None` for an event that lesson files have no name for.
+    fn main_name_for(trace: &Trace, event: &Event) -> Option<Self> {
         match event.what {
             EventKind::Sent(message) => match message.payload {
                 Payload::Request { copy_of: None, .. } => Some(Self::RequestSent),
@@ -101,37 +160,21 @@ impl LessonEvent {
     }
 }
 
-impl Moment {
-    /// The time in `trace`. Fails if the run ends earlier or has no such event.
-    pub(super) fn instant(self, trace: &Trace) -> Result<Time, String> {
-        match self {
-            Self::Start => Ok(Time::ZERO),
-            Self::End => Ok(trace.end()),
-            Self::Time(at) if at <= trace.end() => Ok(at),
-            Self::Time(at) => {
-                Err(format!("found {at}, allowed: from {} to {}, where the run ends", Time::ZERO, trace.end()))
-            }
-            Self::Event(event) => event.find(trace).map(|found| found.at),
-        }
-    }
-
-    pub(super) const fn first(event: LessonEvent) -> Self {
-        Self::Event(NthEvent { event, nth: first() })
-    }
-}
-
 /// Something in a run that a lesson can name.
 pub(super) struct Occurrence {
     kind: LessonEvent,
     pub(super) at: Time,
+    /// How many of the trace's events precede it.
     pub(super) events_before: usize,
 }
 
-/// The occurrences of each kind are in time order.
+/// All occurrences in a run. Those of one kind are in time order, but the whole list is not.
 fn occurrences(trace: &Trace) -> impl Iterator<Item = Occurrence> {
     let events = trace.events().iter().enumerate().flat_map(|(events_before, event)| {
-        LessonEvent::each(trace, event).map(move |kind| Occurrence { kind, at: event.at, events_before })
+        LessonEvent::all_names_for(trace, event).map(move |kind| Occurrence { kind, at: event.at, events_before })
     });
+
+    // A person's decision is not among the events. The trace keeps it in a separate list of steps.
     let decisions = steps::all(trace).iter().filter(|step| matches!(step.what, StepKind::PersonDecides { .. }));
     events.chain(decisions.map(|step| Occurrence {
         kind: LessonEvent::PersonDecides,
@@ -140,51 +183,20 @@ fn occurrences(trace: &Trace) -> impl Iterator<Item = Occurrence> {
     }))
 }
 
+/// The error message for an event that happens fewer than `nth` times.
 fn no_such_event(trace: &Trace, kind: LessonEvent, nth: Nth) -> String {
-    let all: Vec<LessonEvent> = occurrences(trace).map(|occurrence| occurrence.kind).collect();
     let name = json!(kind);
-    if let there @ 1.. = all.iter().filter(|there| **there == kind).count() {
-        return format!("found {name} number {nth}, allowed: 1 to {there}, as often as it happens in the run");
+    let count = occurrences(trace).filter(|occurrence| occurrence.kind == kind).count();
+    if count > 0 {
+        return format!("found {name} number {nth}, allowed: 1 to {count}, as often as it happens in the run");
     }
-    let first = all.iter().enumerate().filter(|(n, kind)| !all[..*n].contains(kind));
-    let happen: Vec<String> = first.map(|(_, kind)| plain(&json!(kind))).collect();
-    format!("found {name}, which never happens in the run, allowed: {}", happen.join(", "))
-}
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct NthEvent {
-    event: LessonEvent,
-    #[serde(default = "first")]
-    nth: Nth,
-}
-
-const fn first() -> Nth {
-    Nth::new(1)
-}
-
-impl NthEvent {
-    pub(super) fn find(self, trace: &Trace) -> Result<Occurrence, String> {
-        let mut matching = occurrences(trace).filter(|occurrence| occurrence.kind == self.event);
-        matching.nth(self.nth.get() as usize - 1).ok_or_else(|| no_such_event(trace, self.event, self.nth))
+    let mut kinds_in_run = Vec::new();
+    for occurrence in occurrences(trace) {
+        if !kinds_in_run.contains(&occurrence.kind) {
+            kinds_in_run.push(occurrence.kind);
+        }
     }
-}
-
-impl From<NthEvent> for Moment {
-    fn from(event: NthEvent) -> Self {
-        Self::Event(event)
-    }
-}
-
-impl<'de> Deserialize<'de> for Moment {
-    /// `start`, `end`, a time, or `{"event": .., "nth": ..}`.
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        const OTHERWISE: &str = r#"a time such as 37s or 00:37, or an event such as {"event": "committed", "nth": 2}"#;
-        let word = |word: &str| match word {
-            "start" => Some(Self::Start),
-            "end" => Some(Self::End),
-            time => time.parse().ok().map(Self::Time),
-        };
-        json::preset_or::<D, Self, NthEvent>(deserializer, &["start", "end"], OTHERWISE, word)
-    }
+    let unquoted_names: Vec<String> = kinds_in_run.iter().map(|kind| json::plain(&json!(kind))).collect();
+    format!("found {name}, which never happens in the run, allowed: {}", unquoted_names.join(", "))
 }

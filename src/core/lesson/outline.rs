@@ -6,15 +6,17 @@ use super::{Code, Listing, Talk};
 use crate::model::Text;
 use crate::recipe::STEPS;
 
-/// The recipe as code, from its page in the built-in lesson. It is an outline, which leaves out much of the starter's
-/// `once`.
+/// The recipe as code, from its page in the built-in lesson. It is only an outline, and leaves out much of what
+/// the real `once` does.
 pub fn outline() -> &'static Listing {
     static OUTLINE: LazyLock<Listing> = LazyLock::new(|| {
+        // The recipe's page is recognised by its `decisions`: the table of what follows each kind of response.
         let listing = Talk::built_in().staging.into_iter().find_map(|beat| match beat.page.code {
             Some(Code::Own(listing)) if !listing.decisions.is_empty() => Some(listing),
             _ => None,
         });
         let mut listing = listing.expect("the built-in lesson has a page for the recipe");
+
         // The lesson's steps name an example ID. Advice is shown for any task, so use the general sentences instead.
         for (step, sentence) in listing.steps.iter_mut().zip(STEPS) {
             let (verb, text) = sentence.split_once(' ').expect("a step starts with its verb");

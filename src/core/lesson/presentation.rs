@@ -1,4 +1,5 @@
-//! Reads the parts of a page that its public types keep private.
+//! Getters for the private fields of a lesson's pages. They are free functions so that this workspace's other crates
+//! can use them without adding methods to the public API.
 //!
 //! A *beat* is one step of a lesson: a page, or a question and its answer page. *Staging* is how a page is presented.
 
@@ -17,7 +18,7 @@ pub fn steps(code: &Code) -> &[Step] {
     }
 }
 
-/// The decisions of a recipe's slide. Empty on any other page.
+/// The table on the recipe's slide that says what follows each kind of response. Empty on any other page.
 pub fn decisions(page: &Staging) -> &[RecipeDecision] {
     match &page.code {
         Some(Code::Own(Listing { decisions, .. })) => decisions,
@@ -40,7 +41,7 @@ pub const fn comparison(page: &Staging) -> Option<Comparison> {
     page.compare
 }
 
-/// The name of the fix that the page's run tries, if it is one of a series.
+/// The name of the fix that the page's run tries, for the title row.
 pub const fn tried_fix(page: &Staging) -> Option<&Text> {
     page.fix.as_ref()
 }
@@ -55,7 +56,8 @@ pub const fn stop(page: &Staging) -> Option<&PageStop> {
     page.stop.as_ref()
 }
 
-/// The state of a run at a stop in the middle of the instant `at`, when only `event_limit` events have happened.
+/// The state of a run at the time `at`, after only its first `event_limit` events. This lets a page stop between two
+/// events that have the same time.
 pub fn snapshot_at_stop(trace: &Trace, at: Time, event_limit: usize) -> Snapshot<'_> {
     Snapshot::after(trace, event_limit.min(trace.event_count()), at)
 }
@@ -75,9 +77,9 @@ pub const fn answer_run(beat: &BeatStaging) -> Option<&RunSpec> {
     beat.answer_run.as_ref()
 }
 
-/// The second run of a page, given its own.
-pub fn versus_run(versus: &Versus, own: &RunSpec) -> RunSpec {
-    own.under(versus.fault.clone())
+/// The second run of a page that shows two: the main run under another fault.
+pub fn versus_run(versus: &Versus, main_run: &RunSpec) -> RunSpec {
+    main_run.under(versus.fault.clone())
 }
 
 /// The presenter note of a beat's answer page, if it has its own.

@@ -1,9 +1,9 @@
-//! The built-in quiz and challenges about a speaker's own task.
+//! Adapts the built-in quiz and challenges to a speaker's own task, such as sending an e-mail.
 //!
-//! The quiz has the placeholders of the built-in lesson. The challenges are about a payment, in words that
-//! [`Effect::reword`] can exchange.
+//! The quiz file has placeholders such as `{{noun}}`, which are filled in. The challenges are written about a payment,
+//! so words such as "charge" are replaced instead.
 
-use super::template::filled;
+use super::template::fill_built_in;
 use super::{Talk, quizzes};
 use crate::model::{Effect, Task, Text};
 
@@ -16,11 +16,13 @@ const PAYMENT_PHRASES: [(&str, &str); 5] = [
     ("acme still pay twice", "there still be two charges"),
 ];
 
-/// The quiz that the menu opens, with `task` in every run and sentence. A task that is too large for a lesson gets the
-/// default one.
+/// The quiz that the menu opens, with `task` in every run and sentence. If `task` is too large for a lesson file, the
+/// quiz is about the default task, which `from_json` fills in by itself.
 pub fn quiz_about(task: &Task) -> Talk {
-    let [pre_test, _] = quizzes();
-    Talk::from_json(&filled(pre_test, task)).or_else(|_| Talk::from_json(pre_test)).expect("the built-in quiz is valid")
+    let [pre_test, _post_test] = quizzes();
+    Talk::from_json(&fill_built_in(pre_test, task))
+        .or_else(|_| Talk::from_json(pre_test))
+        .expect("the built-in quiz is valid")
 }
 
 /// Rewrites texts about a payment for another effect. "Make acme pay twice" first becomes "Cause a second charge", and
@@ -28,8 +30,8 @@ pub fn quiz_about(task: &Task) -> Talk {
 pub(crate) fn retell<'a>(texts: impl IntoIterator<Item = &'a mut Text>, effect: &Effect) {
     for text in texts {
         let mut general = text.to_string();
-        for (payment, other) in PAYMENT_PHRASES {
-            general = general.replace(payment, other);
+        for (payment_phrase, general_phrase) in PAYMENT_PHRASES {
+            general = general.replace(payment_phrase, general_phrase);
         }
         *text = Text::new(&effect.reword(&general));
     }

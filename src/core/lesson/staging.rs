@@ -10,6 +10,26 @@ use crate::model::by_name::present;
 use crate::model::spec::RunSpec;
 use crate::model::{Fault, Scenario, SimDuration, Text, Time, json};
 
+/// The presentation of a beat's pages.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BeatStaging {
+    /// The beat's only page, or the page that asks its question.
+    pub page: Staging,
+    /// The answer page. It is unused if the beat has no question.
+    pub answer: Staging,
+    /// The beat's run, of which [`ResolvedBeat::scenario`](super::ResolvedBeat::scenario) is only an approximation.
+    pub(crate) run: Option<RunSpec>,
+    /// The run of the answer page. `None` continues the beat's run.
+    pub(crate) answer_run: Option<RunSpec>,
+    /// The presenter note of the answer, if it has its own.
+    pub(crate) answer_note: Option<Text>,
+    /// The time planned for the beat's whole chapter.
+    pub(crate) chapter_duration: Option<SimDuration>,
+    /// The time that replaces `chapter_duration` in [`Talk::short`](super::Talk::short).
+    pub(crate) short_chapter_duration: Option<SimDuration>,
+}
+
 /// The presentation of one page. The default is the run screen with nothing emphasised.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -61,10 +81,11 @@ pub enum StopPoint {
     InRun {
         /// The time on the clock.
         at: Time,
-        /// The number of events that have happened, if the stop is in the middle of its instant.
+        /// Shows only this many of the run's events, in order to stop between two that have the same time. `None` shows
+        /// all events up to and including `at`.
         event_limit: Option<usize>,
     },
-    /// The last report in any run of a summary.
+    /// The time at which every agent in every run of a summary has reported.
     AllReported,
 }
 
@@ -104,26 +125,6 @@ fn thousandths<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Err
     } else {
         Err(serde::de::Error::custom(format!("found {percent}, allowed: 0, or a number from 0.001 to 100")))
     }
-}
-
-/// The presentation of a beat's pages.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct BeatStaging {
-    /// Its only page, or its question.
-    pub page: Staging,
-    /// The answer to its question.
-    pub answer: Staging,
-    /// The beat's run, of which [`ResolvedBeat::scenario`](super::ResolvedBeat::scenario) is only an approximation.
-    pub(crate) run: Option<RunSpec>,
-    /// The same for the answer, if it has its own run.
-    pub(crate) answer_run: Option<RunSpec>,
-    /// The presenter note of the answer, if it has its own.
-    pub(crate) answer_note: Option<Text>,
-    /// The time planned for the beat's whole chapter.
-    pub(crate) chapter_duration: Option<SimDuration>,
-    /// The same for [`Talk::short`](super::Talk::short).
-    pub(crate) short_chapter_duration: Option<SimDuration>,
 }
 
 /// The page's run again, under another fault.
@@ -193,7 +194,7 @@ pub struct Listing {
     /// Explanations of single lines, which are numbered in this order.
     #[serde(default)]
     pub(crate) steps: Vec<Step>,
-    /// What follows each kind of response. A slide that has these shows them and the steps, and its code on request.
+    /// What follows each kind of response. A slide shows these in place of the code, until the speaker presses `C`.
     #[serde(default)]
     pub(crate) decisions: Vec<RecipeDecision>,
 }
@@ -202,9 +203,9 @@ pub struct Listing {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RecipeDecision {
-    /// The response.
+    /// The kind of response, such as "A success".
     pub after: Text,
-    /// The rest of that phrase, which a narrow screen leaves out.
+    /// More words that continue `after`, which a narrow screen leaves out.
     #[serde(default)]
     pub detail: Text,
     /// What follows.
@@ -223,7 +224,7 @@ pub enum NextStep {
 }
 
 impl NextStep {
-    /// Its words, and a shorter form of them.
+    /// A long label, and then a short one.
     pub const fn labels(self) -> [&'static str; 2] {
         match self {
             Self::Completed => ["report \"completed\"", "completed"],
@@ -240,17 +241,20 @@ impl NextStep {
 pub struct Step {
     /// The line's number, from 1.
     pub line: u16,
-    /// The first word of the explanation, which a recipe sets apart.
+    /// The first word of the explanation, such as "Pin", which the slide sets apart.
     #[serde(default, deserialize_with = "present")]
     pub verb: Option<Text>,
-    /// The explanation, or the rest of it.
+    /// The explanation, without `verb`.
     pub text: Text,
 }
 
 impl Step {
     /// The whole explanation.
     pub fn sentence(&self) -> Text {
-        self.verb.as_ref().map_or_else(|| self.text.clone(), |verb| Text::new(&format!("{verb} {}", self.text)))
+        match &self.verb {
+            Some(verb) => Text::new(&format!("{verb} {}", self.text)),
+            None => self.text.clone(),
+        }
     }
 }
 
@@ -301,12 +305,12 @@ impl<'de> Deserialize<'de> for Code {
     /// `harness`, `service` or a [`Listing`].
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         const OTHERWISE: &str = r#"your own code, such as {"lines": ["retry(call)"]}"#;
-        let word = |word: &str| match word {
+        let parse_word = |word: &str| match word {
             "harness" => Some(Self::Harness),
             "service" => Some(Self::Service),
             _ => None,
         };
-        json::preset_or::<D, Self, Listing>(deserializer, &["harness", "service"], OTHERWISE, word)
+        json::preset_or::<D, Self, Listing>(deserializer, &["harness", "service"], OTHERWISE, parse_word)
     }
 }
 

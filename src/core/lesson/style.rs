@@ -1,6 +1,6 @@
 //! Detects questions whose right answers can be guessed from their length or position.
 
-use std::cmp::Ordering;
+use std::collections::BTreeMap;
 
 use super::{ResolvedBeat, ResolvedQuestion};
 use crate::model::text::width;
@@ -15,23 +15,31 @@ pub(super) fn guessable_answers(beats: &[ResolvedBeat]) -> Vec<String> {
     if total < QUESTIONS_MIN {
         return Vec::new();
     }
-    let mut patterns: Vec<String> = questions.into_iter().flat_map(patterns).collect();
-    patterns.sort();
-    let frequent = patterns.chunk_by(PartialEq::eq).filter(|same| same.len() * 2 > total);
-    let warning = |same: &[String]| {
-        format!("the right answer is {} in {} of {total} questions, so it is easy to guess", same[0], same.len())
-    };
-    frequent.map(warning).collect()
+
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for pattern in questions.into_iter().flat_map(patterns_of_right_answer) {
+        *counts.entry(pattern).or_default() += 1;
+    }
+    counts
+        .into_iter()
+        .filter(|(_, count)| count * 2 > total)
+        .map(|(pattern, count)| {
+            format!("the right answer is {pattern} in {count} of {total} questions, so it is easy to guess")
+        })
+        .collect()
 }
 
-fn patterns(question: &ResolvedQuestion) -> Vec<String> {
+/// What sets the right answer apart, such as "option 2" and "the longest".
+fn patterns_of_right_answer(question: &ResolvedQuestion) -> Vec<String> {
     let right_width = width(&question.options[question.right].text);
+    let wrong_options: Vec<_> = question.options.iter().filter(|option| !option.right).collect();
+
     let mut patterns = vec![format!("option {}", question.right + 1)];
-    for (name, ordering) in [("the longest", Ordering::Greater), ("the shortest", Ordering::Less)] {
-        let mut wrong = question.options.iter().filter(|option| !option.right);
-        if wrong.all(|option| right_width.cmp(&width(&option.text)) == ordering) {
-            patterns.push(name.to_owned());
-        }
+    if wrong_options.iter().all(|wrong| right_width > width(&wrong.text)) {
+        patterns.push("the longest".to_owned());
+    }
+    if wrong_options.iter().all(|wrong| right_width < width(&wrong.text)) {
+        patterns.push("the shortest".to_owned());
     }
     patterns
 }

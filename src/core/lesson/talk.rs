@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use super::{BeatStaging, Lesson, ResolvedBeat, check, full_text};
+use super::{BeatStaging, Lesson, check, full_text};
 use crate::model::{Task, json};
 
 /// Everything in a lesson file.
@@ -16,7 +16,7 @@ pub struct Talk {
     pub lesson: Lesson,
     /// The presentation of each of the lesson's beats.
     pub staging: Vec<BeatStaging>,
-    /// The number of chapters before the advanced ones, which the last of these links to.
+    /// The number of main chapters. They come first in `lesson.chapters`, and the rest are advanced.
     pub main_chapters: usize,
 }
 
@@ -27,7 +27,7 @@ impl Talk {
     ///
     /// Returns all errors in file order. If the JSON or the chapter structure is invalid, the beats are not checked.
     pub fn from_json(text: &str) -> Result<Self, json::Errors> {
-        check::talk(text)
+        check::parse_talk(text)
     }
 
     /// The talk that comes with the program, about a payment.
@@ -60,33 +60,43 @@ impl Talk {
         Self { lesson: self.lesson.short(), staging, main_chapters }
     }
 
-    /// Moves the advanced chapters behind the others, so that a file can end with a closing page.
+    /// Moves the advanced chapters behind the others, so that a file can end with a closing page. `is_advanced` has one
+    /// entry for each chapter.
     pub(super) fn with_advanced_chapters_last(lesson: Lesson, staging: Vec<BeatStaging>, is_advanced: &[bool]) -> Self {
-        let mut order: Vec<usize> = (0..is_advanced.len()).collect();
-        order.sort_by_key(|chapter| is_advanced[*chapter]);
-        let chapters = order.iter().map(|chapter| lesson.chapters[*chapter].clone()).collect();
-        let mut pages: Vec<_> = lesson.beats.into_iter().zip(staging).collect();
-        for (beat, _) in &mut pages {
-            beat.chapter = order.iter().position(|chapter| *chapter == beat.chapter).expect("every chapter is listed");
+        // If only the middle one of three chapters is advanced, `old_indices` is [0, 2, 1].
+        let (advanced, main): (Vec<usize>, Vec<usize>) = (0..is_advanced.len()).partition(|index| is_advanced[*index]);
+        let main_chapters = main.len();
+        let old_indices = [main, advanced].concat();
+        let chapters = old_indices.iter().map(|old| lesson.chapters[*old].clone()).collect();
+
+        // Each beat moves with its chapter.
+        let mut staged_beats: Vec<_> = lesson.beats.into_iter().zip(staging).collect();
+        for (beat, _) in &mut staged_beats {
+            beat.chapter = old_indices.iter().position(|old| *old == beat.chapter).expect("every chapter is listed");
         }
-        pages.sort_by_key(|(beat, _)| beat.chapter);
-        let (beats, staging) = pages.into_iter().unzip();
-        let main_chapters = is_advanced.iter().filter(|is_advanced| !**is_advanced).count();
+        staged_beats.sort_by_key(|(beat, _)| beat.chapter);
+        let (beats, staging) = staged_beats.into_iter().unzip();
+
         Self { lesson: Lesson { chapters, beats, ..lesson }, staging, main_chapters }
     }
 
-    /// The main chapters and the advanced ones, as two lessons with the same title.
-    pub(super) fn split(self) -> [Lesson; 2] {
-        let mut main = self.lesson;
-        let first_advanced = main.beats.partition_point(|beat| beat.chapter < self.main_chapters);
-        let renumber = |beat: ResolvedBeat| ResolvedBeat { chapter: beat.chapter - self.main_chapters, ..beat };
-        let advanced = Lesson {
-            title: main.title.clone(),
-            about: main.about.clone(),
-            chapters: main.chapters.split_off(self.main_chapters),
-            beats: main.beats.drain(first_advanced..).map(renumber).collect(),
-        };
-        [main, advanced]
+    /// A lesson with only the main chapters.
+    pub(super) fn into_main_lesson(self) -> Lesson {
+        let mut lesson = self.lesson;
+        lesson.chapters.truncate(self.main_chapters);
+        lesson.beats.retain(|beat| beat.chapter < self.main_chapters);
+        lesson
+    }
+
+    /// A lesson with only the advanced chapters, renumbered from 0.
+    pub(super) fn into_advanced_lesson(self) -> Lesson {
+        let mut lesson = self.lesson;
+        lesson.chapters.drain(..self.main_chapters);
+        lesson.beats.retain(|beat| beat.chapter >= self.main_chapters);
+        for beat in &mut lesson.beats {
+            beat.chapter -= self.main_chapters;
+        }
+        lesson
     }
 }
 

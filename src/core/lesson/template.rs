@@ -2,6 +2,13 @@
 //!
 //! `assets/lesson.json` is a lesson file with `{{placeholders}}`. They are filled in as text, which keeps the file's
 //! layout for the speaker who edits the result. Pages that are untrue of the task are left out first.
+//!
+//! A placeholder stands either for words or for a whole JSON value:
+//!
+//! ```text
+//! "text": "A second {{noun}}"   becomes   "text": "A second charge"
+//! "task": "{{task}}"            becomes   "task": { "id": "invoice-7", ... }
+//! ```
 
 mod conditions;
 mod placeholders;
@@ -36,80 +43,93 @@ pub struct OwnLesson {
 }
 
 /// Like [`full_text`], with the author's own rewording. `drift` has the arguments that the model changes in its retry,
-/// such as `{"description": "Invoice for March"}`. The lesson uses at most one, which must change a text.
+/// such as `{"description": "Invoice for March"}`. The lesson uses at most one of them, and only a string.
 pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> OwnLesson {
-    let own = Wordings::in_drift(task, drift);
-    let unused = drift.keys().filter(|name| own.as_ref().is_none_or(|own| own.name != **name)).cloned().collect();
+    let authors_rewording = Wordings::in_drift(task, drift);
+    let used_name = authors_rewording.as_ref().map(|rewording| &rewording.name);
+    let unused = drift.keys().filter(|name| Some(*name) != used_name).cloned().collect();
 
-    let subject = Subject::new(task, own);
-    let text = fill(&conditions::pages_about(TEMPLATE, &subject), &placeholders(&subject), printable);
+    let subject = Subject::new(task, authors_rewording);
+    let text = fill(&conditions::pages_about(TEMPLATE, &subject), &placeholders(&subject), indented_json);
     OwnLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused }
 }
 
 /// A built-in file, with `task` in its placeholders.
-pub(super) fn filled(template: &str, task: &Task) -> String {
+pub(super) fn fill_built_in(template: &str, task: &Task) -> String {
     let values = placeholders(&Subject::new(task, None));
-    fill(template, &values, printable).expect("every placeholder of a built-in file has a value")
+    fill(template, &values, indented_json).expect("every placeholder of a built-in file has a value")
 }
 
 /// The text of a lesson file. If the file is the template, or a copy of it, the default task is filled in. Every line
 /// keeps its number, so that errors point to the right place.
-pub(super) fn expanded(text: &str) -> Result<Cow<'_, str>, Errors> {
+pub(super) fn fill_if_template(text: &str) -> Result<Cow<'_, str>, Errors> {
     const TASK: &str = "{{task}}";
     let is_template = text.contains(TASK) && Document::parse(text)?.read_at::<Value>("task")? == TASK;
-    if is_template {
-        let mut values = placeholders(&Subject::new(&Task::default(), None));
-        values.extend(placeholders::retired());
-        fill(&conditions::all_pages(text), &values, compact).map(Cow::Owned)
-    } else {
-        Ok(text.into())
+    if !is_template {
+        return Ok(text.into());
     }
+
+    let mut values = placeholders(&Subject::new(&Task::default(), None));
+    values.extend(placeholders::of_earlier_releases());
+    fill(&conditions::all_pages(text), &values, one_line_json).map(Cow::Owned)
 }
 
-/// Replaces each placeholder in one pass, so that braces in a value stay as they are. An object is written by
-/// `format`, and also replaces the quotes around its placeholder.
-fn fill(template: &str, values: &Placeholders, format: fn(&Filling) -> String) -> Result<String, Errors> {
+/// Replaces each placeholder in one pass, so that braces in a value stay as they are.
+fn fill(template: &str, values: &Placeholders, to_json: fn(&Filling) -> String) -> Result<String, Errors> {
     let mut text = String::with_capacity(template.len());
-    let mut rest = template;
-    while let Some((before, after)) = rest.split_once("{{") {
-        let known =
-            values.iter().find_map(|(name, value)| Some((value, after.strip_prefix(name)?.strip_prefix("}}")?)));
-        let Some((value, after)) = known else {
-            return Err(unknown_placeholder(&template[..template.len() - after.len()], values));
+    let mut unread = template;
+    while let Some((before, from_name)) = unread.split_once("{{") {
+        let Some((value, after)) = read_placeholder(from_name, values) else {
+            let name_offset = template.len() - from_name.len();
+            return Err(unknown_placeholder(&template[..name_offset], values));
         };
+
         if matches!(value, Filling::Words(_)) {
             // Words go inside a JSON string, so they need its escapes but not its quotes.
-            let quoted = compact(value);
+            let quoted = one_line_json(value);
             text.extend([before, &quoted[1..quoted.len() - 1]]);
-            rest = after;
+            unread = after;
         } else {
+            // A whole value also replaces the quotes around its placeholder, and is indented like the current line.
             text.push_str(before.trim_end_matches('"'));
             let line = text.rsplit('\n').next().unwrap_or_default();
             let indent = " ".repeat(line.len() - line.trim_start().len());
-            text.push_str(&format(value).replace('\n', &format!("\n{indent}")));
-            rest = after.trim_start_matches('"');
+            text.push_str(&to_json(value).replace('\n', &format!("\n{indent}")));
+            unread = after.trim_start_matches('"');
         }
     }
-    Ok(text + rest)
+    Ok(text + unread)
+}
+
+/// Reads `name}}` from the start of `text`. Returns the value for that name, and the text after the braces.
+fn read_placeholder<'a>(text: &'a str, values: &'a Placeholders) -> Option<(&'a Filling, &'a str)> {
+    let (name, after) = text.split_once("}}")?;
+    let (_, value) = values.iter().find(|(known_name, _)| *known_name == name)?;
+    Some((value, after))
 }
 
 /// The error for the placeholder that follows the text `before`.
 fn unknown_placeholder(before: &str, values: &Placeholders) -> Errors {
     let names: Vec<&str> = values.iter().map(|(name, _)| *name).collect();
     let mut error = Finding::at_path("", format!("found an unknown placeholder, allowed: {}", names.join(", ")));
-    error.at = before.lines().zip(1..).last().map(|(line, number)| (number, line.chars().count() + 1));
+    let line = before.lines().count();
+    let column = before.lines().last().unwrap_or_default().chars().count() + 1;
+    error.at = Some((line, column));
     error.into()
 }
 
-fn compact(value: &Filling) -> String {
+fn one_line_json(value: &Filling) -> String {
     serde_json::to_string(value).expect("a task is valid JSON")
 }
 
-/// Indented JSON in which characters that could disturb a terminal are escaped.
-fn printable(value: &Filling) -> String {
-    let escape = |c: char| match c {
-        c if c == '\n' || !is_hidden(c) => c.to_string(),
-        c => c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")).collect::<Vec<_>>().concat(),
-    };
-    serde_json::to_string_pretty(value).expect("a task is valid JSON").chars().map(escape).collect()
+/// Indented JSON in which characters that could disturb a terminal are escaped, as in `\u202e`.
+fn indented_json(value: &Filling) -> String {
+    serde_json::to_string_pretty(value).expect("a task is valid JSON").chars().map(escape_if_hidden).collect()
+}
+
+fn escape_if_hidden(c: char) -> String {
+    if c == '\n' || !is_hidden(c) {
+        return c.to_string();
+    }
+    c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")).collect::<Vec<_>>().concat()
 }

@@ -13,11 +13,6 @@ use super::json;
 use super::number::thousands;
 use super::text::Text;
 
-/// The `customer` argument in lower case, because language models vary its capitalisation between attempts.
-pub fn payee(args: &Map<String, Value>) -> Option<String> {
-    args.get("customer").and_then(Value::as_str).map(str::to_lowercase)
-}
-
 /// The arguments of a tool call: any JSON object. If present, `customer` is a string and `amountCents` an amount.
 ///
 /// Cloning is cheap, because a search copies a scenario thousands of times.
@@ -28,7 +23,7 @@ pub struct Args(Arc<Arguments>);
 #[derive(Debug)]
 struct Arguments {
     by_name: Map<String, Value>,
-    /// The names in the order of their file, or none if they came from elsewhere. Only people see this order: it
+    /// The names in the order of their file. Empty if they were not read from a file. The order is only for display: it
     /// affects neither equality, JSON output nor keys.
     written_order: Vec<String>,
 }
@@ -44,7 +39,8 @@ impl Args {
 
     /// Fails if `customer` is not a string, or `amountCents` is not between 1 and [`Args::AMOUNT_MAX`].
     pub fn new(map: Map<String, Value>) -> Result<Self, String> {
-        Self::validate(&map).map(|()| Self::in_order(map, Vec::new()))
+        Self::validate(&map)?;
+        Ok(Self::without_written_order(map))
     }
 
     fn validate(map: &Map<String, Value>) -> Result<(), String> {
@@ -55,29 +51,34 @@ impl Args {
     }
 
     pub(crate) fn first_invalid(map: &Map<String, Value>) -> Option<InvalidArgument> {
-        if let Some(found) = map.get("customer").filter(|customer| !customer.is_string()) {
-            return Some(InvalidArgument { name: "customer", problem: format!("found {found}, allowed: a string") });
+        if let Some(customer) = map.get("customer")
+            && !customer.is_string()
+        {
+            return Some(InvalidArgument { name: "customer", problem: format!("found {customer}, allowed: a string") });
         }
-
-        let is_valid = |amount: &Value| amount.as_u64().is_some_and(|cents| (1..=Self::AMOUNT_MAX).contains(&cents));
-        let found = map.get("amountCents").filter(|amount| !is_valid(amount))?;
-        let problem = format!("found {found}, allowed: a whole number of cents from 1 to {}", Self::AMOUNT_MAX);
-        Some(InvalidArgument { name: "amountCents", problem })
+        if let Some(amount) = map.get("amountCents")
+            && !matches!(amount.as_u64(), Some(1..=Self::AMOUNT_MAX))
+        {
+            let problem = format!("found {amount}, allowed: a whole number of cents from 1 to {}", Self::AMOUNT_MAX);
+            return Some(InvalidArgument { name: "amountCents", problem });
+        }
+        None
     }
 
     /// The arguments of a simple charge.
     pub fn of(customer: &str, amount_cents: u64) -> Self {
         let both = [("customer", Value::from(customer)), ("amountCents", Value::from(amount_cents))];
-        Self::in_order(both.map(|(name, value)| (name.to_owned(), value)).into_iter().collect(), Vec::new())
+        Self::without_written_order(both.map(|(name, value)| (name.to_owned(), value)).into_iter().collect())
     }
 
-    fn in_order(by_name: Map<String, Value>, written_order: Vec<String>) -> Self {
-        Arguments { by_name, written_order }.into()
+    fn without_written_order(by_name: Map<String, Value>) -> Self {
+        Arguments { by_name, written_order: Vec::new() }.into()
     }
 
     /// The names in the order of their file, or else sorted.
     pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         let Arguments { by_name, written_order } = &*self.0;
+        // At most one half of the chain has items. Chaining gives both cases the same iterator type.
         let sorted = if written_order.is_empty() { Some(by_name.keys()) } else { None };
         written_order.iter().chain(sorted.into_iter().flatten()).map(String::as_str)
     }
@@ -108,7 +109,7 @@ impl Args {
         if !order.is_empty() {
             order.extend(patch.keys().filter(|name| !self.map().contains_key(*name)).cloned());
         }
-        Ok(Self::in_order(map, order))
+        Ok(Arguments { by_name: map, written_order: order }.into())
     }
 
     /// The arguments as a JSON object.
@@ -201,4 +202,9 @@ impl<'de> Deserialize<'de> for Cents {
 /// An amount of cents as money: `$49.00`, `$12,345.00`.
 pub fn money(cents: u64) -> String {
     format!("${}.{:02}", thousands(cents / 100), cents % 100)
+}
+
+/// The `customer` argument in lower case, because language models vary its capitalisation between attempts.
+pub fn payee(args: &Map<String, Value>) -> Option<String> {
+    args.get("customer").and_then(Value::as_str).map(str::to_lowercase)
 }

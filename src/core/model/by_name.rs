@@ -1,4 +1,6 @@
 //! Serde support for values written either as a preset's name or in full: strategies, faults and contracts.
+//!
+//! For example, a file can say `"contract": "stripe-v1"` or `"contract": {"keys": "ignored"}`.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -8,7 +10,7 @@ use super::text::Text;
 
 /// A type with built-in, named values.
 pub trait Preset: Clone + PartialEq + 'static {
-    /// Describes the alternative to a preset's name, for error messages.
+    /// Describes the alternative to a preset's name, for error messages: "an object".
     const OTHERWISE: &'static str;
 
     /// The presets, in display order.
@@ -116,12 +118,13 @@ macro_rules! schema {
 }
 pub(crate) use schema;
 
-/// The default name. It is not a preset's name, because the value may differ from that preset.
+/// The name of a value that a file writes out without naming it.
 pub(crate) fn unnamed() -> Text {
     Text::new("unnamed")
 }
 
-/// For `skip_serializing_if`. Fields opt out of this in the schema, which lists every default.
+/// Whether a field has its default value, for `skip_serializing_if`. Such a field also needs
+/// `schemars(!skip_serializing_if)`, so that the JSON Schema still lists its default.
 pub(crate) fn is_usual<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

@@ -1,14 +1,16 @@
 //! Circumstances: things that happen to an agent whatever its strategy, such as a restart or a reworded retry.
 //!
-//! A circumstance holds for the whole run. Some are *settings*, which are fields of a `Scenario`: "the key expires"
-//! is a short retention. The others are *rules*, which the simulator evaluates as it runs: under "no response ever
-//! comes", a response is lost whichever agent it is for, and however often that agent has restarted.
+//! A circumstance holds for the whole run. It takes effect in one of two ways:
 //!
-//! Code that must decide something for each circumstance uses a `match` without a wildcard, so that the compiler leads
-//! to it when one is added.
+//! - A *setting* changes a field of the `Scenario` before the run. `KeyExpiry` shortens the service's retention.
+//! - A *rule* has no such field, so the simulator applies it during the run. `NoResponses` loses each response.
+//!
+//! Code that must decide something for each circumstance uses a `match` without a wildcard, so that it stops compiling
+//! when a circumstance is added.
 
 mod file;
 mod kind;
+mod restart;
 mod rewording;
 mod settings;
 
@@ -45,8 +47,8 @@ pub enum Circumstance {
         /// Whether the other agents of the run restart too.
         hits_all: bool,
     },
-    /// A later step fails at this time, or as soon as the first agent has reported. That agent then runs the operation
-    /// again, without its memory.
+    /// A later step of the first agent's turn fails, so it runs the operation again without its memory. The step fails
+    /// at this time, but never before that agent has reported.
     TurnRepeats(SimDuration),
     /// The first request that takes effect gets HTTP 500, which the service stores under its key.
     ErrorAfterEffect,
@@ -96,7 +98,7 @@ impl Circumstance {
             | Self::ErrorAfterEffect
             | Self::Rejected
             | Self::NoResponses => {
-                let [long, _] = self.kind().clauses(task);
+                let [long, _short] = self.kind().clauses(task);
                 long.to_owned()
             }
         }

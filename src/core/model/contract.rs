@@ -1,4 +1,7 @@
 //! The service's idempotency guarantees, as data.
+//!
+//! For example, `{"retention": "20s", "mismatch": "answer"}` is a service that keeps a key for 20 s, and replays its
+//! response even if the arguments differ. A field that has its default value (`is_usual`) is not written to files.
 
 use std::sync::LazyLock;
 
@@ -316,7 +319,7 @@ schema!(Retention, |generator| {
 });
 
 impl PriorCharge {
-    /// Whether a look-alike lookup for `args` would match this charge.
+    /// Whether a lookup by arguments, such as customer and amount, would take this charge for one with `args`.
     pub fn looks_like(&self, args: &Args, effect: &Effect) -> bool {
         effect.alike(&self.0) == effect.alike(args)
     }

@@ -14,7 +14,7 @@ const WITH_THREE_DECIMALS: [&str; 5] = ["BHD", "JOD", "KWD", "OMR", "TND"];
 /// The most columns of a currency's name, which is user text.
 const CODE_COLUMNS: usize = 8;
 
-/// A currency, by its code in upper case.
+/// A currency, as the call names it but in upper case: a code such as `EUR`, or a sign such as `€`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Currency(String);
 
@@ -28,7 +28,7 @@ impl Currency {
 
     /// The sign, which is one column wide, if the currency has a well-known one.
     pub fn sign(&self) -> Option<&'static str> {
-        SIGNS.into_iter().find(|(code, sign)| [*code, *sign].contains(&&*self.0)).map(|(_, sign)| sign)
+        SIGNS.into_iter().find(|(code, sign)| self.0 == *code || self.0 == *sign).map(|(_, sign)| sign)
     }
 
     /// An amount in the smallest unit as money: `$49.00`, `¥4,900` or `CHF 49.00`.
@@ -41,6 +41,9 @@ impl Currency {
         } else {
             format!("{}.{:02}", thousands(amount / 100), amount % 100)
         };
-        self.sign().map_or_else(|| format!("{code} {number}"), |sign| format!("{sign}{number}"))
+        match self.sign() {
+            Some(sign) => format!("{sign}{number}"),
+            None => format!("{code} {number}"),
+        }
     }
 }

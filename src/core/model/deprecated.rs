@@ -55,9 +55,9 @@ pub mod cast {
     /// The equivalence classes of a set of arguments.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
     pub struct Kind {
-        /// The look-alike class.
+        /// Equal for arguments that a lookup cannot tell apart, such as those with the same customer and amount.
         pub like: u8,
-        /// The fingerprint class.
+        /// Equal for arguments that have the same fingerprint (hash).
         pub print: u8,
     }
 

@@ -1,4 +1,7 @@
 //! Deterministic randomness: the same seed, stream and number give the same draw on every machine.
+//!
+//! There is no generator with state. For example, `bits(seed, Stream::Request, 2)` is the draw for the delay of call 2,
+//! whatever was drawn before. [`uniform`] or [`log_uniform`] then turns those bits into a duration.
 
 use super::time::SimDuration;
 
@@ -31,9 +34,12 @@ const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
 
 /// 64 uniformly distributed bits, determined only by the arguments.
 pub const fn bits(seed: u64, stream: Stream, number: u64) -> u64 {
-    mix(mix(mix(seed.wrapping_add(STEP)) ^ (stream as u64).wrapping_mul(STEP)).wrapping_add(number.wrapping_mul(STEP)))
+    let mixed_seed = mix(seed.wrapping_add(STEP));
+    let stream_seed = mix(mixed_seed ^ (stream as u64).wrapping_mul(STEP));
+    mix(stream_seed.wrapping_add(number.wrapping_mul(STEP)))
 }
 
+/// The output function of `SplitMix64`.
 const fn mix(mut z: u64) -> u64 {
     z = (z ^ (z >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
     z = (z ^ (z >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
@@ -42,7 +48,7 @@ const fn mix(mut z: u64) -> u64 {
 
 /// A uniformly distributed duration from zero to `longest`, inclusive.
 pub const fn uniform(bits: u64, longest: SimDuration) -> SimDuration {
-    // The high half of the product (Lemire 2019): the bias is below one in 2^64 / longest.
+    // Take `bits` as a fraction of 2^64, and scale it to the range (Lemire 2019). The bias is about longest / 2^64.
     let wide = (bits as u128) * (longest.as_ms() as u128 + 1);
     SimDuration::ms((wide >> 64) as u64)
 }

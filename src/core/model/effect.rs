@@ -23,6 +23,8 @@ use grammar::{article, infinitive, replace_phrases};
 const SHOWN_COLUMNS: usize = 60;
 /// How many arguments are shown by default.
 const SHOWN_MAX: usize = 3;
+/// The arguments of a payment that are shown and compared by default.
+const PAYMENT_ARGUMENTS: [&str; 2] = ["customer", "amountCents"];
 
 /// A tool's side effect: its name, the arguments to show, and the arguments that identify it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,15 +58,15 @@ pub struct Effect {
 }
 
 /// The default vocabulary for payments.
-static CHARGE: LazyLock<Effect> = LazyLock::new(|| Effect::of(["charge", "charges", "charges", "charged"]));
+static CHARGE: LazyLock<Effect> = LazyLock::new(|| Effect::from_words(["charge", "charges", "charges", "charged"]));
 /// The default vocabulary for other tools.
-static EFFECT: LazyLock<Effect> = LazyLock::new(|| Effect::of(["effect", "effects", "makes", "made"]));
+static EFFECT: LazyLock<Effect> = LazyLock::new(|| Effect::from_words(["effect", "effects", "makes", "made"]));
 
 impl Effect {
     /// The maximum length of each word, in characters.
     pub const WORD_MAX: usize = 24;
 
-    fn of(words: [&str; 4]) -> Self {
+    fn from_words(words: [&str; 4]) -> Self {
         let [noun, plural, verb, done] = words.map(Text::new);
         Self { noun, plural, verb, done, alike: Vec::new(), shows: Vec::new() }
     }
@@ -114,9 +116,10 @@ impl Effect {
     fn id_prefix(&self) -> String {
         let word = self.noun.split_whitespace().next_back().unwrap_or_default();
         let letters = word.chars().filter(|c| c.is_alphanumeric()).map(|c| c.to_ascii_lowercase());
-        // `ch_1` would make a chat or a change look like a charge.
+        // `ch_1` would make a chat or a change look like a charge, so such a noun gets a third letter.
         let is_confusable = !word.eq_ignore_ascii_case("charge") && letters.clone().take(2).eq(['c', 'h']);
-        // Leave room for the number: a frame of a long run names hundreds of entries.
+
+        // The spare capacity lets `id` append the number without reallocating. One frame can show hundreds of IDs.
         let mut prefix = String::with_capacity(16);
         prefix.extend(letters.take(if is_confusable { 3 } else { 2 }));
         let is_usable = !prefix.is_empty() && prefix.bytes().all(|byte| byte.is_ascii_alphabetic());
@@ -130,17 +133,17 @@ impl Effect {
 
     /// The service's action: `charges acme $49.00`, `sends an e-mail (ann@example.com, Invoice 7)`.
     pub fn does(&self, args: &Args) -> String {
-        format!("{} {}", self.verb, self.with(args))
+        format!("{} {}", self.verb, self.object_of_verb(args))
     }
 
     /// The requested action: `charge acme $49.00`, `an e-mail (ann@example.com)`.
     pub fn asked(&self, args: &Args) -> String {
-        let what = self.with(args);
+        let what = self.object_of_verb(args);
         if self.charges_somebody() { format!("{} {what}", self.noun) } else { what }
     }
 
     /// The object of the verb: the displayed arguments, preceded by the noun unless this is a charge.
-    fn with(&self, args: &Args) -> String {
+    fn object_of_verb(&self, args: &Args) -> String {
         match self.shown(args).as_slice() {
             shown if self.charges_somebody() => shown.join(" "),
             [] => self.one(),
@@ -150,18 +153,19 @@ impl Effect {
 
     /// The displayed arguments, each truncated and sanitised: `acme`, `$49.00`.
     pub fn shown(&self, args: &Args) -> Vec<String> {
-        self.shown_names(args).iter().map(|name| Self::part(name, args)).collect()
+        self.shown_names(args).iter().map(|name| Self::truncated_value(name, args, SHOWN_COLUMNS)).collect()
     }
 
     pub(crate) fn shown_names<'a>(&'a self, args: &'a Args) -> Vec<&'a str> {
         let map = args.map();
-        let usual = ["customer", "amountCents"].into_iter().filter(|name| map.contains_key(*name));
-        match self.shows.as_slice() {
-            [] if map.contains_key("amountCents") => usual.collect(),
-            // Observed runs store the tool's name among the arguments.
-            [] => args.names().filter(|name| *name != "tool").take(SHOWN_MAX).collect(),
-            shows => shows.iter().map(|name| &**name).filter(|name| map.contains_key(*name)).collect(),
+        if !self.shows.is_empty() {
+            return self.shows.iter().map(Text::as_str).filter(|name| map.contains_key(*name)).collect();
         }
+        if map.contains_key("amountCents") {
+            return PAYMENT_ARGUMENTS.into_iter().filter(|name| map.contains_key(*name)).collect();
+        }
+        // A run that was recorded from real calls stores the tool's name among the arguments.
+        args.names().filter(|name| *name != "tool").take(SHOWN_MAX).collect()
     }
 
     /// The displayed arguments as a sentence suffix, such as `: acme, $49.00`. Empty if there are none.
@@ -170,7 +174,8 @@ impl Effect {
         if shown.is_empty() { shown } else { format!(": {shown}") }
     }
 
-    /// One argument, sanitised but not truncated. An amount is in dollars, because its currency is another argument.
+    /// One argument, sanitised but not truncated. An amount is always shown in dollars, because this function does not
+    /// see the `currency` argument.
     pub fn whole(name: &str, value: &Value) -> String {
         match (name, value) {
             ("amountCents", Value::Number(cents)) => money(cents.as_u64().unwrap_or_default()),
@@ -179,16 +184,18 @@ impl Effect {
         }
     }
 
-    /// The start of an argument. Every frame asks for it, so a long argument is not read to its end.
-    fn part(name: &str, args: &Args) -> String {
-        Self::part_within(name, args, SHOWN_COLUMNS)
-    }
-
-    fn part_within(name: &str, args: &Args, columns: usize) -> String {
-        let text = match (&args.map()[name], args.amount_cents()) {
-            (_, Some(amount)) if name == "amountCents" => Currency::of(args).format(amount),
-            (value @ Value::Number(_), _) => Self::whole(name, value),
-            (value, _) => excerpt::start(value, columns),
+    /// The value of one argument, sanitised and cut to `columns`. This runs on every frame, so it does not read a long
+    /// value to its end.
+    fn truncated_value(name: &str, args: &Args, columns: usize) -> String {
+        let value = &args.map()[name];
+        let text = if name == "amountCents"
+            && let Some(amount) = args.amount_cents()
+        {
+            Currency::of(args).format(amount)
+        } else if value.is_number() {
+            Self::whole(name, value)
+        } else {
+            excerpt::start(value, columns)
         };
         fit(&text, columns, "...")
     }
@@ -196,27 +203,28 @@ impl Effect {
     /// The arguments that a look-alike lookup compares.
     pub fn alike<'a>(&self, args: &'a Args) -> Vec<(&'a String, &'a Value)> {
         let map = args.map();
-        let usual = ["customer", "amountCents"];
-        let names: Vec<&str> = match self.alike.as_slice() {
-            [] if usual.iter().all(|name| map.contains_key(*name)) => usual.to_vec(),
-            names => names.iter().map(|name| &**name).collect(),
-        };
-        // Without any names, all arguments are compared.
-        map.iter().filter(|(name, _)| names.is_empty() || names.contains(&name.as_str())).collect()
+        if !self.alike.is_empty() {
+            return map.iter().filter(|(name, _)| self.alike.iter().any(|listed| listed.as_str() == *name)).collect();
+        }
+        if PAYMENT_ARGUMENTS.iter().all(|name| map.contains_key(*name)) {
+            return map.iter().filter(|(name, _)| PAYMENT_ARGUMENTS.contains(&name.as_str())).collect();
+        }
+        map.iter().collect()
     }
 
     /// Rewrites a built-in sentence about charges in this vocabulary. Do not pass user text.
     ///
-    /// "charge" and "charges" are taken as nouns.
+    /// For an e-mail, "finds a charge" becomes "finds an e-mail". "charge" and "charges" are always taken as nouns.
     pub fn reword(&self, sentence: &str) -> String {
         if self.is_charge() && self.alike.is_empty() {
             return sentence.to_owned();
         }
-        let alike: Vec<&str> = self.alike.iter().map(|name| &**name).collect();
-        let alike = if alike.is_empty() { "arguments".to_owned() } else { alike.join(" and ") };
+
+        let compared_names: Vec<&str> = self.alike.iter().map(Text::as_str).collect();
+        let compared = if compared_names.is_empty() { "arguments".to_owned() } else { compared_names.join(" and ") };
         let replacements = [
-            ("of the same customer and amount", format!("with the same {alike}")),
-            ("customer and amount", alike),
+            ("of the same customer and amount", format!("with the same {compared}")),
+            ("customer and amount", compared),
             ("for another amount", "with other arguments".to_owned()),
             ("a charge", self.one()),
             ("A charge", capital(&self.one())),

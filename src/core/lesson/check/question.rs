@@ -1,7 +1,10 @@
-//! Validates a question and resolves its answer page.
+//! Validates a lesson's multiple-choice question, and resolves its answer page, which a file calls `reveal`.
+//!
+//! For example, a question is asked at the first timeout of a run, and its answer page plays that run on to the end.
+//! An answer page can also state a separate run.
 
-use super::Resolver;
-use super::stop::StoppingPage;
+use super::stop::PlayingPage;
+use super::{Resolver, RunIndex};
 use crate::lesson::BeatStaging;
 use crate::lesson::form::{Question, ScreenName};
 use crate::lesson::{Choice, ResolvedQuestion, limits};
@@ -20,64 +23,76 @@ impl Resolver {
             None if question.reveal.headline.is_some() => {}
             None => self.error(format!("{path}.reveal.say"), "missing field; a page needs a headline or a sentence"),
         }
-        let options = &question.options;
-        let at = format!("{path}.options");
+        self.check_options(&format!("{path}.options"), &question.options);
+    }
+
+    fn check_options(&mut self, path: &str, options: &[Choice]) {
         if !OPTIONS.contains(&options.len()) {
-            self.error(at.clone(), format!("found {}, allowed: 2 to 4 options", counted(options.len(), "option")));
+            self.error(path, format!("found {}, allowed: 2 to 4 options", counted(options.len(), "option")));
         }
         match options.iter().filter(|option| option.right).count() {
             1 => {}
-            0 => self.error(at.clone(), "found no right answer, allowed: one option with \"right\": true"),
-            n => self.error(at.clone(), format!("found {n} right answers, allowed: one")),
+            0 => self.error(path, "found no right answer, allowed: one option with \"right\": true"),
+            n => self.error(path, format!("found {n} right answers, allowed: one")),
         }
+
         for (n, option) in options.iter().enumerate().take(*OPTIONS.end()) {
-            self.check_text(format!("{at}[{n}].text"), &option.text, limits::OPTION);
-            self.check_text(format!("{at}[{n}].why"), &option.why, limits::WHY);
-            if let Some(first) = options[..n].iter().position(|other| same_text(other, option)) {
+            self.check_text(format!("{path}[{n}].text"), &option.text, limits::OPTION);
+            self.check_text(format!("{path}[{n}].why"), &option.why, limits::WHY);
+            if let Some(first) =
+                options[..n].iter().position(|other| normalised(&other.text) == normalised(&option.text))
+            {
                 let message = format!("found a duplicate of option {}, allowed: distinct options", first + 1);
-                self.error(format!("{at}[{n}].text"), message);
+                self.error(format!("{path}[{n}].text"), message);
             }
         }
     }
 
-    /// Resolves the answer page, which a file calls `reveal`. It continues the question's run, at index `run` of
-    /// `self.runs`, unless it states its own.
-    pub(super) fn reveal(
+    /// Resolves a question, and adds the run and the stop of its answer page to `staging`. Returns `None` after an
+    /// error, which has been reported. `asked_at` is `None` if the time of the question was invalid.
+    pub(super) fn resolve_question(
         &mut self,
         path: &str,
         question: Question,
-        run: usize,
+        question_run: RunIndex,
         asked_at: Option<Time>,
         staging: &mut BeatStaging,
     ) -> Option<ResolvedQuestion> {
+        let Question { ask, options, reveal } = question;
         let path = format!("{path}.question.reveal");
-        let own = question.reveal.run.as_ref().map(|file| self.stated_run(&path, file));
-        staging.answer_run = own.map(|own| self.runs[own].0.clone());
-        self.check_versus_run(&path, question.reveal.versus.as_ref(), own.unwrap_or(run));
-        let reveal_at = self.instant(format!("{path}.at"), question.reveal.at, own.unwrap_or(run))?;
-        // A reveal with its own run restarts the clock.
-        if own.is_none()
+
+        let separate_run = reveal.run.as_ref().map(|file| self.add_stated_run(&path, file));
+        staging.answer_run = separate_run.map(|run| self.runs[run].spec.clone());
+        let run = separate_run.unwrap_or(question_run);
+        self.check_versus_run(&path, reveal.versus.as_ref(), run);
+
+        // The answer must not turn the clock back. A separate run has its own clock, so any time is valid there.
+        let reveal_at = self.resolve_time(format!("{path}.at"), reveal.at, run)?;
+        if separate_run.is_none()
             && let Some(asked_at) = asked_at
             && reveal_at < asked_at
         {
             let message = format!("found {reveal_at}, allowed: not before the question, which is at {asked_at}");
             self.error(format!("{path}.at"), message);
         }
-        let page =
-            StoppingPage { screen: ScreenName::Run, staging: &staging.answer, run: own.unwrap_or(run), end: reveal_at };
-        staging.answer.stop = self.stop(&path, question.reveal.stop.as_ref(), page);
+
+        if let Some(stop) = &reveal.stop {
+            let page = PlayingPage { screen: ScreenName::Run, staging: &staging.answer, run, end: reveal_at };
+            staging.answer.stop = self.resolve_stop(&path, stop, page);
+        }
+
         Some(ResolvedQuestion {
-            right: question.options.iter().position(|option| option.right)?,
-            ask: question.ask,
-            options: question.options,
+            right: options.iter().position(|option| option.right)?,
+            ask,
+            options,
             reveal_run: staging.answer_run.as_ref().map(RunSpec::to_scenario),
             reveal_at,
-            reveal_say: question.reveal.say.unwrap_or_default(),
+            reveal_say: reveal.say.unwrap_or_default(),
         })
     }
 }
 
-fn same_text(one: &Choice, other: &Choice) -> bool {
-    let words = |choice: &Choice| choice.text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
-    words(one) == words(other)
+/// The text in lower case, with single spaces.
+fn normalised(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
 }

@@ -5,22 +5,16 @@
 //! in the file that an error names, such as `chapters[0].beats[2]`.
 
 use super::Resolver;
-use crate::lesson::folding::{FOLDED_LINES_MAX, fold_statement};
 use crate::lesson::form::{Beat, ChapterOutline, ScreenName};
-use crate::lesson::staging::{RecipeDecision, Step};
-use crate::lesson::{BeatStaging, Code, Finding, Listing, Pane, Slide, Staging, Versus, limits};
+use crate::lesson::{BeatStaging, Finding, Pane, Slide, Staging, Versus, limits};
 use crate::model::Text;
-use crate::model::text::width;
 
-const CODE_LINES_MAX: usize = 200;
-/// A step's number is one digit.
-const STEPS_MAX: usize = 9;
 const TEXT_PARAGRAPHS_MAX: usize = 20;
 const BARS_MAX: usize = 4;
-const DECISIONS_MAX: usize = 4;
 
 impl Resolver {
-    pub(super) fn staging(&mut self, path: &str, chapter: &ChapterOutline, beat: &Beat) -> BeatStaging {
+    /// Checks and collects the staging of a beat's pages. The caller adds their runs and stops.
+    pub(super) fn resolve_staging(&mut self, path: &str, chapter: &ChapterOutline, beat: &Beat) -> BeatStaging {
         self.check_page(path, beat);
         BeatStaging {
             page: self.page_staging(path, beat),
@@ -67,7 +61,7 @@ impl Resolver {
     }
 
     fn page_staging(&mut self, path: &str, beat: &Beat) -> Staging {
-        // On a text page, the link belongs to the slide.
+        // On a run page, `link` cites a source. On a text page, it is content, and goes into `Slide::Text`.
         let source = if beat.screen == ScreenName::Run { beat.link.clone() } else { None };
         if let Some(source) = &source {
             self.check_length(format!("{path}.link"), source);
@@ -82,7 +76,7 @@ impl Resolver {
             source,
             code: beat.code.clone(),
             chat: beat.chat.clone(),
-            slide: self.slide(path, beat),
+            slide: self.resolve_slide(path, beat),
             bars: beat.bars.clone(),
             compare: beat.compare,
             fix: beat.fix.clone(),
@@ -102,7 +96,7 @@ impl Resolver {
             self.check_text(format!("{path}.note"), note, limits::NOTE);
         }
 
-        let own = Staging {
+        let answer = Staging {
             headline: reveal.headline.clone(),
             focus: reveal.focus.clone(),
             versus: reveal.versus.clone(),
@@ -111,10 +105,10 @@ impl Resolver {
             ..Staging::default()
         };
         if reveal.run.is_some() {
-            return own;
+            return answer;
         }
         // The answer continues the question's run, so it keeps the fields that describe that run.
-        Staging { model: beat.model.clone(), compare: beat.compare, fix: beat.fix.clone(), ..own }
+        Staging { model: beat.model.clone(), compare: beat.compare, fix: beat.fix.clone(), ..answer }
     }
 
     fn check_heading(&mut self, path: &str, headline: Option<&Text>, versus: Option<&Versus>) {
@@ -128,29 +122,30 @@ impl Resolver {
 
     /// Rejects the fields that the beat's screen would ignore.
     fn check_fields_of_screen(&mut self, path: &str, beat: &Beat) {
-        let is_on = |screen| beat.screen == screen;
-        let is_run = is_on(ScreenName::Run);
-        let plays = is_run || is_on(ScreenName::Summary);
+        let is_run = beat.screen == ScreenName::Run;
+        let is_text = beat.screen == ScreenName::Text;
+        let is_summary = beat.screen == ScreenName::Summary;
         let reveal = beat.question.as_ref().map(|question| &question.reveal);
+
         for (field, is_misplaced, screens) in [
             ("focus", !beat.focus.is_empty() && !is_run, "run"),
             ("hide", !beat.hide.is_empty() && !is_run, "run"),
             ("model", !beat.model.is_empty() && !is_run, "run"),
             ("compare", beat.compare.is_some() && !is_run, "run"),
             ("fix", beat.fix.is_some() && !is_run, "run"),
-            ("setup", beat.setup.is_some() && !plays, "run or summary"),
-            ("stop", beat.stop.is_some() && !plays, "run or summary"),
+            ("setup", beat.setup.is_some() && !is_run && !is_summary, "run or summary"),
+            ("stop", beat.stop.is_some() && !is_run && !is_summary, "run or summary"),
             ("lanes", beat.lanes && !is_run, "run"),
             ("question.reveal.stop", reveal.is_some_and(|reveal| reveal.stop.is_some()) && !is_run, "run"),
             ("question.reveal.lanes", reveal.is_some_and(|reveal| reveal.lanes) && !is_run, "run"),
             ("versus", beat.versus.is_some() && !is_run, "run"),
             ("chat", beat.chat.is_some() && !is_run, "run"),
             ("question", beat.question.is_some() && beat.screen.is_slide(), "run"),
-            ("code", beat.code.is_some() && !is_run && !is_on(ScreenName::Code), "run or code"),
-            ("title", beat.title.is_some() && !is_on(ScreenName::Text), "text"),
-            ("bars", !beat.bars.is_empty() && !is_on(ScreenName::Text), "text"),
-            ("link", beat.link.is_some() && !is_run && !is_on(ScreenName::Text), "run or text"),
-            ("roles", beat.roles.is_some() && !is_on(ScreenName::Diagram), "diagram"),
+            ("code", beat.code.is_some() && !is_run && beat.screen != ScreenName::Code, "run or code"),
+            ("title", beat.title.is_some() && !is_text, "text"),
+            ("bars", !beat.bars.is_empty() && !is_text, "text"),
+            ("link", beat.link.is_some() && !is_run && !is_text, "run or text"),
+            ("roles", beat.roles.is_some() && beat.screen != ScreenName::Diagram, "diagram"),
         ] {
             if is_misplaced {
                 let message = format!("found {field} on the screen {}, allowed: if screen is {screens}", beat.screen);
@@ -159,7 +154,8 @@ impl Resolver {
         }
     }
 
-    fn slide(&mut self, path: &str, beat: &Beat) -> Option<Slide> {
+    /// A *slide* is a page that shows text, code or a diagram instead of a run.
+    fn resolve_slide(&mut self, path: &str, beat: &Beat) -> Option<Slide> {
         match beat.screen {
             ScreenName::Text => {
                 self.check_text_page(path, beat);
@@ -190,13 +186,15 @@ impl Resolver {
         if beat.title.is_none() && beat.link.is_none() && paragraphs.is_empty() && beat.bars.is_empty() {
             self.error(path, "found an empty text page, allowed: at least one of title, say, link and bars");
         }
+
         if beat.bars.len() > BARS_MAX {
-            return self
-                .error(format!("{path}.bars"), format!("found {} bars, allowed: at most {BARS_MAX}", beat.bars.len()));
+            let message = format!("found {} bars, allowed: at most {BARS_MAX}", beat.bars.len());
+            return self.error(format!("{path}.bars"), message);
         }
         for (n, bar) in beat.bars.iter().enumerate() {
             self.check_text(format!("{path}.bars[{n}].label"), &bar.label, limits::OPTION);
         }
+
         if paragraphs.len() > TEXT_PARAGRAPHS_MAX {
             let message = format!("found {} paragraphs, allowed: at most {TEXT_PARAGRAPHS_MAX}", paragraphs.len());
             return self.error(format!("{path}.say"), message);
@@ -209,6 +207,7 @@ impl Resolver {
         for (n, text) in paragraphs.iter().enumerate() {
             self.check_length(format!("{path}.say[{n}]"), text);
         }
+
         let texts = beat.title.iter().chain(paragraphs).chain(&beat.link);
         let limit = limits::TEXT_PAGE;
         // A bar takes two rows, one of them for its label.
@@ -219,106 +218,10 @@ impl Resolver {
         }
     }
 
-    fn check_length(&mut self, path: String, text: &Text) {
+    /// Rejects a blank or huge text. Unlike `check_text`, this does not check that the text fits on the screen.
+    pub(super) fn check_length(&mut self, path: String, text: &Text) {
         if let Some(message) = limits::text_error(text) {
             self.error(path, message);
         }
     }
-
-    fn check_steps(&mut self, path: &str, steps: &[Step], lines: usize) {
-        if steps.len() > STEPS_MAX {
-            let message = format!("found {} steps, allowed: at most {STEPS_MAX}", steps.len());
-            return self.error(format!("{path}.steps"), message);
-        }
-        for (n, Step { line, verb, text }) in steps.iter().enumerate() {
-            let path = format!("{path}.steps[{n}]");
-            if let Some(verb) = verb {
-                self.check_text(format!("{path}.verb"), verb, limits::NAME);
-            }
-            self.check_text(format!("{path}.text"), text, limits::STEP);
-            if !(1..=lines).contains(&usize::from(*line)) {
-                self.error(format!("{path}.line"), format!("found {line}, allowed: a line from 1 to {lines}"));
-            } else if steps[..n].iter().any(|earlier| earlier.line == *line) {
-                self.error(format!("{path}.line"), format!("found {line} again, allowed: one step for each line"));
-            }
-        }
-    }
-
-    fn check_decisions(&mut self, path: &str, decisions: &[RecipeDecision], steps: &[Step]) {
-        let path = format!("{path}.decisions");
-        if decisions.len() > DECISIONS_MAX {
-            return self.error(path, format!("found {} decisions, allowed: at most {DECISIONS_MAX}", decisions.len()));
-        }
-        if !decisions.is_empty() && steps.is_empty() {
-            return self.error(path, "found decisions without steps, allowed: together with steps");
-        }
-        for (n, RecipeDecision { after, detail, .. }) in decisions.iter().enumerate() {
-            self.check_text(format!("{path}[{n}].after"), after, limits::TITLE);
-            if !detail.is_empty() {
-                self.check_length(format!("{path}[{n}].detail"), detail);
-            }
-        }
-    }
-
-    fn check_code(&mut self, path: &str, code: Option<&Code>, screen: ScreenName) {
-        let Some(Code::Own(Listing { title, language, lines, highlight, steps, decisions })) = code else { return };
-        let path = format!("{path}.code");
-        for (field, text) in [("title", title), ("language", language)] {
-            if let Some(text) = text {
-                self.check_text(format!("{path}.{field}"), text, limits::TITLE);
-            }
-        }
-
-        let count = lines.len();
-        if lines.iter().all(|line| line.is_empty()) {
-            return self.error(format!("{path}.lines"), "found no code, allowed: at least one line");
-        }
-        if count > CODE_LINES_MAX {
-            let message = format!("found {count} lines, allowed: at most {CODE_LINES_MAX}");
-            return self.error(format!("{path}.lines"), message);
-        }
-        for line in lines.iter().filter(|line| !line.is_empty()) {
-            self.check_length(format!("{path}.lines"), line);
-        }
-        for (n, line) in highlight.iter().enumerate() {
-            if !(1..=count).contains(&usize::from(*line)) {
-                let message = format!("found {line}, allowed: a line from 1 to {count}");
-                self.error(format!("{path}.highlight[{n}]"), message);
-            }
-        }
-
-        if !steps.is_empty() && screen != ScreenName::Code {
-            let message = format!("found steps on the screen {screen}, allowed: if screen is code");
-            return self.error(format!("{path}.steps"), message);
-        }
-        self.check_steps(&path, steps, count);
-        self.check_decisions(&path, decisions, steps);
-
-        if let Some(message) = code_overflow(lines, steps, screen) {
-            self.warnings.push(Finding::at_path(format!("{path}.lines"), message));
-        }
-    }
-}
-
-/// The warning for a listing that does not fit on its screen, where each step takes one of the rows.
-fn code_overflow(lines: &[Text], steps: &[Step], screen: ScreenName) -> Option<String> {
-    let limit = if screen == ScreenName::Code { limits::CODE_PAGE } else { limits::CODE_PANE };
-    let rows = limit.rows.saturating_sub(steps.len());
-
-    let count = lines.len();
-    let may_fold = screen != ScreenName::Code && count <= FOLDED_LINES_MAX;
-    let columns = lines.iter().map(|line| if may_fold { folded_width(line) } else { width(line) }).max().unwrap_or(0);
-    if count <= rows && columns <= limit.columns {
-        return None;
-    }
-    Some(format!(
-        "{count} lines of up to {columns} columns, but only {rows} of {} fit; it may be truncated",
-        limit.columns
-    ))
-}
-
-/// The columns that a line needs if it may be broken in two.
-fn folded_width(line: &str) -> usize {
-    let widest_part = fold_statement(line).iter().map(|part| width(part)).max().unwrap_or(0);
-    widest_part.min(width(line))
 }

@@ -1,6 +1,6 @@
-//! The pages of the template that are true only of some tasks.
+//! Removes the pages of the built-in lesson's template that are untrue of a speaker's task.
 //!
-//! Such a beat or chapter starts with the field `onlyIf`, which exists only in the template:
+//! A conditional page or chapter starts with the field `onlyIf`, which exists only in the template:
 //!
 //! ```text
 //! {
@@ -34,7 +34,7 @@ impl Condition {
     fn holds(self, subject: &Subject<'_>) -> bool {
         match self {
             Self::OperationsLookAlike => subject.operations_look_alike(),
-            Self::HasMaterialArgument => !subject.material().is_empty(),
+            Self::HasMaterialArgument => !subject.material_names().is_empty(),
             Self::CanRollBack => subject.can_roll_back(),
         }
     }
@@ -49,13 +49,16 @@ pub(super) fn pages_about(template: &str, subject: &Subject<'_>) -> String {
             kept.push(line);
             continue;
         };
+        // The `onlyIf` line is always dropped. If its condition holds, the rest of the object stays.
         if condition.holds(subject) {
             continue;
         }
 
-        // The object ends at the next brace with the same indentation.
+        // Take back the opening brace, and skip to the next closing brace with the same indentation.
         let closing_brace = kept.pop().expect("a brace opens the object").replace('{', "}");
         let end = lines.find(|line| line.starts_with(&closing_brace)).expect("a brace closes the object");
+
+        // JSON allows no comma after the last item of a list.
         let was_last_in_list = !end.ends_with(',');
         if was_last_in_list && let Some(previous) = kept.last_mut() {
             *previous = previous.trim_end_matches(',');

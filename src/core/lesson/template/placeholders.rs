@@ -1,6 +1,7 @@
 //! The words and tasks that the placeholders of the built-in lesson stand for.
 //!
-//! For example, the entry `("noun", words("charge"))` turns every `{{noun}}` in the lesson file into `charge`.
+//! For example, the entry `("noun", words("charge"))` turns every `{{noun}}` in the lesson file into `charge`. Each
+//! group of entries comes from one function. A speaker's words can have any length, so `fit` cuts them to size.
 
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
@@ -23,10 +24,13 @@ const REQUEST_COLUMNS: usize = 88;
 const WORDING_COLUMNS: usize = 44;
 /// The width of an ID in a sentence.
 const ID_COLUMNS: usize = 24;
-/// The width to which the name of a customer or an argument is cut.
-const VALUE_MIN: usize = 16;
-/// The width of a noun or a verb in a sentence, and of an argument's name in the title of a chapter.
+/// The width that the arguments in the opening request get, however long its other words are.
+const REQUEST_VALUES_COLUMNS_MIN: usize = 16;
+/// The width of the name of a customer or an argument.
+const NAME_COLUMNS: usize = 16;
+/// The width of a noun or a verb in a sentence.
 const WORD_COLUMNS: usize = 14;
+/// The width of an argument's name in the title of a chapter.
 const FIELD_COLUMNS: usize = 11;
 /// The width of a function's name, and of a comment, in a listing.
 const CODE_COLUMNS: usize = 28;
@@ -42,31 +46,15 @@ pub(super) enum Filling {
     Json(Value),
 }
 
-/// Writes a task with its arguments in the order of its file. Its own serialisation sorts them.
-fn task_as_written<S: Serializer>(task: &Task, serializer: S) -> Result<S::Ok, S::Error> {
-    struct AsWritten<'a>(&'a Args);
-    impl Serialize for AsWritten<'_> {
-        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-            serializer.collect_map(self.0.names().map(|name| (name, &self.0.map()[name])))
-        }
-    }
-    let Task { id, tool, args, effect } = task;
-    let mut fields = serializer.serialize_map(None)?;
-    fields.serialize_entry("id", id)?;
-    fields.serialize_entry("tool", tool)?;
-    fields.serialize_entry("args", &AsWritten(args))?;
-    if let Some(effect) = effect {
-        fields.serialize_entry("effect", effect)?;
-    }
-    fields.end()
-}
-
 pub(super) type Placeholders = Vec<(&'static str, Filling)>;
 
 pub(super) fn placeholders(subject: &Subject<'_>) -> Placeholders {
     let groups = [
         vocabulary(subject.task),
-        story(subject.task),
+        match payer(subject.task) {
+            Some(customer) => payment_story(subject.task, &customer),
+            None => general_story(subject.task),
+        },
         examples(subject.task),
         service(subject),
         rewording(subject),
@@ -77,90 +65,78 @@ pub(super) fn placeholders(subject: &Subject<'_>) -> Placeholders {
     groups.into_iter().flatten().collect()
 }
 
-/// The placeholders that only a copy of an earlier release's template has. A copy is always about the default task.
-pub(super) fn retired() -> Placeholders {
-    vec![
-        ("step 1", words("Name the operation with an ID from your own data, such as invoice-7.")),
-        ("step 2", words(recipe::STEPS[1])),
-        ("step 3", words(recipe::STEPS[2])),
-        ("step 4", words(recipe::STEPS[3])),
-        ("reworded field", words("\"description\"")),
-        ("second call", Filling::Json(json!({ "event": "call-skipped" }))),
-        ("why not skip", words("Because a second invoice can have exactly the same arguments.")),
-        ("result of skipping", words("Here invoice-8 is reported as completed, and never sent.")),
-    ]
-}
-
 /// A word of the task's vocabulary, short enough for every sentence: `shipping label request` becomes `request`.
-fn brief(words: &str) -> String {
+fn short_word(words: &str) -> String {
     fit(if width(words) <= WORD_COLUMNS { words } else { last_word(words) }, WORD_COLUMNS, "…")
 }
 
-/// A user's text as part of a sentence, in which backticks would start or end highlighting.
+/// A text as part of a sentence. Backticks are replaced, because a lesson uses them for highlighting.
 fn words(text: &str) -> Filling {
     Filling::Words(Text::new(text).replace('`', "'"))
 }
 
 fn vocabulary(task: &Task) -> Placeholders {
     let effect = task.effect();
-    // Nobody "charges a charge".
-    let [creates, create] = if effect.is_charge() {
-        ["creates", "create"].map(str::to_owned)
-    } else {
-        [effect.verb.to_string(), effect.infinitive()]
-    };
+    // A service "sends an e-mail", but it does not "charge a charge", so a charge needs other verbs.
+    let create = if effect.is_charge() { "create".to_owned() } else { effect.infinitive() };
+    let creates = if effect.is_charge() { "creates" } else { &*effect.verb };
     let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
     vec![
         ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
         ("earlier entry", Filling::Args(task.args.clone())),
-        ("noun", words(&brief(&effect.noun))),
-        ("nouns", words(&brief(&effect.plural))),
+        ("noun", words(&short_word(&effect.noun))),
+        ("nouns", words(&short_word(&effect.plural))),
         ("a noun", words(&effect.one())),
-        ("creates", words(&fit(&creates, WORD_COLUMNS, "…"))),
+        ("creates", words(&fit(creates, WORD_COLUMNS, "…"))),
         ("makes", words(&fit(makes, WORD_COLUMNS, "…"))),
         ("Create", words(&capital(&fit(&create, WORD_COLUMNS, "…")))),
-        ("made", words(&brief(effect.made()))),
+        ("made", words(&short_word(effect.made()))),
         ("Done", words(&capital(&effect.done))),
         ("id 1", words(&effect.id(1))),
     ]
 }
 
-/// The phrases that a payment has its own words for.
-fn story(task: &Task) -> Placeholders {
-    let effect = task.effect();
-    let [noun, plural, made] = [&*effect.noun, &*effect.plural, effect.made()].map(brief);
-    let shown = Argument::texts(effect, &task.args);
+/// The opening chat and the outcomes of the runs, for a task that charges a customer.
+fn payment_story(task: &Task, customer: &str) -> Placeholders {
     let id = short_id(&operation_id(task));
-    let phrases = if let Some(customer) = payer(task) {
-        let customer = fit(&customer, VALUE_MIN, "…");
-        let what = fit(&shown.join(" "), SENTENCE_COLUMNS, "…");
-        [
-            format!("Please charge {what} for {id}."),
-            format!("Done! I've charged {what}."),
-            format!("Card statement of {customer}"),
-            format!("{customer} pays twice"),
-            format!("{customer} pays once"),
-            "is never charged".to_owned(),
-        ]
+    let customer = fit(customer, NAME_COLUMNS, "…");
+    let arguments = fit(&Argument::texts(task.effect(), &task.args).join(" "), SENTENCE_COLUMNS, "…");
+    vec![
+        ("request", words(&format!("Please charge {arguments} for {id}."))),
+        ("reply", words(&format!("Done! I've charged {arguments}."))),
+        ("records", words(&format!("Card statement of {customer}"))),
+        ("harm", words(&format!("{customer} pays twice"))),
+        ("no harm", words(&format!("{customer} pays once"))),
+        ("is left out", words("is never charged")),
+    ]
+}
+
+/// The placeholders of [`payment_story`], for any other task.
+fn general_story(task: &Task) -> Placeholders {
+    let effect = task.effect();
+    let [noun, plural, made] = [&*effect.noun, &*effect.plural, effect.made()].map(short_word);
+    let id = short_id(&operation_id(task));
+    let arguments = Argument::texts(effect, &task.args);
+
+    let opening = format!("Please {} {} for {id}", effect.infinitive(), effect.one());
+    let request = if arguments.is_empty() {
+        format!("{opening}.")
     } else {
-        let request = format!("Please {} {} for {id}", effect.infinitive(), effect.one());
-        // Two columns go to the ": " before the values.
-        let room = REQUEST_COLUMNS.saturating_sub(width(&request) + 2).max(VALUE_MIN);
-        [
-            if shown.is_empty() { request + "." } else { format!("{request}: {}", listed(&shown, room)) },
-            format!("Done! The {noun} was {made}."),
-            format!("{} {made}", capital(&plural)),
-            format!("there are two {plural}"),
-            format!("there is only one {noun}"),
-            format!("never gets its {noun}"),
-        ]
+        let columns = REQUEST_COLUMNS.saturating_sub(width(&opening) + ": ".len()).max(REQUEST_VALUES_COLUMNS_MIN);
+        format!("{opening}: {}", list_within(&arguments, columns))
     };
-    let names = ["request", "reply", "records", "harm", "no harm", "is left out"];
-    names.into_iter().zip(phrases).map(|(name, phrase)| (name, words(&phrase))).collect()
+    vec![
+        ("request", words(&request)),
+        ("reply", words(&format!("Done! The {noun} was {made}."))),
+        ("records", words(&format!("{} {made}", capital(&plural)))),
+        ("harm", words(&format!("there are two {plural}"))),
+        ("no harm", words(&format!("there is only one {noun}"))),
+        ("is left out", words(&format!("never gets its {noun}"))),
+    ]
 }
 
 /// As many whole values as fit in `columns`. Only the first is ever cut.
-fn listed(values: &[String], columns: usize) -> String {
+fn list_within(values: &[String], columns: usize) -> String {
     let mut lists = (1..=values.len()).rev().map(|count| values[..count].join(", "));
     lists.find(|list| width(list) <= columns).unwrap_or_else(|| fit(&values[0], columns, "…"))
 }
@@ -177,36 +153,31 @@ fn examples(task: &Task) -> Placeholders {
 
 /// What the service can promise. Only an effect that can be rolled back shares a transaction with its key.
 fn service(subject: &Subject<'_>) -> Placeholders {
-    let [keeps, acts, transaction] = if subject.can_roll_back() {
-        [
-            "saves key and charge together",
-            "and acts in one atomic step",
-            "One transaction saves the charge and its key.",
+    if subject.can_roll_back() {
+        vec![
+            ("keeps the key", words("saves key and charge together")),
+            ("and acts", words("and acts in one atomic step")),
+            ("what a transaction covers", words("One transaction saves the charge and its key.")),
         ]
     } else {
-        ["remembers each key", "before it acts", "A rollback cannot undo an effect in another system."]
-    };
-    vec![("keeps the key", words(keeps)), ("and acts", words(acts)), ("what a transaction covers", words(transaction))]
-}
-
-/// `create_charge(acme, $49.00, description: "March invoice")`. The argument that is later `reworded` comes `last`.
-fn tool_call(task: &Task, reworded: &str, last: String) -> String {
-    let effect = task.effect();
-    let shown = effect.shown_names(&task.args).into_iter().zip(Argument::texts(effect, &task.args));
-    let others = shown.filter(|(name, _)| *name != reworded).map(|(_, text)| text);
-    format!("{}({})", task.tool, others.chain([last]).collect::<Vec<_>>().join(", "))
+        vec![
+            ("keeps the key", words("remembers each key")),
+            ("and acts", words("before it acts")),
+            ("what a transaction covers", words("A rollback cannot undo an effect in another system.")),
+        ]
+    }
 }
 
 /// The task in two wordings, for the pages on which the model retries.
 fn rewording(subject: &Subject<'_>) -> Placeholders {
     let Subject { task, rewording, operation, .. } = subject;
-    let patch = |text: &str| Args::new(rewording.patch(text)).expect("free text is neither customer nor amount");
-    let name = fit(&rewording.name, VALUE_MIN, "…");
-    let quoted = |text: &str, other: &str| format!("\"{}\"", excerpt(text, other, WORDING_COLUMNS));
-    let first = quoted(&rewording.first, &rewording.retry);
-    let retry = quoted(&rewording.retry, &rewording.first);
+    let reworded_args = Args::new(rewording.patch(&rewording.retry)).expect("free text is neither customer nor amount");
+    let name = fit(&rewording.name, NAME_COLUMNS, "…");
+    // If the wordings are long, each excerpt starts at the first word that differs from the other.
+    let first = format!("\"{}\"", excerpt(&rewording.first, &rewording.retry, WORDING_COLUMNS));
+    let retry = format!("\"{}\"", excerpt(&rewording.retry, &rewording.first, WORDING_COLUMNS));
 
-    // Only a user's own task needs the remark that the talk has added an argument.
+    // If a speaker's own task lacks the reworded argument, the talk adds it and says so.
     let is_added = **task != Task::default() && !task.args.map().contains_key(&rewording.name);
     let what_it_rewords = if is_added {
         format!("The talk adds a \"{name}\" to your tool to show this.")
@@ -216,7 +187,7 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
     vec![
         ("task with free text", Filling::Task(operation.clone())),
         ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
-        ("reworded args", Filling::Args(patch(&rewording.retry))),
+        ("reworded args", Filling::Args(reworded_args)),
         ("what it rewords", words(&what_it_rewords)),
         ("first argument", words(&format!("{name}: {first}"))),
         ("reworded argument", words(&format!("{name}: {retry}"))),
@@ -224,13 +195,24 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
     ]
 }
 
+/// The model's first call: `create_charge(acme, $49.00, description: "March invoice")`. The argument that the retry
+/// rewords comes last, and is written as `last_argument`.
+fn tool_call(task: &Task, reworded_name: &str, last_argument: String) -> String {
+    let effect = task.effect();
+    let shown = effect.shown_names(&task.args).into_iter().zip(Argument::texts(effect, &task.args));
+    let others = shown.filter(|(name, _)| *name != reworded_name).map(|(_, text)| text);
+    format!("{}({})", task.tool, others.chain([last_argument]).collect::<Vec<_>>().join(", "))
+}
+
 /// The recipe's policy, and the names in its code.
 fn pinned_key(subject: &Subject<'_>) -> Placeholders {
-    let material = subject.material();
+    let material = subject.material_names();
     let preset = &Policy::recipe().strategy;
 
-    // The preset lets the model reword the task's usual free text. An author may have chosen another argument.
-    let strategy = if subject.rewording.name == Wordings::name_for(subject.task) {
+    // The preset assumes that the model rewords the task's longest free text. If the author chose another argument,
+    // the strategy is written out with its own list of material arguments.
+    let rewords_default_argument = subject.rewording.name == Wordings::name_for(subject.task);
+    let strategy = if rewords_default_argument {
         json!(preset.name)
     } else {
         json!({
@@ -242,7 +224,7 @@ fn pinned_key(subject: &Subject<'_>) -> Placeholders {
         ("pinned key", Filling::Json(strategy)),
         ("material", Filling::Json(json!(material))),
         ("function", words(&function_name(subject.task))),
-        ("terms", words(&terms(&material))),
+        ("terms", words(&material_comment(&material))),
     ]
 }
 
@@ -258,8 +240,9 @@ fn function_name(task: &Task) -> String {
     if is_usable { name } else { "call_once".to_owned() }
 }
 
-/// The material arguments as a comment, such as `customer and amount`. It names all of them or none.
-fn terms(material: &[&str]) -> String {
+/// The material arguments as a comment, such as `customer and amount`. A list that is too wide is not cut,
+/// but replaced by a general phrase.
+fn material_comment(material: &[&str]) -> String {
     const UNNAMED: &str = "all but the wording";
     let list = match material {
         [] => UNNAMED.to_owned(),
@@ -309,8 +292,8 @@ fn material_change(subject: &Subject<'_>) -> Placeholders {
     };
 
     let field = if name == "amountCents" { "amount".to_owned() } else { field_in_words(name) };
-    let has_other_payer = payer(subject.task).is_some() && name != "customer";
-    let fields = if has_other_payer { format!("{field} or customer") } else { field.clone() };
+    let also_names_customer = payer(subject.task).is_some() && name != "customer";
+    let fields = if also_names_customer { format!("{field} or customer") } else { field.clone() };
     let change = Map::from_iter([(name.to_owned(), value)]);
     let change = Args::new(change).expect("a customer stays a string, and an amount in range");
     vec![
@@ -333,4 +316,37 @@ fn field_in_words(name: &str) -> String {
         // A name such as `id` is too short for a sentence, and others are too long.
         _ => "content".to_owned(),
     }
+}
+
+/// The placeholders that only a copy of an earlier release's template has. A copy is always about the default task.
+pub(super) fn of_earlier_releases() -> Placeholders {
+    vec![
+        ("step 1", words("Name the operation with an ID from your own data, such as invoice-7.")),
+        ("step 2", words(recipe::STEPS[1])),
+        ("step 3", words(recipe::STEPS[2])),
+        ("step 4", words(recipe::STEPS[3])),
+        ("reworded field", words("\"description\"")),
+        ("second call", Filling::Json(json!({ "event": "call-skipped" }))),
+        ("why not skip", words("Because a second invoice can have exactly the same arguments.")),
+        ("result of skipping", words("Here invoice-8 is reported as completed, and never sent.")),
+    ]
+}
+
+/// Writes a task with its arguments in the order of its file. Its own serialisation sorts them.
+fn task_as_written<S: Serializer>(task: &Task, serializer: S) -> Result<S::Ok, S::Error> {
+    struct AsWritten<'a>(&'a Args);
+    impl Serialize for AsWritten<'_> {
+        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+            serializer.collect_map(self.0.names().map(|name| (name, &self.0.map()[name])))
+        }
+    }
+    let Task { id, tool, args, effect } = task;
+    let mut fields = serializer.serialize_map(None)?;
+    fields.serialize_entry("id", id)?;
+    fields.serialize_entry("tool", tool)?;
+    fields.serialize_entry("args", &AsWritten(args))?;
+    if let Some(effect) = effect {
+        fields.serialize_entry("effect", effect)?;
+    }
+    fields.end()
 }

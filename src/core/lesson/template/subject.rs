@@ -1,4 +1,10 @@
 //! The facts about a task that decide which pages and sentences its talk has.
+//!
+//! The talk varies the task in three ways. For the default task, a charge of $49 for `invoice-7`, they are:
+//!
+//! - a *rewording*, from "March invoice" to "Bill for March";
+//! - a *second operation*, `invoice-8`;
+//! - a *material change*, to $99.
 
 use serde_json::Value;
 
@@ -6,21 +12,24 @@ use crate::model::Task;
 use crate::model::task::{Args, Name, successor};
 use crate::model::wording::Wordings;
 
+/// The amount by which a material change differs from the first call.
+const AMOUNT_CHANGE_CENTS: u64 = 5_000;
+
 /// What a talk is about.
 pub(super) struct Subject<'a> {
     /// The task as its author wrote it.
     pub(super) task: &'a Task,
     pub(super) rewording: Wordings,
-    /// The task under its operation ID, with the argument that the model rewords, which it may have lacked.
+    /// The task with its [`operation_id`] and the first wording. If `task` has no free text, this adds an argument.
     pub(super) operation: Task,
     /// The next operation, whose arguments differ only where they contain the ID.
     pub(super) second_operation: Task,
 }
 
 impl<'a> Subject<'a> {
-    /// Without a rewording of the author's `own`, the task gets a generated one.
-    pub(super) fn new(task: &'a Task, own: Option<Wordings>) -> Self {
-        let rewording = own.unwrap_or_else(|| Wordings::of(task, payer(task).is_some()));
+    /// If the author gives no rewording, one is generated.
+    pub(super) fn new(task: &'a Task, authors_rewording: Option<Wordings>) -> Self {
+        let rewording = authors_rewording.unwrap_or_else(|| Wordings::of(task, payer(task).is_some()));
         let free_text = rewording.patch(&rewording.first);
         let args = task.args.patched(&free_text).expect("free text is neither customer nor amount");
 
@@ -41,7 +50,7 @@ impl<'a> Subject<'a> {
     }
 
     /// The names of all arguments except for the one that the model rewords.
-    pub(super) fn material(&self) -> Vec<&str> {
+    pub(super) fn material_names(&self) -> Vec<&str> {
         self.task.args.names().filter(|name| *name != self.rewording.name).collect()
     }
 
@@ -49,13 +58,15 @@ impl<'a> Subject<'a> {
     /// contains the ID comes last, because a change to it would look like another operation.
     pub(super) fn material_change(&self) -> Option<(&str, Value)> {
         if let Some(cents) = self.task.args.amount_cents() {
-            let other = if cents + 5_000 <= Args::AMOUNT_MAX { cents + 5_000 } else { cents - 5_000 };
-            return Some(("amountCents", other.into()));
+            let raised = cents + AMOUNT_CHANGE_CENTS;
+            let changed = if raised <= Args::AMOUNT_MAX { raised } else { cents - AMOUNT_CHANGE_CENTS };
+            return Some(("amountCents", changed.into()));
         }
 
         let args = self.task.args.map();
-        let name = self.material().into_iter().min_by_key(|name| {
+        let name = self.material_names().into_iter().min_by_key(|name| {
             let contains_id = self.second_operation.args.map().get(*name) != args.get(*name);
+            // `false` sorts first.
             (contains_id, !args[*name].is_number())
         })?;
         Some((name, other_value(&args[name])))
@@ -75,9 +86,13 @@ pub(super) fn operation_id(task: &Task) -> Name {
     if *task == Task::default() { Name::new("invoice-7").expect("a short name") } else { task.id.clone() }
 }
 
+/// A plausible value that differs from `value`: 4 for 2, or `ann-2@example.com` for `ann@example.com`.
 fn other_value(value: &Value) -> Value {
     match value {
-        Value::Number(number) => number.as_u64().and_then(|n| n.checked_mul(2)).map_or(1, |n| n.max(1)).into(),
+        Value::Number(number) => match number.as_u64().and_then(|n| n.checked_mul(2)) {
+            Some(0) | None => 1.into(),
+            Some(doubled) => doubled.into(),
+        },
         Value::Bool(value) => (!value).into(),
         Value::String(text) => match text.split_once('@') {
             Some((user, domain)) => format!("{}@{domain}", other_text(user)).into(),

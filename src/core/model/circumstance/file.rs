@@ -1,7 +1,7 @@
-//! An entry of `whatIf`: the word for a circumstance, or an object that also gives its times.
+//! An entry of a scenario file's `whatIf` list: the word for a circumstance, or an object that also gives its times.
 //!
-//! `plain` is always the scenario without any circumstance. A bare word takes its times from that: with a timeout of 30
-//! s, `"key-expires"` means `{"key-expires": {"retention": "20s"}}`.
+//! A bare word takes its times from the *base* scenario, which is the file without any circumstance. If the timeout
+//! there is 30 s, `"key-expires"` means `{"key-expires": {"retention": "20s"}}`.
 
 use std::fmt;
 
@@ -17,7 +17,7 @@ use crate::model::json::{Error, one_of};
 use crate::model::strategy::{Crash, Survival};
 use crate::model::{Scenario, SimDuration};
 
-const OTHERWISE: &str = r#"an object such as {"key-expires": {"retention": "20s"}}"#;
+const OBJECT_HINT: &str = r#"an object such as {"key-expires": {"retention": "20s"}}"#;
 
 #[derive(Clone, Debug)]
 pub(crate) enum WhatIfEntry {
@@ -97,9 +97,10 @@ const fn lost() -> Survival {
 
 impl WhatIfEntry {
     /// The shortest entry that [`Self::resolve`] turns into this circumstance.
-    pub(in crate::model) fn of(circumstance: &Circumstance, plain: &Scenario) -> Self {
+    pub(in crate::model) fn of(circumstance: &Circumstance, base: &Scenario) -> Self {
         let word = Self::Word(circumstance.kind());
-        if circumstance.kind().usual(plain) == *circumstance {
+        let has_default_options = circumstance.kind().usual(base) == *circumstance;
+        if has_default_options {
             return word;
         }
         Self::Detailed(match circumstance.clone() {
@@ -122,10 +123,10 @@ impl WhatIfEntry {
         })
     }
 
-    /// `plain` is the file's scenario without any circumstance, so the order of the entries does not matter.
-    pub(crate) fn resolve(&self, plain: &Scenario) -> Circumstance {
+    /// The circumstance that this entry stands for. It depends only on `base`, and not on the other entries.
+    pub(crate) fn resolve(&self, base: &Scenario) -> Circumstance {
         let detailed = match self {
-            Self::Word(kind) => return kind.usual(plain),
+            Self::Word(kind) => return kind.usual(base),
             Self::Detailed(detailed) => detailed.clone(),
         };
         match detailed {
@@ -134,7 +135,8 @@ impl WhatIfEntry {
             }
             Detailed::SlowService { processing } => Circumstance::SlowService(processing),
             Detailed::ModelRewords { first, retry } => {
-                let mut rewording = Rewording::to(&plain.task, retry);
+                // The first call has the task's own words, unless the entry overrides them.
+                let mut rewording = Rewording::to(&base.task, retry);
                 rewording.first.extend(first);
                 Circumstance::Rewording(rewording)
             }
@@ -169,15 +171,16 @@ impl<'de> Visitor<'de> for EntryVisitor {
     type Value = WhatIfEntry;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&one_of(&[CircumstanceKind::VARIANTS, &[OTHERWISE]].concat()))
+        f.write_str(&one_of(&[CircumstanceKind::VARIANTS, &[OBJECT_HINT]].concat()))
     }
 
     fn visit_str<E: serde::de::Error>(self, word: &str) -> Result<WhatIfEntry, E> {
-        let unknown = |_| E::custom(Error::unknown_name(word, CircumstanceKind::VARIANTS, Some(OTHERWISE)).message);
+        let unknown = |_| E::custom(Error::unknown_name(word, CircumstanceKind::VARIANTS, Some(OBJECT_HINT)).message);
         word.parse().map(WhatIfEntry::Word).map_err(unknown)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<WhatIfEntry, A::Error> {
+        // Peek at the name, to give a helpful error for an entry such as `{"no-retry": {}}`.
         let name: Option<String> = map.next_key()?;
         if let Some(kind) = name.as_deref().and_then(|name| name.parse::<CircumstanceKind>().ok())
             && !kind.has_options()
@@ -188,7 +191,7 @@ impl<'de> Visitor<'de> for EntryVisitor {
             )));
         }
 
-        let detailed = Detailed::deserialize(MapAccessDeserializer::new(AfterName { name, map: &mut map }))?;
+        let detailed = Detailed::deserialize(MapAccessDeserializer::new(PeekedMap { name, map: &mut map }))?;
         // Serde reads only the first field of an enum's object.
         if map.next_key::<IgnoredAny>()?.is_some() {
             return Err(A::Error::custom("found several fields, allowed: one circumstance in each entry"));
@@ -197,13 +200,13 @@ impl<'de> Visitor<'de> for EntryVisitor {
     }
 }
 
-/// An object whose first name has been read already.
-struct AfterName<A> {
+/// An object whose first key, `name`, has been read already. This hands that key to serde again.
+struct PeekedMap<A> {
     name: Option<String>,
     map: A,
 }
 
-impl<'de, A: MapAccess<'de>> MapAccess<'de> for AfterName<A> {
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for PeekedMap<A> {
     type Error = A::Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, A::Error> {

@@ -8,8 +8,8 @@ use crate::model::{Scenario, SimDuration, Task};
 
 /// A [`Circumstance`] without its times.
 ///
-/// Settings are applied in this order, so a later kind builds on the earlier ones. For example, a restart has to know
-/// of a second worker.
+/// Circumstances are applied to a scenario in this order. For example, `SecondWorker` adds its agent before `Restart`
+/// decides which agents crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantArray, VariantNames)]
 #[strum(serialize_all = "kebab-case")]
 #[expect(missing_docs, reason = "each is described in `Circumstance`")]
@@ -53,7 +53,7 @@ impl CircumstanceKind {
             Self::IgnoredKeys => ["the service ignores keys"; 2],
             Self::SlowService => ["the service is slow"; 2],
             Self::Rewording => ["the model rewords its retry", "the model rewords"],
-            // It can expire before the retry, or after it and before a late first request.
+            // Not "before the retry", because the key may also expire between the retry and a late request.
             Self::KeyExpiry => ["the key expires early"; 2],
             Self::SecondOperation if is_payment => ["the customer buys it again", "the customer buys again"],
             Self::SecondOperation => ["the user wants the same again", "the user wants another"],
@@ -75,7 +75,7 @@ impl CircumstanceKind {
     /// latency of 2 s.
     pub fn usual(self, scenario: &Scenario) -> Circumstance {
         let timeout = scenario.strategy.timeout;
-        // Without a latency, there would be no time between a request and its response.
+        // Some times below are multiples of the latency. If that is zero, use the ratio of 2 s to 30 s instead.
         let latency = if scenario.network.latency.is_zero() { timeout.scaled(1, 15) } else { scenario.network.latency };
 
         match self {
@@ -109,7 +109,8 @@ impl CircumstanceKind {
 }
 
 impl SimDuration {
-    /// A fraction or multiple, in whole seconds if it is long enough, and within a scenario's limits.
+    /// This duration times `numerator / denominator`, kept between 1 ms and [`Self::MAX`]. A result of 3 s or more is
+    /// rounded down to whole seconds.
     pub(crate) fn scaled(self, numerator: u64, denominator: u64) -> Self {
         let ms = self.as_ms() * numerator / denominator;
         let ms = if ms >= 3_000 { ms - ms % 1_000 } else { ms };

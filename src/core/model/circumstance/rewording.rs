@@ -11,7 +11,7 @@ use crate::model::{Scenario, Task};
 /// The arguments that differ between the first call for an operation and every later one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rewording {
-    /// The words of the first call, for those of the reworded arguments that it has.
+    /// The words of the first call. An argument that only the retry adds is missing here.
     pub(super) first: Map<String, Value>,
     /// The words of every later call.
     pub(super) retry: Map<String, Value>,
@@ -23,9 +23,10 @@ impl Rewording {
         let is_payment = task.effect().is_charge() && task.args.customer().is_some();
         let words = Wordings::of(task, is_payment);
         let mut rewording = Self::to(task, words.patch(&words.retry));
-        // `first` is empty if the task lacks the argument, which then gets generated words. Otherwise, the task's own
-        // text must stay, because `words.first` is a trimmed copy of it.
-        if rewording.first.is_empty() {
+
+        // A task without the argument needs generated words for its first call too. Any other keeps its exact text.
+        let task_lacks_argument = rewording.first.is_empty();
+        if task_lacks_argument {
             rewording.first = words.patch(&words.first);
         }
         rewording
@@ -33,8 +34,8 @@ impl Rewording {
 
     /// Changes the task's own words to those of `retry`.
     pub(in crate::model) fn to(task: &Task, retry: Map<String, Value>) -> Self {
-        let own = task.args.map();
-        let first = retry.keys().filter_map(|name| Some((name.clone(), own.get(name)?.clone()))).collect();
+        let args = task.args.map();
+        let first = retry.keys().filter_map(|name| Some((name.clone(), args.get(name)?.clone()))).collect();
         Self { first, retry }
     }
 
@@ -48,12 +49,12 @@ impl Rewording {
         &self.retry
     }
 
-    /// Whether the task's first call has these words, or lacks the argument.
+    /// Whether this rewording can be applied to `task`: each argument of `first` is either equal or missing there.
     pub fn suits(&self, task: &Task) -> bool {
-        self.first.iter().all(|(name, value)| task.args.map().get(name).is_none_or(|own| own == value))
+        self.first.iter().all(|(name, value)| task.args.map().get(name).is_none_or(|in_task| in_task == value))
     }
 
-    /// Whether the task's first call has exactly these words.
+    /// Whether `task` already has every argument of `first`, with the same value.
     pub fn is_first_call_of(&self, task: &Task) -> bool {
         self.first.iter().all(|(name, value)| task.args.map().get(name) == Some(value))
     }
@@ -63,7 +64,7 @@ impl Rewording {
         args.patched(&self.first)?.patched(&self.retry).map(drop)
     }
 
-    /// Gives the first words to the first task, and to every task with the same arguments.
+    /// Writes `first` into the scenario's main task, and into every other agent's task that has the same arguments.
     pub(super) fn add_first_words(&self, scenario: &mut Scenario) {
         let original = scenario.task.args.clone();
         let Ok(args) = original.patched(&self.first) else { return };

@@ -1,4 +1,7 @@
 //! Long and short descriptions of a contract.
+//!
+//! Both are lists of clauses, such as "keys are kept for 20 s; lookups fail". They are built together, so that the two
+//! wordings of each fact are side by side.
 
 use super::{Contract, InProgress, KeyRecording, Keys, Mismatch, ReadPath, Repeat, StoredOutcomes, UnfinishedKey};
 use crate::model::text::capital;
@@ -58,15 +61,16 @@ impl Contract {
                 self.add_concurrency_clauses(&mut clauses);
             }
         }
+
         if self.processing > SimDuration::ZERO {
             let takes = format!("a charge takes {}", self.processing.human());
             clauses.add(&format!("{takes} to make"), &takes);
         }
+
         match (self.reads.path, self.reads.lag) {
             (ReadPath::Works, SimDuration::ZERO) => {}
             (ReadPath::Works, lag) => {
-                let sees = format!("lookups lag {} behind the ledger", lag.human());
-                clauses.add_to_both(&sees);
+                clauses.add_to_both(&format!("lookups lag {} behind the ledger", lag.human()));
             }
             (ReadPath::Fails, _) => clauses.add("lookups get an error", "lookups fail"),
             (ReadPath::None, _) => clauses.add("there is no way to look a charge up", "there are no lookups"),
@@ -80,20 +84,20 @@ impl Contract {
             clauses.add_to_brief("a key is required");
         }
 
-        let (again, gets) = match self.repeat {
+        let (outcome, brief_outcome) = match self.repeat {
             Repeat::Replay => ("replays the first response", "is replayed"),
             Repeat::Conflict => ("gets a conflict", "is a conflict"),
         };
         match self.mismatch {
             Mismatch::Refuse => clauses.add(
                 &format!(
-                    "a known idempotency key with the same arguments {again}; with different arguments it is refused"
+                    "a known idempotency key with the same arguments {outcome}; with different arguments it is refused"
                 ),
-                &format!("a known idempotency key {gets}, or refused if arguments differ"),
+                &format!("a known idempotency key {brief_outcome}, or refused if arguments differ"),
             ),
             Mismatch::Answer => clauses.add(
-                &format!("a known idempotency key {again}, whatever its arguments"),
-                &format!("a known idempotency key {gets}, whatever its arguments"),
+                &format!("a known idempotency key {outcome}, whatever its arguments"),
+                &format!("a known idempotency key {brief_outcome}, whatever its arguments"),
             ),
         }
 
@@ -105,24 +109,24 @@ impl Contract {
     }
 
     fn add_storage_clauses(&self, clauses: &mut Clauses) {
-        match self.retention.limit().map(|kept| format!("keys are kept for {}", kept.human())) {
+        match self.retention.limit() {
             None => clauses.add_to_brief("keys never expire"),
-            Some(kept) => clauses.add_to_both(&kept),
+            Some(limit) => clauses.add_to_both(&format!("keys are kept for {}", limit.human())),
         }
         if self.stores == StoredOutcomes::Everything {
             clauses.add("server errors are stored and replayed", "errors are stored too");
         }
 
-        let before = "the key is recorded before the charge";
-        let after = "the key is recorded after the charge";
         match (self.recorded, self.unfinished) {
             (KeyRecording::WithEffect, _) => {}
-            (KeyRecording::Before, UnfinishedKey::InProgress) => clauses.add_to_both(before),
+            (KeyRecording::Before, UnfinishedKey::InProgress) => {
+                clauses.add_to_both("the key is recorded before the charge");
+            }
             (KeyRecording::Before, UnfinishedKey::Success) => clauses.add(
                 "the key is recorded before the charge, and replayed as a success even without one",
                 "a key is recorded before the charge, and counts as a success even without it",
             ),
-            (KeyRecording::After, _) => clauses.add_to_both(after),
+            (KeyRecording::After, _) => clauses.add_to_both("the key is recorded after the charge"),
         }
     }
 

@@ -43,9 +43,7 @@ impl Effect {
     pub fn in_detail(&self, args: &Args) -> String {
         self.args_suffix(args)
     }
-}
 
-impl Effect {
     /// See [`Self::reword`].
     #[deprecated(note = "renamed to `reword`")]
     pub fn say(&self, sentence: &str) -> String {

@@ -10,8 +10,8 @@ use crate::model::Text;
 use crate::model::task::Args;
 use crate::model::text::{fit, width};
 
-/// A text of at most this width, such as `XL`, says as little as a number.
-const CODE_COLUMNS: usize = 2;
+/// A text of at most this width, such as `XL`, means nothing without the name of its argument.
+const SHORT_CODE_COLUMNS: usize = 2;
 
 /// A displayed argument.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,40 +23,54 @@ pub struct Argument {
 }
 
 impl Argument {
-    /// The arguments of [`Effect::shown`]. If several are phrases, they get quotes, so that they do not read as one.
+    /// The arguments of [`Effect::shown`]. If several values contain spaces, they get quotes to keep them apart:
+    /// `"Ann Lee", "March invoice"`.
     pub fn all(effect: &Effect, args: &Args) -> Vec<Self> {
         Self::within(effect, args, SHOWN_COLUMNS)
     }
 
-    /// The same, with at most `columns` for each value.
+    /// Like [`Self::all`], with at most `columns` for each value.
     pub fn within(effect: &Effect, args: &Args, columns: usize) -> Vec<Self> {
         let names = effect.shown_names(args);
-        let is_phrase = |name: &str| args.map()[name].is_string() && Effect::part(name, args).contains(' ');
-        let has_several_phrases = names.iter().filter(|name| is_phrase(name)).count() > 1;
+        let has_several_phrases = names.iter().filter(|name| is_phrase(name, args)).count() > 1;
 
         let mut arguments = Vec::with_capacity(names.len());
         for name in names {
-            let value = Effect::part_within(name, args, columns);
-            let value = if has_several_phrases && is_phrase(name) { format!("\"{value}\"") } else { value };
-            let needs_name = match &args.map()[name] {
-                Value::Number(_) | Value::Bool(_) | Value::Null => name != "amountCents",
-                Value::String(text) => !text.is_empty() && text.len() <= CODE_COLUMNS && name != "customer",
-                Value::Array(_) | Value::Object(_) => false,
-            };
-            let name = if needs_name { Some(fit(&Text::new(name), SHOWN_COLUMNS, "...")) } else { None };
+            let value = Effect::truncated_value(name, args, columns);
+            let value = if has_several_phrases && is_phrase(name, args) { format!("\"{value}\"") } else { value };
+            let name = if needs_name(name, args) { Some(fit(&Text::new(name), SHOWN_COLUMNS, "...")) } else { None };
             arguments.push(Self { name, value });
         }
         arguments
     }
 
-    /// The same, as texts.
+    /// Like [`Self::all`], as texts.
     pub fn texts(effect: &Effect, args: &Args) -> Vec<String> {
         Self::all(effect, args).iter().map(Self::to_string).collect()
     }
 
     /// Whether the value is worth showing if there is no room for its name: `5521` is, but `1` and `true` are not.
     pub fn is_recognisable(&self) -> bool {
-        self.name.is_none() || (width(&self.value) > CODE_COLUMNS && !self.value.starts_with(char::is_alphabetic))
+        if self.name.is_none() {
+            return true;
+        }
+        // A value that needs its name is a short code, a number, or one of the words `true`, `false` and `null`.
+        let is_word = self.value.starts_with(char::is_alphabetic);
+        width(&self.value) > SHORT_CODE_COLUMNS && !is_word
+    }
+}
+
+/// Whether an argument is a string with a space in its visible part.
+fn is_phrase(name: &str, args: &Args) -> bool {
+    args.map()[name].is_string() && Effect::truncated_value(name, args, SHOWN_COLUMNS).contains(' ')
+}
+
+/// Whether an argument's value is unclear on its own. An amount or a customer never is.
+fn needs_name(name: &str, args: &Args) -> bool {
+    match &args.map()[name] {
+        Value::Number(_) | Value::Bool(_) | Value::Null => name != "amountCents",
+        Value::String(text) => (1..=SHORT_CODE_COLUMNS).contains(&text.len()) && name != "customer",
+        Value::Array(_) | Value::Object(_) => false,
     }
 }
 

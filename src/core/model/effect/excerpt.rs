@@ -1,4 +1,4 @@
-//! The start of a value as display text, at a cost that depends on the part that is shown.
+//! The start of a JSON value as display text. An argument can be huge, so only about as much is read as can be shown.
 
 use std::io::Cursor;
 
@@ -6,14 +6,17 @@ use serde_json::Value;
 
 use crate::model::text::{Text, width};
 
-/// A string's text, or any other value's JSON, sanitised. It is either whole, or well over `columns` wide.
+/// A string's text, or any other value's JSON, sanitised. The result is either complete or more than twice as wide as
+/// `columns`, so the caller still has to cut it to size.
 pub(super) fn start(value: &Value, columns: usize) -> String {
-    // Sanitising drops some characters, so no fixed number of bytes is always enough.
+    // A character has up to 4 bytes. Sanitising drops some characters, so the limit doubles until it is enough.
     let mut limit = 4 * columns.max(1);
     loop {
         let bytes = first_bytes(value, limit);
-        let text = Text::new(bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid()));
-        if bytes.len() < limit || width(&text) > 2 * columns {
+        let whole_characters = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
+        let text = Text::new(whole_characters);
+        let is_complete = bytes.len() < limit;
+        if is_complete || width(&text) > 2 * columns {
             return text.as_str().to_owned();
         }
         limit *= 2;

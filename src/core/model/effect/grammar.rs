@@ -5,10 +5,11 @@ pub(super) fn article(noun: &str) -> &'static str {
     let is_vowel = |letter: &char| "aeiou".contains(letter.to_ascii_lowercase());
     let letters: Vec<char> = noun.chars().take(3).collect();
     let starts_with_vowel_sound = match letters.as_slice() {
-        // An abbreviation is read letter by letter.
+        // An abbreviation is read letter by letter, and the names of these letters start with a vowel: "ef", "es".
         [first, second, ..] if first.is_ascii_uppercase() && second.is_ascii_uppercase() => {
             "AEFHILMNORSX".contains(*first)
         }
+        // A "u" sounds like "you" if the third letter is a vowel, as in "user" but not in "upload".
         ['u' | 'U', _, third] => !is_vowel(third),
         [first, ..] => is_vowel(first),
         [] => false,
@@ -16,7 +17,7 @@ pub(super) fn article(noun: &str) -> &'static str {
     if starts_with_vowel_sound { "an" } else { "a" }
 }
 
-/// The base form of a verb in the third person. In a phrase such as `signs up`, the verb is the first word.
+/// The base form of a verb in the third person: `copy` for `copies`, and `sign up` for `signs up`.
 pub(super) fn infinitive(phrase: &str) -> String {
     /// Endings and their replacements. The first match applies.
     const ENDINGS: [(&str, &str); 9] = [
@@ -31,24 +32,27 @@ pub(super) fn infinitive(phrase: &str) -> String {
         ("s", ""),
     ];
     let (verb, rest) = phrase.split_at(phrase.find(' ').unwrap_or(phrase.len()));
-    let base = ENDINGS.iter().find_map(|(ending, base)| Some(format!("{}{base}", verb.strip_suffix(ending)?)));
-    format!("{}{rest}", base.as_deref().unwrap_or(verb))
+    for (ending, replacement) in ENDINGS {
+        if let Some(stem) = verb.strip_suffix(ending) {
+            return format!("{stem}{replacement}{rest}");
+        }
+    }
+    phrase.to_owned()
 }
 
 /// Replaces phrases that start and end at word boundaries. The first match applies, and its replacement is not
 /// searched.
 ///
-/// A phrase that ends in `_` is a prefix, and needs no boundary after it.
+/// A phrase that ends in `_`, such as `ch_`, is a prefix, and needs no boundary after it.
 pub(super) fn replace_phrases(sentence: &str, replacements: &[(&str, String)]) -> String {
     let mut result = String::with_capacity(sentence.len());
     let mut rest = sentence;
     let mut is_in_word = false;
     while let Some(next) = rest.chars().next() {
-        let starts_here = |phrase: &str| {
-            let Some(after) = rest.strip_prefix(phrase) else { return false };
-            !is_in_word && (phrase.ends_with('_') || !after.starts_with(char::is_alphanumeric))
-        };
-        if let Some((phrase, replacement)) = replacements.iter().find(|(phrase, _)| starts_here(phrase)) {
+        if !is_in_word
+            && let Some((phrase, replacement)) =
+                replacements.iter().find(|(phrase, _)| starts_with_phrase(rest, phrase))
+        {
             result.push_str(replacement);
             rest = &rest[phrase.len()..];
         } else {
@@ -58,4 +62,9 @@ pub(super) fn replace_phrases(sentence: &str, replacements: &[(&str, String)]) -
         }
     }
     result
+}
+
+fn starts_with_phrase(text: &str, phrase: &str) -> bool {
+    let Some(after) = text.strip_prefix(phrase) else { return false };
+    phrase.ends_with('_') || !after.starts_with(char::is_alphanumeric)
 }

@@ -1,0 +1,92 @@
+//! Applies the circumstance `agent-restarts`, by adding a crash to the strategies of a scenario.
+//!
+//! A strategy holds only one crash, and the file may have given it one already. If the restart lasts from 3 s to 8 s:
+//!
+//! | The file's crash | The strategy's crash afterwards |
+//! |---|---|
+//! | None | 3 s to 8 s |
+//! | 5 s to 20 s | 3 s to 20 s, because crashes that overlap are merged |
+//! | 60 s to 70 s | Unchanged. The simulator gets the restart separately, as a *second crash*. |
+//!
+//! `scenario.strategy` belongs to the first agent. An agent in `scenario.others` whose strategy is `None` inherits that
+//! strategy, including its crash.
+
+use super::Circumstance;
+use crate::model::strategy::{Crash, KeyPolicy, Survival};
+use crate::model::{Scenario, SimDuration, Strategy};
+
+/// Crashes the first agent. With `hits_all`, also crashes every agent that has started by then, unless the file gives
+/// it a strategy of its own. `original` is the scenario as that file states it.
+pub(super) fn apply_restart(scenario: &mut Scenario, original: &Scenario, crash: &Crash, hits_all: bool) {
+    for (index, other) in scenario.others.iter_mut().enumerate() {
+        // `other.strategy` cannot tell this: an agent that `second-worker` added may hold a copy of the first strategy.
+        let has_strategy_in_file = original.others.get(index).is_some_and(|agent| agent.strategy.is_some());
+        let must_crash = hits_all && !has_strategy_in_file && other.starts_at <= crash.at;
+
+        if let Some(strategy) = &mut other.strategy {
+            if must_crash {
+                add_crash(strategy, crash);
+            }
+        } else if !must_crash {
+            // The agent would inherit the crash that is added below, so give it a copy of the strategy as it is now.
+            other.strategy = Some(scenario.strategy.clone());
+        }
+    }
+    add_crash(&mut scenario.strategy, crash);
+}
+
+fn add_crash(strategy: &mut Strategy, crash: &Crash) {
+    // `PerIntent` also stands for pinned and hashed keys. No crash loses those: they are saved, or computed again.
+    let key = if strategy.key == KeyPolicy::PerIntent { Survival::Kept } else { crash.key };
+    let added = Crash { key, ..*crash };
+    match &mut strategy.crash {
+        None => strategy.crash = Some(added),
+        Some(existing) if existing.overlaps(&added) => *existing = existing.merged(&added),
+        // The restart is a second crash, which the simulator gets from `second_crash_of`.
+        Some(_) => {}
+    }
+}
+
+impl Circumstance {
+    /// The crash of this restart, if it hits `agent` but could not be stored in that agent's strategy.
+    ///
+    /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
+    pub(crate) fn second_crash_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
+        let Self::Restart { crash, hits_all } = self else { return None };
+        // A restart always hits the first agent. With `hits_all`, it also hits those that inherit its strategy.
+        let is_hit = agent == 0 || (*hits_all && settings.others[agent - 1].strategy.is_none());
+
+        let (_task, strategy, _starts_at) = settings.agent_settings(agent);
+        let is_stored_or_merged = strategy.crash.as_ref()?.overlaps(crash);
+        if is_hit && !is_stored_or_merged { Some(crash) } else { None }
+    }
+}
+
+impl Crash {
+    /// When the agent is back, from the start of the run.
+    pub(crate) fn ends_at(&self) -> SimDuration {
+        self.at + self.resume_after
+    }
+
+    /// Whether one crash comes while the agent is down from the other, or just as it resumes.
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
+        self.at <= other.ends_at() && other.at <= self.ends_at()
+    }
+
+    /// Two overlapping crashes as one. The key and the progress are lost if either crash loses them.
+    fn merged(&self, other: &Self) -> Self {
+        let at = self.at.min(other.at);
+        let ends_at = self.ends_at().max(other.ends_at());
+        let downtime = SimDuration::ms(ends_at.as_ms() - at.as_ms());
+        Self {
+            at,
+            resume_after: downtime.min(SimDuration::MAX),
+            key: survival_of_both(self.key, other.key),
+            progress: survival_of_both(self.progress, other.progress),
+        }
+    }
+}
+
+fn survival_of_both(first: Survival, second: Survival) -> Survival {
+    if first == Survival::Kept { second } else { Survival::Lost }
+}
