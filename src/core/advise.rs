@@ -36,58 +36,34 @@ pub use questionnaire::{
 pub struct Advice {
     /// The client and service that the answers describe.
     pub scenario: Scenario,
-    /// The outcomes of the current policy.
+    /// The outcomes of the current policy under all plans.
     pub now: SweepResult,
     /// The fix.
     pub mend: Remedy,
-    /// The recipe, if the client cannot become safe on its own. For a service without keys, it sends once.
+    /// The policy to use in the meantime, if changes to the client are not enough. For example, until a service
+    /// supports keys, the client sends once and asks a person after a timeout.
     pub meanwhile: Option<Fix>,
 }
 
+/// The changes that make a client safe. A [`Fix`] is a new retry policy, with its outcomes under all plans.
 #[derive(Clone, Debug)]
 pub enum Remedy {
+    /// The policy is safe already, or it was only judged and no fix was looked for.
     Unneeded,
     /// Changing the retry policy is enough.
     Policy(Fix),
     /// The service has to change along with the policy.
     Answers {
+        /// The changes, as new answers to the questions. For example, the service keeps keys for longer.
         answers: Vec<Answer>,
+        /// The user's scenario with the new answers applied.
         scenario: Box<Scenario>,
-        /// The policy that is safe once the service has made the changes in `answers`, which give `scenario`.
+        /// The policy that is safe in the new `scenario`.
         mend: Fix,
     },
     /// No fix was found.
     None,
 }
-
-/// The bounds of the exhaustive search. An SDK (`transport`) that retries twice can hide both faults from the harness,
-/// whose own retries would go untested. So with an SDK, the search adds an outage, which hits many calls.
-pub fn bounds(scenario: &Scenario) -> Bounds {
-    let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
-    let Some(transport) = &scenario.strategy.transport else { return bounds };
-    let calls = (transport.retries.get() + 1).clamp(bounds.calls, CALLS_MAX);
-    Bounds { calls, outages: vec![OutageResponse::Nothing], ..bounds }
-}
-
-/// Faults are injected into at most this many calls, which keeps the search interactive.
-const CALLS_MAX: u32 = 12;
-
-/// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
-fn for_search(scenario: &Scenario) -> Scenario {
-    let mut judged = scenario.clone();
-    if judged.contract.in_progress == InProgress::BothRun && judged.contract.processing.is_zero() {
-        judged.contract.processing = OVERLAP;
-    }
-    judged
-}
-
-/// Whether the search will finish in reasonable time.
-pub fn is_affordable(scenario: &Scenario) -> bool {
-    explore::is_affordable(scenario, &bounds(scenario))
-}
-
-/// The error message if it will not.
-pub const TOO_LONG: &str = "found runs that are too long to search, allowed: fewer attempts, such as 10";
 
 /// Judges the scenario's policy without looking for a fix. If `stop` is raised, the result is incomplete.
 pub fn judge(scenario: &Scenario, stop: &AtomicBool) -> Advice {
@@ -98,6 +74,37 @@ pub fn judge(scenario: &Scenario, stop: &AtomicBool) -> Advice {
 pub fn advise(scenario: &Scenario, stop: &AtomicBool) -> Advice {
     Advice { scenario: scenario.clone(), ..SpecAdvice::advise(&RunSpec::of(scenario.clone()), stop).into_advice() }
 }
+
+/// The bounds of the exhaustive search: up to two faults in the first three calls, and more if an SDK retries.
+pub fn bounds(scenario: &Scenario) -> Bounds {
+    let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
+    let Some(sdk) = &scenario.strategy.transport else { return bounds };
+
+    // An SDK that retries twice can hide both faults from the harness, whose own retries would go untested. So the
+    // search adds an outage, during which no call gets a response.
+    let calls = (sdk.retries.get() + 1).clamp(bounds.calls, CALLS_MAX);
+    Bounds { calls, outages: vec![OutageResponse::Nothing], ..bounds }
+}
+
+/// Faults are injected into at most this many calls, which keeps the search interactive.
+const CALLS_MAX: u32 = 12;
+
+/// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
+fn with_time_to_overlap(scenario: &Scenario) -> Scenario {
+    let mut scenario = scenario.clone();
+    if scenario.contract.in_progress == InProgress::BothRun && scenario.contract.processing.is_zero() {
+        scenario.contract.processing = OVERLAP;
+    }
+    scenario
+}
+
+/// Whether the search will finish in reasonable time.
+pub fn is_affordable(scenario: &Scenario) -> bool {
+    explore::is_affordable(scenario, &bounds(scenario))
+}
+
+/// The error message for a scenario that fails [`is_affordable`].
+pub const TOO_LONG: &str = "found runs that are too long to search, allowed: fewer attempts, such as 10";
 
 fn needs_service_change(answers: &[Answer]) -> bool {
     answers.iter().any(Answer::is_of_service)
@@ -114,17 +121,20 @@ impl Advice {
         SpecAdvice::from(self).counterexample().map(|run| run.to_scenario())
     }
 
-    /// The best scenario that the user can have with today's service. It only comes close to the recipe, because this
-    /// type cannot hold a record or a key lifetime.
+    /// The best scenario that the user can have with today's service. It only comes close to the recipe, because a
+    /// [`Scenario`] cannot hold a record or a key lifetime.
     pub fn recommended(&self) -> Scenario {
         Scenario { fault: self.scenario.fault.clone(), ..SpecAdvice::from(self).recommended_scenario() }
     }
 
     /// The results of the recommended policy against today's service.
     fn recommended_results(&self) -> &SweepResult {
-        match (&self.mend, &self.meanwhile) {
-            (Remedy::Policy(fix), _) | (_, Some(fix)) => &fix.swept,
-            _ => &self.now,
+        if let Remedy::Policy(fix) = &self.mend {
+            return &fix.swept;
+        }
+        match &self.meanwhile {
+            Some(stopgap) => &stopgap.swept,
+            None => &self.now,
         }
     }
 

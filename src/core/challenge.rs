@@ -8,6 +8,9 @@
 //!
 //! A move is a fault or a circumstance. A player makes them one by one, while the run goes on.
 //! `docs/reference/challenges.md` describes the file format.
+//!
+//! [`Challenge`] is the released type, and lacks the newer parts of that format, such as `rules`. The program works
+//! with the internal `ChallengeSpec`, to which the grading methods here forward.
 
 pub(crate) mod built_in;
 mod deprecated;
@@ -72,6 +75,7 @@ pub enum Kind {
 }
 
 impl Kind {
+    /// The label on screen.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Break => "break it",
@@ -89,8 +93,8 @@ const fn default_faults() -> WholeNumber<1, 3> {
 pub const STARTER: &str = include_str!("assets/challenge-starter.json");
 
 const HINTS_MAX: usize = 5;
-const NAME: Limit = Limit { rows: 1, columns: 40 };
-const ASK: Limit = Limit { rows: 5, columns: 58 };
+const NAME_LIMIT: Limit = Limit { rows: 1, columns: 40 };
+const ASK_LIMIT: Limit = Limit { rows: 5, columns: 58 };
 
 impl Challenge {
     /// The JSON Schema of a challenge file.
@@ -106,8 +110,8 @@ impl Challenge {
     pub fn from_json(text: &str) -> Result<Self, Errors> {
         json::checked(text, |challenge: &Self| {
             challenge.check_texts()?;
-            let circumstances = 0;
-            challenge.check_solution(circumstances)?;
+            let circumstance_count = 0;
+            challenge.check_read_solution(circumstance_count)?;
             challenge.scenario.check().map_err(|errors| errors.under("scenario"))
         })
     }
@@ -115,8 +119,8 @@ impl Challenge {
     /// Style advice for the author. It never stops a challenge from opening.
     pub fn warnings(&self) -> Vec<Error> {
         let mut warnings = Vec::new();
-        warnings.extend(NAME.overflow(&self.name).map(|message| Error::at_path("name", message)));
-        warnings.extend(ASK.overflow(&self.ask).map(|message| Error::at_path("ask", message)));
+        warnings.extend(NAME_LIMIT.overflow(&self.name).map(|message| Error::at_path("name", message)));
+        warnings.extend(ASK_LIMIT.overflow(&self.ask).map(|message| Error::at_path("ask", message)));
         if self.hints.len() > HINTS_MAX {
             let message = format!("{} hints; more than {HINTS_MAX} are tedious to step through", self.hints.len());
             warnings.push(Error::at_path("hints", message));
@@ -137,20 +141,21 @@ impl Challenge {
         Ok(())
     }
 
-    /// Checks the solution of a `read` challenge, which has this many circumstances beside its faults.
-    fn check_solution(&self, circumstances: usize) -> Result<(), Errors> {
+    /// The scenario of a `read` challenge is its solution. Checks that it has a fault or a circumstance for the player
+    /// to find, and no more faults than the player may inject.
+    fn check_read_solution(&self, circumstance_count: usize) -> Result<(), Errors> {
         if self.kind != Kind::Read {
             return Ok(());
         }
 
-        let placed = self.scenario.fault.plan.len();
-        if placed == 0 && circumstances == 0 {
+        let fault_count = self.scenario.fault.plan.len();
+        if fault_count == 0 && circumstance_count == 0 {
             let message = "found no fault, allowed: the fault that the player has to find";
             return Err(Error::at_path("scenario.fault", message).into());
         }
-        if placed > self.faults.get() as usize {
+        if fault_count > self.faults.get() as usize {
             let message =
-                format!("found {}, allowed: at least {placed}, the number of faults in the scenario", self.faults);
+                format!("found {}, allowed: at least {fault_count}, the number of faults in the scenario", self.faults);
             return Err(Error::at_path("faults", message).into());
         }
         Ok(())
@@ -171,7 +176,7 @@ impl Challenge {
         self.to_spec().judge_run(trace)
     }
 
-    /// The run that a `read` challenge asks for. `None` if it has too many events.
+    /// The run that the player of a `read` challenge has to reproduce. `None` if it has too many events.
     pub fn truth(&self) -> Option<Trace> {
         self.to_spec().truth()
     }
@@ -186,7 +191,8 @@ impl Challenge {
         self.to_spec().judge_all(&RunSpec::of(scenario.clone())).grade
     }
 
-    /// The best score among the standard policy variants. `None` if none of them is correct.
+    /// The par of a `mend` challenge: the best score among the usual variants of its strategy. `None` if none of them
+    /// is correct.
     pub fn par(&self) -> Option<Score> {
         self.to_spec().par()
     }

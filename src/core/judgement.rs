@@ -33,8 +33,9 @@ impl Judgement {
 /// The worst outcome of any agent. `None` if a recording shows too little to judge the run, or if the run has a
 /// [`caveat`], such as a request that is still in flight and would change the verdict.
 pub fn of_run(trace: &Trace) -> Option<OutcomeKind> {
-    if trace.incomplete_outcome().is_some() {
-        // A duplicate is wrong, whatever the client reported.
+    let lacks_ledger_or_report = trace.incomplete_outcome().is_some();
+    if lacks_ledger_or_report {
+        // A duplicate is wrong, whatever the client reported. It is "quiet" only after a known report of "completed".
         return if trace.verdict() == Verdict::Duplicate { Some(OutcomeKind::LoudDuplicate) } else { None };
     }
     if caveat::of_run(trace).is_some() {

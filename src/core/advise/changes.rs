@@ -1,7 +1,8 @@
-//! Words the differences between a retry policy and its fix as instructions, such as "Remove the lookup before a
-//! retry".
+//! Words the differences between a retry policy and its fix as instructions.
 //!
-//! It answers the questions of `retryscope advise` for both policies, and each changed answer gives one instruction.
+//! Both policies are described by their answers to the questions of `retryscope advise`, and each changed answer gives
+//! one instruction. For example, if "Does your client run a lookup before it retries?" changes to "no lookup", the
+//! instruction is "Remove the lookup before a retry". Any differences that the answers miss are described afterwards.
 
 use super::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
 use super::{Question, answered, questions};
@@ -15,49 +16,52 @@ use crate::search::fix::Fix;
 /// Lists the changes of a fix, each without a full stop.
 pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
-    let all = questions();
-    let mut changes = Vec::new();
-    let mut answers = Vec::new();
-    let mut has_key_change = false;
-    for question in &all {
-        let Some(given) = question.given(&fixed) else { continue };
-        if question.given(scenario) == Some(given) {
+    let questions = questions();
+
+    let mut instructions = Vec::new();
+    let mut new_answers = Vec::new();
+    let mut has_key_instruction = false;
+    for question in &questions {
+        let Some(answer_index) = question.given(&fixed) else { continue };
+        if question.given(scenario) == Some(answer_index) {
             continue;
         }
-        changes.push(instruction(question, scenario, &fixed));
-        answers.push(&question.answers[given]);
-        has_key_change |= question.id.as_str() == CLIENT_KEY;
+        instructions.push(instruction(question, scenario, &fixed));
+        new_answers.push(&question.answers[answer_index]);
+        has_key_instruction |= question.id.as_str() == CLIENT_KEY;
     }
 
-    // `explained` is the strategy that the instructions so far would give. The rest describes what it still lacks.
-    // Apply the answers together, because some are invalid on their own.
-    let mut explained = answered(scenario, &answers).unwrap_or_else(|_| scenario.clone()).strategy;
-    // A `drift` changes the arguments in a retry. To remove it while keeping one key is to pin the key.
-    if explained.drift.is_some() && fix.strategy.drift.is_none() && fix.strategy.key == KeyPolicy::PerIntent {
-        explained.drift = None;
-        // If the answer about the key has changed, the loop above has added this instruction already.
-        if !has_key_change {
-            changes.insert(0, pin_the_key());
+    // This is the user's strategy after following the instructions so far. Each step below brings it closer to the fix.
+    // The answers are applied together, because some are invalid on their own.
+    let mut partly_fixed = answered(scenario, &new_answers).unwrap_or_else(|_| scenario.clone()).strategy;
+
+    // A `drift` changes the arguments in a retry. A fix that resends the same arguments with one key pins that key.
+    let stops_changing_arguments = partly_fixed.drift.is_some() && fix.strategy.drift.is_none();
+    if stops_changing_arguments && fix.strategy.key == KeyPolicy::PerIntent {
+        if !has_key_instruction {
+            instructions.insert(0, pin_the_key());
         }
+        partly_fixed.drift = None;
     }
-    if fix.strategy.transport != explained.transport {
-        let change = match fix.strategy.transport {
+
+    if partly_fixed.transport != fix.strategy.transport {
+        let sdk_instruction = match fix.strategy.transport {
             Some(_) => "Make SDK and proxy retries send the same key",
             None => "Turn off SDK and proxy retries",
         };
-        changes.push(change.to_owned());
+        instructions.push(sdk_instruction.to_owned());
+        partly_fixed.transport.clone_from(&fix.strategy.transport);
     }
 
-    let known = Strategy { transport: fix.strategy.transport.clone(), ..explained };
-    changes.extend(other_changes(scenario, &known, &fix.strategy));
-    changes
+    instructions.extend(habit_changes(scenario, &partly_fixed, &fix.strategy));
+    instructions
 }
 
 fn pin_the_key() -> String {
     recipe::SUMMARY.trim_end_matches('.').to_owned()
 }
 
-/// How to get from one answer to a question to another.
+/// The instruction for a question whose answer differs between `before` and `after`.
 fn instruction(question: &Question, before: &Scenario, after: &Scenario) -> String {
     let strategy = &after.strategy;
     let effect = after.task.effect();
@@ -65,7 +69,7 @@ fn instruction(question: &Question, before: &Scenario, after: &Scenario) -> Stri
         (CLIENT_KEY, _) if strategy.key == KeyPolicy::PerIntent => pin_the_key(),
         (ATTEMPTS, _) if strategy.on_exhausted == OnExhausted::Escalate => match strategy.max_attempts.get() {
             1 => "Do not retry. If the outcome is unknown, say so and let a person decide".to_owned(),
-            most => format!("After {}, report unknown and let a person decide", counted(most, "attempt")),
+            attempts => format!("After {}, report unknown and let a person decide", counted(attempts, "attempt")),
         },
         (LOOKUP, Verify::None) => "Remove the lookup before a retry".to_owned(),
         (LOOKUP, Verify::ByKey) => effect.reword("If an attempt gets no clear response, look up the charge by its key"),
@@ -79,8 +83,9 @@ fn instruction(question: &Question, before: &Scenario, after: &Scenario) -> Stri
     }
 }
 
-/// The differences that no question covers.
-fn other_changes(scenario: &Scenario, before: &Strategy, after: &Strategy) -> Vec<String> {
+/// The instructions for differences that no question covers. A *habit* is one behaviour of a strategy, such as its
+/// reaction to a timeout.
+fn habit_changes(scenario: &Scenario, before: &Strategy, after: &Strategy) -> Vec<String> {
     let describe = |habit: Habit| scenario.task.effect().reword(habit.sentence().trim_end_matches('.'));
     let old = before.habits();
     let new = after.habits();

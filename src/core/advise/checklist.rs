@@ -1,11 +1,14 @@
-//! The checklist: the steps of the fix, then the precautions that apply to the recommended scenario.
+//! The checklist of `retryscope advise`: the steps of the fix, then the precautions for the recommended policy.
+//!
+//! A precaution is listed only if it concerns this client and service. For example, "Treat a 409 for a repeated key as
+//! 'already done'" needs a service that responds in that way, and a client that can send one key twice.
 
 use super::Advice;
 use super::spec::SpecAdvice;
-use crate::model::Scenario;
 use crate::model::contract::{InProgress, ReadPath, Repeat, StoredOutcomes};
 use crate::model::spec::{HasSpec as _, Pin, RunSpec};
 use crate::model::strategy::{KeyPolicy, Verify};
+use crate::model::{Contract, Scenario};
 use crate::recipe::fix::client::ClientChange;
 use crate::recipe::fix::{FixLine, STORED_ERROR};
 use crate::recipe::{self, lifetime};
@@ -17,118 +20,133 @@ pub fn of(advice: &Advice) -> Vec<String> {
 impl SpecAdvice {
     /// The steps of the fix, followed by the precautions.
     pub fn checklist(&self) -> Vec<String> {
-        let lines = self.changes().into_iter().flat_map(|changes| [changes.client_lines(), changes.service_lines()]);
-        let steps = lines.flatten().filter_map(|line| if let FixLine::Step(step) = line { Some(step) } else { None });
+        let Some(changes) = self.changes() else { return self.precautions() };
+        let lines = changes.client_lines().into_iter().chain(changes.service_lines());
+        let steps = lines.filter_map(|line| if let FixLine::Step(step) = line { Some(step) } else { None });
         steps.chain(self.precautions()).collect()
     }
 
     /// General precautions that apply to the recommended run, and that the fix does not already state.
     pub fn precautions(&self) -> Vec<String> {
-        let changes = self.changes();
-        let steps = changes.as_ref().map_or(&[][..], |changes| changes.client());
-        let states_lifetime = steps.iter().any(|step| matches!(step, ClientChange::StateLifetime(_)));
-        // If the scenario has an SDK (`transport`), the user need not be told to check for one.
-        let knows_sdk = self.spec().settings().strategy.transport.is_some();
-        let may_ask = self.results().recommended_results().escalations > 0;
+        let run = self.recommended();
+        let scenario: &Scenario = run.settings();
+        let Scenario { contract, strategy, .. } = scenario;
+        let pin = run.key().pin();
+        let uses_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
+        let mut items: Vec<String> = Vec::new();
 
-        let recommended = self.recommended();
-        let items = precautions(&recommended, Context { states_lifetime, knows_sdk, may_ask });
-        items.iter().map(|item| recommended.settings().task.effect().reword(item)).collect()
+        // The operation ID and the record.
+        let [name_the_operation, pin_the_key, ..] = recipe::STEPS;
+        let lacks_record = uses_key && pin.is_none() && strategy.key != KeyPolicy::PerAttempt;
+        let needs_operation_id = pin.is_some() || lacks_record;
+        if needs_operation_id {
+            items.push(name_the_operation.into());
+        }
+        if lacks_record {
+            items.push(pin_the_key.into());
+        }
+        let is_every_argument_material = pin.is_some_and(|pin| pin.material.is_none());
+        if harness_resends(&run) && is_every_argument_material {
+            items.push("State the material arguments, or every reworded retry goes to a person.".into());
+        }
+
+        // A key that reaches the service twice.
+        let sdk_resends_key = strategy.transport.as_ref().is_some_and(|sdk| sdk.repeats_key);
+        if uses_key && (sdk_resends_key || harness_resends(&run)) {
+            if !self.fix_states_key_lifetime() {
+                items.push(key_expiry_precaution(&run));
+            }
+            items.extend(repeated_key_precautions(contract).into_iter().map(String::from));
+        }
+
+        // Lookups.
+        let lag = contract.reads.lag;
+        if strategy.verify != Verify::None && !lag.is_zero() {
+            items.push(format!("Wait {} before a lookup, because reads can be that stale.", lag.human()));
+        }
+        if strategy.verify == Verify::LookAlike {
+            items.push("Match on more than a charge of the same customer and amount: two tasks can look alike.".into());
+        }
+
+        // Retries from outside the harness.
+        let user_knows_of_sdk = self.spec().settings().strategy.transport.is_some();
+        if sdk_resends_key {
+            items.push("Include SDK retries in your attempt limit and timeout.".into());
+        } else if strategy.transport.is_some() {
+            items.push("Turn off SDK and proxy retries, or make them send the same key.".into());
+        } else if !user_knows_of_sdk {
+            items.push("Check that no SDK or proxy retries on its own.".into());
+        }
+        if needs_operation_id && is_task_restarted(scenario) {
+            items
+                .push("Pass the operation ID down from the caller, so that a restarted task gets the same key.".into());
+        }
+
+        let may_ask_person = self.results().recommended_results().escalations > 0;
+        if may_ask_person {
+            let charge = "a charge of the same customer and amount since the first request";
+            let and_key = if uses_key { ", and its key" } else { "" };
+            items.push(format!("Tell the person who decides what to look for: {charge}{and_key}."));
+        }
+        items.push("Commit the scenario file with the client's code, and check it in CI.".into());
+
+        // If the task is not a payment, replace words such as "charge".
+        items.iter().map(|item| scenario.task.effect().reword(item)).collect()
+    }
+
+    fn fix_states_key_lifetime(&self) -> bool {
+        let Some(changes) = self.changes() else { return false };
+        changes.client().iter().any(|change| matches!(change, ClientChange::StateLifetime(_)))
     }
 }
 
-/// What the rest of the advice has said or found.
-#[derive(Clone, Copy)]
-struct Context {
-    states_lifetime: bool,
-    knows_sdk: bool,
-    /// Whether some run reports unknown, so that a person has to decide.
-    may_ask: bool,
+/// Whether the harness can send the operation again without making a new key for each attempt.
+fn harness_resends(run: &RunSpec) -> bool {
+    let strategy = &run.settings().strategy;
+    if strategy.key == KeyPolicy::PerAttempt || run.key().pin().is_some_and(Pin::sends_once) {
+        return false;
+    }
+    strategy.max_attempts.get() > 1 || strategy.crash.is_some() || is_task_restarted(run.settings())
 }
 
-/// Each precaution with the condition under which it applies.
-fn precautions(run: &RunSpec, Context { states_lifetime, knows_sdk, may_ask }: Context) -> Vec<String> {
-    let scenario: &Scenario = run.settings();
-    let Scenario { contract, strategy, .. } = scenario;
-    let pin = run.key().pin();
-    let sends_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
-    // `None` if the client has no SDK that retries.
-    let repeats_key = strategy.transport.as_ref().map(|transport| transport.repeats_key);
-    // Several agents with one task between them: something starts that task again.
-    let is_restarted = !scenario.others.is_empty() && scenario.tasks().len() == 1;
-    let may_retry = strategy.max_attempts.get() > 1 || strategy.crash.is_some() || is_restarted;
-    let resends = may_retry && strategy.key != KeyPolicy::PerAttempt && !pin.is_some_and(Pin::sends_once);
-    // Whether the service can receive the same key twice.
-    let may_repeat = sends_key && (repeats_key == Some(true) || resends);
-    let needs_record = sends_key && pin.is_none() && strategy.key != KeyPolicy::PerAttempt;
-    let names_operation = pin.is_some() || needs_record;
-    let lag = contract.reads.lag;
-    let [name_step, pin_step, ..] = recipe::STEPS;
-
-    let items = [
-        (names_operation, name_step),
-        (needs_record, pin_step),
-        (
-            // Without a list, every argument is material.
-            resends && pin.is_some_and(|pin| pin.material.is_none()),
-            "State the material arguments, or every reworded retry goes to a person.",
-        ),
-        (may_repeat && !states_lifetime, &expiry(run)),
-        (
-            may_repeat && contract.in_progress == InProgress::Conflict,
-            "Treat a 409 during the first request as \"in progress\", not as a failure.",
-        ),
-        (
-            may_repeat && contract.in_progress == InProgress::BothRun,
-            "Do not retry while the first request may still be running: the service would process both.",
-        ),
-        (
-            may_repeat && contract.repeat == Repeat::Conflict,
-            if contract.reads.path == ReadPath::Works {
-                "Treat a 409 for a repeated key as \"already done\", and look the charge up."
-            } else {
-                "Treat a 409 for a repeated key as \"already done\"."
-            },
-        ),
-        (may_repeat && contract.stores == StoredOutcomes::Everything, STORED_ERROR),
-        (
-            strategy.verify != Verify::None && !lag.is_zero(),
-            &format!("Wait {} before a lookup, because reads can be that stale.", lag.human()),
-        ),
-        (
-            strategy.verify == Verify::LookAlike,
-            "Match on more than a charge of the same customer and amount: two tasks can look alike.",
-        ),
-        (repeats_key == Some(false), "Turn off SDK and proxy retries, or make them send the same key."),
-        (repeats_key == Some(true), "Include SDK retries in your attempt limit and timeout."),
-        (repeats_key.is_none() && !knows_sdk, "Check that no SDK or proxy retries on its own."),
-        (
-            names_operation && is_restarted,
-            "Pass the operation ID down from the caller, so that a restarted task gets the same key.",
-        ),
-        (
-            may_ask,
-            if sends_key {
-                "Tell the person who decides what to look for: a charge of the same customer and amount since the first request, and its key."
-            } else {
-                "Tell the person who decides what to look for: a charge of the same customer and amount since the first request."
-            },
-        ),
-        (true, "Commit the scenario file with the client's code, and check it in CI."),
-    ];
-    items.into_iter().filter(|(applies, _)| *applies).map(|(_, item)| item.to_owned()).collect()
+/// Whether a queue or a workflow starts the task again. A scenario models this as several agents with the same task.
+fn is_task_restarted(scenario: &Scenario) -> bool {
+    !scenario.others.is_empty() && scenario.tasks().len() == 1
 }
 
-fn expiry(run: &RunSpec) -> String {
-    let stated = run.key().pin().map(|pin| pin.key_lifetime);
-    match lifetime::longest(run).map(|longest| stated.unwrap_or(longest).min(longest)) {
-        Some(lifetime) if lifetime.is_zero() => {
-            "Do not resend: the key can expire before the request arrives.".to_owned()
-        }
-        Some(lifetime) => {
-            format!("Stop resending {} after the first request, before the key expires.", lifetime.human())
-        }
+fn key_expiry_precaution(run: &RunSpec) -> String {
+    let Some(longest_safe) = lifetime::longest(run) else {
         // The scenario keeps keys forever, which few real services do.
-        None => "Find out how long the service keeps a key, and stop resending well before it expires.".to_owned(),
+        return "Find out how long the service keeps a key, and stop resending well before it expires.".to_owned();
+    };
+    let lifetime = match run.key().pin() {
+        Some(pin) => pin.key_lifetime.min(longest_safe),
+        None => longest_safe,
+    };
+    if lifetime.is_zero() {
+        return "Do not resend: the key can expire before the request arrives.".to_owned();
     }
+    format!("Stop resending {} after the first request, before the key expires.", lifetime.human())
+}
+
+/// How to handle this service's reactions to a key that it has seen before.
+fn repeated_key_precautions(contract: &Contract) -> Vec<&'static str> {
+    let mut items = Vec::new();
+    if contract.in_progress == InProgress::Conflict {
+        items.push("Treat a 409 during the first request as \"in progress\", not as a failure.");
+    }
+    if contract.in_progress == InProgress::BothRun {
+        items.push("Do not retry while the first request may still be running: the service would process both.");
+    }
+    if contract.repeat == Repeat::Conflict {
+        items.push(if contract.reads.path == ReadPath::Works {
+            "Treat a 409 for a repeated key as \"already done\", and look the charge up."
+        } else {
+            "Treat a 409 for a repeated key as \"already done\"."
+        });
+    }
+    if contract.stores == StoredOutcomes::Everything {
+        items.push(STORED_ERROR);
+    }
+    items
 }

@@ -1,7 +1,7 @@
-//! The search that guards the recommended policy in CI.
+//! Chooses the options with which `retryscope explore` should check the recommended policy in CI.
 //!
-//! It has to pass today, so it leaves out what only the service can prevent. For example, no client survives a copied
-//! request if the service takes no keys.
+//! That command has to pass today, so it leaves out the faults that only a change to the service can make harmless. For
+//! example, if the service takes no keys, no client survives a copied request, so the command gets `--no-copies`.
 
 use super::spec::SpecAdvice;
 use crate::model::spec::{Pin, RunSpec};
@@ -20,46 +20,69 @@ const CHUNKS: usize = 32;
 #[derive(Clone, Debug)]
 pub struct CiSearch {
     bounds: Bounds,
-    has_copies: bool,
+    /// `false` stands for the option `--no-copies`.
+    allows_copies: bool,
 }
 
 impl SpecAdvice {
     /// The widest search that the recommended policy passes with today's service. `None` if there is none.
     pub fn ci_search(&self) -> Option<CiSearch> {
-        let whole = CiSearch { bounds: self.bounds(), has_copies: true };
         if self.results().is_recommendation_safe() {
-            return Some(whole);
+            return Some(CiSearch { bounds: self.bounds(), allows_copies: true });
         }
 
         let policy = self.recommended();
+        let widest_first = [
+            self.search_avoiding_service_weaknesses(&policy),
+            // `LOSSES` has no copies, so this search needs no `--no-copies`.
+            CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, allows_copies: true },
+        ];
+        widest_first.into_iter().find(|search| search.is_passed_by(&policy))
+    }
+
+    /// The full search, minus any long delays and copies that this service cannot handle.
+    fn search_avoiding_service_weaknesses(&self, policy: &RunSpec) -> CiSearch {
         let sends_once = policy.key().pin().is_some_and(Pin::sends_once);
         let forgets_keys = self.changes().is_some_and(|changes| changes.service().contains(&ServiceChange::KeepKeys));
-        // The recipe stops resending a `margin` before the key expires, such as 1 h of 24 h. A request that is delayed
-        // for longer can outlive its key, so try only that delay. `Critical` tries every delay that reorders events.
+
         let delays = match margin(policy.settings()) {
+            // If keys are kept for 24 h, the recipe resends for 23 h, which leaves a margin of 1 h. A resend that is
+            // delayed for longer can arrive after its key has expired, so the only delay to try is the margin itself.
             Some(margin) if forgets_keys && !sends_once => Delays::Listed(vec![margin]),
+            // Try every delay that changes the order of events.
             _ => Delays::Critical,
         };
-        let has_copies = !sends_once && !runs_repeats_at_once(&policy.settings().contract);
 
-        let within_recipe = CiSearch { bounds: Bounds { delays, ..self.bounds() }, has_copies };
-        let losses_only = CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, ..whole };
-        [within_recipe, losses_only].into_iter().find(|search| search.passes(&policy))
+        // The recipe sends once if the service cannot be relied on to recognise a repeat, and a copy is a repeat too.
+        let allows_copies = !sends_once && !runs_repeats_at_once(&policy.settings().contract);
+        CiSearch { bounds: Bounds { delays, ..self.bounds() }, allows_copies }
     }
 }
 
 impl CiSearch {
-    fn passes(&self, policy: &RunSpec) -> bool {
-        let explore = if self.has_copies { RunSpec::exploration } else { RunSpec::exploration_without_copies };
-        let mut search = explore(policy, self.bounds.clone(), ANY_HARM.to_vec());
-        while search.failure().is_none() && search.advance(CHUNKS, || false) {}
-        search.failure().is_none() && search.findings().too_long == 0 && policy.left_out().is_empty()
+    fn is_passed_by(&self, policy: &RunSpec) -> bool {
+        let mut search = if self.allows_copies {
+            policy.exploration(self.bounds.clone(), ANY_HARM.to_vec())
+        } else {
+            policy.exploration_without_copies(self.bounds.clone(), ANY_HARM.to_vec())
+        };
+        let never_cancelled = || false;
+        let mut has_more_work = true;
+        while has_more_work && search.failure().is_none() {
+            has_more_work = search.advance(CHUNKS, never_cancelled);
+        }
+        if search.failure().is_some() {
+            return false;
+        }
+
+        // A pass does not count if a run had too many events, or if a circumstance could not be simulated.
+        search.findings().too_long == 0 && policy.left_out().is_empty()
     }
 
     /// The options of the command.
     pub fn options(&self) -> String {
         let mut options = vec![self.bounds.options()];
-        if !self.has_copies {
+        if !self.allows_copies {
             options.push("--no-copies".to_owned());
         }
         if let Delays::Listed(delays) = &self.bounds.delays {
@@ -68,7 +91,7 @@ impl CiSearch {
         format!("{} --forbid {}", options.join(" "), ANY_HARM.map(Forbid::name).join(","))
     }
 
-    /// A sentence that names what it leaves out. `None` if it is the whole check.
+    /// A sentence that names the faults that this search leaves out. `None` if it leaves out none.
     pub fn limits(&self) -> Option<String> {
         if self.bounds.kinds == LOSSES {
             let left_out = "late and copied requests, crashes and the ordinary events";
@@ -77,7 +100,7 @@ impl CiSearch {
             ));
         }
         let mut left_out = Vec::new();
-        if !self.has_copies {
+        if !self.allows_copies {
             left_out.push("copied requests".to_owned());
         }
         if let Delays::Listed(delays) = &self.bounds.delays {

@@ -1,7 +1,10 @@
 //! The questions of `retryscope advise`, such as "How long does the service keep a key?", from `assets/advise.json`.
 //!
-//! Each answer is a JSON merge patch (RFC 7386) of a scenario file. The current answers are read back from the
-//! scenario, so a preset or a file prefills them.
+//! Each answer is a JSON merge patch (RFC 7386) of a scenario file. For example, "24 hours" is
+//! `{"contract": {"retention": "24h"}}`.
+//!
+//! The user's choices are not stored. An answer counts as *given* if its patch would leave the scenario as it is, so a
+//! preset or a file prefills the answers. A file can also match no answer, as with a retention of 5 minutes.
 
 mod spec;
 
@@ -19,11 +22,13 @@ use crate::model::spec::RunSpec;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Verify};
 use crate::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Task, Text, json};
 
-/// The IDs of the questions that have wording of their own.
+/// The ID of "Which idempotency key does your client send?"
 pub(super) const CLIENT_KEY: &str = "client-key";
+/// The ID of "Does your client run a lookup before it retries?"
 pub(super) const LOOKUP: &str = "looks";
+/// The ID of "How many attempts does your client make, and what then?"
 pub(super) const ATTEMPTS: &str = "tries";
-/// The ID of the question on key retention, which also takes any time as its answer.
+/// The ID of "How long does the service keep a key?", which also accepts any duration as its answer.
 pub const RETENTION: &str = "kept";
 /// The IDs of the questions on what the service does with a key.
 const KEY_HANDLING: [&str; 3] = [RETENTION, "repeat", "running"];
@@ -33,7 +38,9 @@ const KEY_HANDLING: [&str; 3] = [RETENTION, "repeat", "running"];
 pub struct Question {
     /// Its name on the command line.
     pub id: String,
+    /// A short heading, such as "Key retention".
     pub label: Text,
+    /// The full question.
     pub ask: Text,
     pub answers: Vec<Answer>,
 }
@@ -43,6 +50,7 @@ pub struct Question {
 pub struct Answer {
     /// Its name on the command line.
     pub id: String,
+    /// The text that the user picks, such as "24 hours".
     pub say: Text,
     /// The action that makes this answer true. `None` if it is never recommended.
     pub todo: Option<Text>,
@@ -54,7 +62,7 @@ pub struct Answer {
 pub fn questions() -> Vec<Question> {
     let mut questions = all_questions();
     for question in &mut questions {
-        question.answers.retain(|answer| answer.key() != Some("pinned"));
+        question.answers.retain(|answer| answer.client_key() != Some("pinned"));
     }
     questions
 }
@@ -65,7 +73,7 @@ pub fn is_relevant(question: &Question, scenario: &Scenario) -> bool {
     match question.id.as_str() {
         id if KEY_HANDLING.contains(&id) => contract.stores_keys(),
         CLIENT_KEY => contract.keys != Keys::Ignored,
-        // A client may be known to try a lookup that its service does not have.
+        // Skip the question if the service offers no lookup, unless the scenario has a client that tries one anyway.
         LOOKUP => contract.reads.path != ReadPath::None || strategy.verify != Verify::None,
         _ => true,
     }
@@ -101,53 +109,72 @@ impl Question {
     /// The index of the answer that matches the scenario, if any.
     pub fn given(&self, scenario: &Scenario) -> Option<usize> {
         // An answer matches if applying it changes nothing but names.
-        let given = |answer: &Answer| answer.apply(scenario).is_ok_and(|changed| is_same(&changed, scenario));
-        self.answers.iter().position(given)
+        self.answers.iter().position(|answer| answer.apply(scenario).is_ok_and(|changed| is_same(&changed, scenario)))
     }
 
     /// The text of the matching answer, or the scenario's own value if none matches.
     pub fn answer_text(&self, scenario: &Scenario) -> String {
         let strategy = &scenario.strategy;
-        // A `drift` changes the arguments in a retry. The answers know only a reworded description, but a file can
-        // change any argument.
-        let has_own_drift = strategy.drift.as_ref().is_some_and(|drift| *drift != rewording::drift());
-        let text = match (self.id.as_str(), self.given(scenario)) {
-            (CLIENT_KEY, _) if has_own_drift && strategy.key == KeyPolicy::PerIntent => {
-                let is_hashed = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
-                if is_hashed { "a hash of arguments that change" } else { "one key, with arguments that change" }
-                    .to_owned()
-            }
-            (_, Some(given)) => self.answers[given].say.to_string(),
-            (CLIENT_KEY, None) if strategy.key == KeyPolicy::AfterFirst => "a key on retries only".to_owned(),
-            (ATTEMPTS, None) => {
-                let then = match strategy.on_exhausted {
+        let effect = scenario.task.effect();
+
+        // A `drift` changes the arguments in a retry. The listed answers cover only a reworded description, but a file
+        // can change any argument, such as the amount.
+        if self.id == CLIENT_KEY
+            && strategy.key == KeyPolicy::PerIntent
+            && let Some(drift) = &strategy.drift
+            && *drift != rewording::drift()
+        {
+            let is_hashed = drift.key_follows;
+            let text =
+                if is_hashed { "a hash of arguments that change" } else { "one key, with arguments that change" };
+            return effect.reword(text);
+        }
+        if let Some(index) = self.given(scenario) {
+            return effect.reword(&self.answers[index].say);
+        }
+
+        // The scenario has a value that no listed answer has.
+        match self.id.as_str() {
+            CLIENT_KEY if strategy.key == KeyPolicy::AfterFirst => effect.reword("a key on retries only"),
+            ATTEMPTS => {
+                let last_resort = match strategy.on_exhausted {
                     OnExhausted::Failed => "report failed",
                     OnExhausted::Escalate => "ask a person",
                     OnExhausted::Completed => "report completed",
                 };
-                format!("{}, then {then}", strategy.max_attempts)
+                effect.reword(&format!("{}, then {last_resort}", strategy.max_attempts))
             }
-            (LOOKUP, None) => "looks for a recent matching charge".to_owned(),
-            (_, None) => return self.custom_value(scenario),
-        };
-        scenario.task.effect().reword(&text)
+            LOOKUP => effect.reword("looks for a recent matching charge"),
+            _ => self.single_field_text(scenario).unwrap_or_else(|| self.refer_to_source(scenario)),
+        }
     }
 
-    /// The scenario's value for this question. If the question covers several fields, names their source instead.
-    fn custom_value(&self, scenario: &Scenario) -> String {
-        let mut current = scenario.to_expanded_json();
+    /// The scenario's value of the one field that this question sets. `None` if the question sets several fields.
+    fn single_field_text(&self, scenario: &Scenario) -> Option<String> {
+        // The first answer's patch shows the path to the field: `{"contract": {"retention": "30m"}}` leads to
+        // `contract.retention`. Follow the same path in the scenario.
+        let mut value = scenario.to_expanded_json();
         let mut patch = &self.answers[0].set;
         while let Value::Object(fields) = patch {
-            let mut fields = fields.iter();
-            let (Some((name, value)), None) = (fields.next(), fields.next()) else {
-                let service = self.answers.iter().any(Answer::is_of_service);
-                let name = if service { scenario.contract.name.to_string() } else { scenario.strategy.title() };
-                return format!("as in \"{name}\"");
-            };
-            current = current[name].take();
-            patch = value;
+            if fields.len() > 1 {
+                return None;
+            }
+            let (name, inner_patch) = fields.iter().next()?;
+            value = value[name].take();
+            patch = inner_patch;
         }
-        serde_json::from_value(current.clone()).map_or_else(|_| json::plain(&current), SimDuration::human)
+
+        Some(match serde_json::from_value::<SimDuration>(value.clone()) {
+            Ok(duration) => duration.human(),
+            Err(_) => json::plain(&value),
+        })
+    }
+
+    /// Names the contract or the strategy that holds this question's settings, such as `as in "your-service"`.
+    fn refer_to_source(&self, scenario: &Scenario) -> String {
+        let is_about_service = self.answers.iter().any(Answer::is_of_service);
+        let name = if is_about_service { scenario.contract.name.to_string() } else { scenario.strategy.title() };
+        format!("as in \"{name}\"")
     }
 }
 
@@ -157,8 +184,8 @@ impl Answer {
         self.set.get("contract").is_some()
     }
 
-    /// The word for the client's key that this answer sets, if it is about that.
-    fn key(&self) -> Option<&str> {
+    /// The kind of key that this answer gives the client, such as `hashed`. `None` if it answers another question.
+    fn client_key(&self) -> Option<&str> {
         self.set.pointer("/strategy/key")?.as_str()
     }
 
@@ -176,10 +203,14 @@ pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, js
 
 /// Whether two scenarios are equal apart from names.
 pub fn is_same(one: &Scenario, other: &Scenario) -> bool {
-    let strategy = Strategy { name: one.strategy.name.clone(), ..other.strategy.clone() };
-    let name = one.name.clone();
-    let contract = one.contract.clone();
-    is_same_service(&one.contract, &other.contract) && *one == Scenario { name, strategy, contract, ..other.clone() }
+    if !is_same_service(&one.contract, &other.contract) {
+        return false;
+    }
+    let mut renamed = other.clone();
+    renamed.name = one.name.clone();
+    renamed.strategy.name = one.strategy.name.clone();
+    renamed.contract = one.contract.clone();
+    *one == renamed
 }
 
 /// Whether two contracts are equal apart from name and source.
@@ -188,7 +219,7 @@ pub fn is_same_service(one: &Contract, other: &Contract) -> bool {
 }
 
 /// The name of the preset that equals `strategy`, or `otherwise`.
-pub(super) fn name_of(strategy: &Strategy, otherwise: &str) -> Text {
-    let called = |name: &str| Strategy { name: Text::new(name), ..strategy.clone() };
-    Text::new(Strategy::names().into_iter().find(|name| called(name).known_as().is_some()).unwrap_or(otherwise))
+pub(super) fn preset_name_or(strategy: &Strategy, otherwise: &str) -> Text {
+    let renamed = |name: &str| Strategy { name: Text::new(name), ..strategy.clone() };
+    Text::new(Strategy::names().into_iter().find(|name| renamed(name).known_as().is_some()).unwrap_or(otherwise))
 }

@@ -1,10 +1,16 @@
-//! Checks the recipe for one client and its service. The changes are those of [`Changes`], as in every command.
+//! Applies the recipe to the user's client, and searches for faults that still break it.
+//!
+//! [`Changes`] says what the client and the service have to change. For example, a naive retry against a service
+//! without keys is checked twice:
+//!
+//! 1. Only the client changes: it sends once. A copied request still charges twice, so this is a stopgap.
+//! 2. The service supports keys too, and the client resends a pinned key. This passes, so it is the remedy.
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use serde_json::json;
 
-use super::spec::searched;
+use super::spec::search_input;
 use super::{Answer, Remedy, bounds};
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::spec::RunSpec;
@@ -14,76 +20,93 @@ use crate::recipe::fix::{self, Changes};
 use crate::search::fix::Fix;
 use crate::search::safety::sweep;
 
+pub(super) struct RecipeCheck {
+    pub(super) remedy: Remedy,
+    /// The policy to use against today's service. `None` if the remedy needs only changes to the client.
+    pub(super) stopgap: Option<Fix>,
+}
+
+/// Checks the client's changes alone, and then together with the service's changes if there are any.
+pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeCheck {
+    let client_fix = search_faults(&fixed_client(spec), stop, progress);
+    let changes = Changes::for_check(spec);
+    if changes.service().is_empty() {
+        if client_fix.swept.is_right() {
+            return RecipeCheck { remedy: Remedy::Policy(client_fix), stopgap: None };
+        }
+        return RecipeCheck { remedy: Remedy::None, stopgap: Some(client_fix) };
+    }
+
+    let both_fixed = changes.complete();
+    let full_fix = search_faults(&prepared_for_check(&both_fixed), stop, progress);
+    let is_confirmed = full_fix.swept.wrong.is_none() && full_fix.swept.too_long == 0;
+    if !is_confirmed {
+        return RecipeCheck { remedy: Remedy::None, stopgap: Some(client_fix) };
+    }
+
+    let answers = changes.service().iter().map(|change| as_answer(*change, spec, &both_fixed)).collect();
+    let contract = both_fixed.settings().contract.clone();
+    let scenario = Box::new(Scenario { contract, ..super::without_fault(&spec.to_scenario()) });
+    RecipeCheck { remedy: Remedy::Answers { answers, scenario, mend: full_fix }, stopgap: Some(client_fix) }
+}
+
+/// Runs the safety check, and returns the policy together with its results (`swept`).
+fn search_faults(fixed: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
+    let swept = sweep::check(fixed, &bounds(fixed.settings()), stop, progress);
+    Fix { strategy: closest_scenario(fixed).strategy, swept }
+}
+
 /// The client after its own changes, against today's service.
-pub(super) fn for_today(spec: &RunSpec) -> RunSpec {
-    prepared(&fix::client_only(spec))
+pub(super) fn fixed_client(spec: &RunSpec) -> RunSpec {
+    prepared_for_check(&fix::client_only(spec))
 }
 
-/// Prepares a changed run for the check, and for saving.
-fn prepared(changed: &RunSpec) -> RunSpec {
-    let named = searched(changed).with(|parts| {
-        parts.plain.strategies_mut().for_each(|own| own.name = Text::new("recipe"));
+/// The run as it is checked and saved: without a fault, named "recipe", and with reworded retries if possible.
+fn prepared_for_check(fixed: &RunSpec) -> RunSpec {
+    let named = search_input(fixed).with(|parts| {
+        parts.plain.strategies_mut().for_each(|strategy| strategy.name = Text::new("recipe"));
     });
-    with_rewording(&named).unwrap_or(named)
+    try_add_rewording(&named).unwrap_or(named)
 }
 
-/// The run with a model that rewords every retry, so that a check tests that. `None` if it has one already, if its task
-/// cannot take another argument, or if the reworded argument is material, so that the call would be no retry.
-fn with_rewording(run: &RunSpec) -> Option<RunSpec> {
+/// The run with a model that rewords every retry. `None` if the run should stay as it is.
+fn try_add_rewording(run: &RunSpec) -> Option<RunSpec> {
     if run.rewording().is_some() {
         return None;
     }
     let reworded = run.with(|parts| parts.add(CircumstanceKind::Rewording.usual(&parts.plain)));
-    let names = reworded.rewording()?.retry().keys();
-    let is_material = |name: &String| fix::client::pins(run).flatten().any(|pin| pin.is_material(name));
-    (!names.into_iter().any(is_material) && reworded.check().is_ok()).then_some(reworded)
+
+    // A call that changes a material argument is not a retry.
+    for argument in reworded.rewording()?.retry().keys() {
+        if fix::client::pins(run).flatten().any(|pin| pin.is_material(argument)) {
+            return None;
+        }
+    }
+    // The rewording may add an argument, and the run is invalid if its task cannot take another.
+    reworded.check().ok()?;
+    Some(reworded)
 }
 
 /// The same run with a model that repeats its words exactly.
-pub(super) fn unworded(run: &RunSpec) -> RunSpec {
-    run.with(|parts| parts.circumstances.retain(|one| one.kind() != CircumstanceKind::Rewording))
+pub(super) fn without_rewording(run: &RunSpec) -> RunSpec {
+    run.with(|parts| parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording))
 }
 
 /// The closest `Scenario` to a run that follows the recipe. That type holds no record, so the rewording is left out.
-pub(super) fn as_scenario(recipe: &RunSpec) -> Scenario {
-    let mut scenario = unworded(recipe).to_scenario();
+pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
+    let mut scenario = without_rewording(recipe).to_scenario();
     for strategy in scenario.strategies_mut() {
         // A `drift` would change the arguments in a retry, but the record resends the first ones.
         strategy.drift = None;
-        // The name appears in JSON output, and must not change. Under a preset's name, the strategy would be written as
-        // a string.
+        // This name appears in the JSON output, and must not change. If the strategy had the name of a preset, the
+        // output could hold only that name in place of its fields.
         strategy.name = Text::new("mended");
     }
     scenario
 }
 
-fn checked(recipe: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
-    let swept = sweep::check(recipe, &bounds(recipe.settings()), stop, progress);
-    Fix { strategy: as_scenario(recipe).strategy, swept }
-}
-
-/// Checks the client's changes, and then those of the service if it needs any. Unless the client's are enough, they are
-/// also returned as the second value: the policy to use in the meantime.
-pub(super) fn remedy(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> (Remedy, Option<Fix>) {
-    let today = checked(&for_today(spec), stop, progress);
-    let changes = Changes::for_check(spec);
-    if changes.service().is_empty() {
-        return if today.swept.is_right() { (Remedy::Policy(today), None) } else { (Remedy::None, Some(today)) };
-    }
-
-    let complete = changes.complete();
-    let mend = checked(&prepared(&complete), stop, progress);
-    if mend.swept.wrong.is_some() || mend.swept.too_long > 0 {
-        return (Remedy::None, Some(today));
-    }
-    let answers = changes.service().iter().map(|change| request(*change, spec, &complete)).collect();
-    let contract = complete.settings().contract.clone();
-    let scenario = Box::new(Scenario { contract, ..super::without_fault(&spec.to_scenario()) });
-    (Remedy::Answers { answers, scenario, mend }, Some(today))
-}
-
 /// A change to the service, in the form of an answer to the questionnaire: a patch of one field of the contract.
-fn request(change: ServiceChange, before: &RunSpec, after: &RunSpec) -> Answer {
+fn as_answer(change: ServiceChange, before: &RunSpec, after: &RunSpec) -> Answer {
     let field = change.field();
     let value = json!(after.settings().contract)[field].take();
     let sentence = Text::new(&change.sentence(&before.settings().contract));

@@ -1,11 +1,14 @@
-//! The advice on a `RunSpec`: a `Scenario` (its `plain` part), plus any pinned or hashed keys and circumstances.
+//! Judges a user's retry policy, and picks the runs that a report shows: a counterexample and the recommended policy.
 //!
-//! The public [`Advice`] holds only a `Scenario`, so `SpecAdvice` keeps the whole spec beside it.
+//! The input is a `RunSpec`, which is a `Scenario` plus any circumstances and pinned or hashed keys. Its `plain()` is
+//! the scenario as the file states it, and its `settings()` is that scenario with the circumstances applied.
+//!
+//! The released [`Advice`] holds only a `Scenario`, so [`SpecAdvice`] keeps the whole spec beside it.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use super::{Advice, Remedy, bounds, for_search, recipe, without_fault};
+use super::{Advice, Remedy, bounds, recipe, with_time_to_overlap, without_fault};
 use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{Fault, Scenario, Text};
 use crate::recipe::fix::Changes;
@@ -38,12 +41,12 @@ impl SpecAdvice {
 
     /// Like [`Self::judge`]. It adds each simulated run to `progress`.
     pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
-        let searched = searched(spec);
-        let mut now = sweep::check(&searched, &bounds(spec.settings()), stop, progress);
-        add_own_fault(&mut now, &searched.under(spec.plain().fault.clone()));
+        let input = search_input(spec);
+        let mut outcomes = sweep::check(&input, &bounds(spec.settings()), stop, progress);
+        add_failure_under_file_fault(&mut outcomes, &input.under(spec.plain().fault.clone()));
 
         let scenario = without_fault(&spec.to_scenario());
-        Self::new(spec.clone(), Advice { scenario, now, mend: Remedy::Unneeded, meanwhile: None })
+        Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: Remedy::Unneeded, meanwhile: None })
     }
 
     /// Judges the policy, and checks the recipe for it. If `stop` is raised, the result is incomplete.
@@ -54,7 +57,9 @@ impl SpecAdvice {
     /// Checks the recipe for a policy that has been judged. It adds each simulated run to `progress`.
     pub fn with_fix(mut self, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         if !self.results.is_safe() && !stop.load(Ordering::Relaxed) {
-            (self.results.mend, self.results.meanwhile) = recipe::remedy(&self.spec, stop, progress);
+            let checked = recipe::check(&self.spec, stop, progress);
+            self.results.mend = checked.remedy;
+            self.results.meanwhile = checked.stopgap;
         }
         self
     }
@@ -64,7 +69,8 @@ impl SpecAdvice {
         Self { spec, results, extra_runs: OnceLock::new() }
     }
 
-    /// The results of the searches. Its own methods would read a scenario without the record and the circumstances.
+    /// The results of the searches. For texts and example runs, call the methods of `SpecAdvice`, because those of
+    /// [`Advice`] know nothing of a pinned key or a circumstance.
     pub const fn results(&self) -> &Advice {
         &self.results
     }
@@ -86,23 +92,23 @@ impl SpecAdvice {
         !matches!(self.results.mend, Remedy::Unneeded)
     }
 
-    /// The smallest failing run, if there is one.
+    /// The run of [`Self::failure`], named after its strategy and its service.
     pub fn counterexample(&self) -> Option<RunSpec> {
         let Scenario { strategy, contract, .. } = self.spec.plain();
         let name = Text::new(&format!("{} under {}", strategy.name, contract.name));
         Some(self.failure()?.spec().with(|parts| parts.plain.name = name))
     }
 
-    /// The run that proves the verdict, if the policy is not safe.
+    /// The smallest failing run, if the policy is not safe.
     pub fn failure(&self) -> Option<Failure> {
-        sweep::failure_behind(&searched(&self.spec), &self.bounds(), &self.results.now)
+        sweep::failure_behind(&search_input(&self.spec), &self.bounds(), &self.results.now)
     }
 
-    /// The assumptions of the current policy, and which of them have failed.
+    /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
     pub fn assumptions(&self) -> Assumptions {
+        // If no run does harm, the example can still be a client whose requests never take effect.
         let example = self.failure().or_else(|| self.extra_runs().failure_to_work(&ANY_HARM));
-        let file = searched(&self.spec).under(self.spec.plain().fault.clone());
-        self.extra_runs().judge_assumptions(&file, &ANY_HARM, example.as_ref())
+        self.extra_runs().judge_assumptions(&self.run_with_file_fault(), &ANY_HARM, example.as_ref())
     }
 
     /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
@@ -114,28 +120,33 @@ impl SpecAdvice {
         self.counterexample().unwrap_or(faultless)
     }
 
+    /// The current policy under the fault that the user's scenario file states.
+    pub(super) fn run_with_file_fault(&self) -> RunSpec {
+        search_input(&self.spec).under(self.spec.plain().fault.clone())
+    }
+
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
-        self.extra_runs.get_or_init(|| ExtraRuns::of(&searched(&self.spec), &self.bounds()))
+        self.extra_runs.get_or_init(|| ExtraRuns::of(&search_input(&self.spec), &self.bounds()))
     }
 
     /// The run to save and to check in CI: the recipe, or else the policy that is safe already.
-    ///
-    /// If the service has a weakness, CI cannot run the whole search. The file then has a lost response, so that
-    /// `check` notices a client that retries unsafely.
     pub fn recommended(&self) -> RunSpec {
-        let policy = if self.needs_fix() { recipe::for_today(&self.spec) } else { searched(&self.spec) };
+        let policy = if self.needs_fix() { recipe::fixed_client(&self.spec) } else { search_input(&self.spec) };
         if self.results.is_recommendation_safe() {
             return policy;
         }
+
+        // The full search would fail in CI. So give the saved file a lost response, with which `retryscope check` still
+        // notices a client that retries unsafely.
         let with_fault = policy.under(lost_response());
-        // Leave the fault out if the file would then fail its own check.
-        if with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty()) { with_fault } else { policy }
+        let passes_check = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
+        if passes_check { with_fault } else { policy }
     }
 
     /// The plain scenario that comes closest to [`Self::recommended`].
     pub fn recommended_scenario(&self) -> Scenario {
         let recommended = faultless(&self.recommended());
-        if self.needs_fix() { recipe::as_scenario(&recommended) } else { recommended.to_scenario() }
+        if self.needs_fix() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
     }
 }
 
@@ -161,30 +172,35 @@ pub fn faultless(spec: &RunSpec) -> RunSpec {
 }
 
 /// The run into which the search injects its faults.
-pub(super) fn searched(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.plain = for_search(&without_fault(&parts.plain)))
+pub(super) fn search_input(spec: &RunSpec) -> RunSpec {
+    spec.with(|parts| parts.plain = with_time_to_overlap(&without_fault(&parts.plain)))
 }
 
 /// Adds the run under the scenario file's own fault, if it goes wrong. A file may state three faults while the search
 /// tries two, and a policy that fails `retryscope check` must not be called safe.
-fn add_own_fault(results: &mut SweepResult, own: &RunSpec) {
-    let plan = &own.plain().fault.plan;
-    let has_found_client_mistake =
-        results.wrong.as_ref().is_some_and(|(found, _)| !needs_service(own.settings(), found));
-    // A mistake that the client can correct stays the example.
-    if plan.is_empty() || has_found_client_mistake {
+fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
+    let file_plan = &file_run.plain().fault.plan;
+    if file_plan.is_empty() {
         return;
     }
-    let Ok(run) = own.simulate() else { return };
-    let kind = run.worst();
-    if !is_wrong(kind) {
+    // `results.wrong` is the example that the user will see. Keep it if the client can prevent that failure alone.
+    if let Some((example_plan, _)) = &results.wrong
+        && !needs_service(file_run.settings(), example_plan)
+    {
         return;
     }
 
-    if results.wrong.is_none() {
+    let Ok(trace) = file_run.simulate() else { return };
+    let outcome = trace.worst();
+    if !is_wrong(outcome) {
+        return;
+    }
+
+    let search_missed_it = results.wrong.is_none();
+    if search_missed_it {
         results.plans += 1;
         results.wrongs += 1;
     }
-    // Of several weaknesses of the service, the user is asking about the one in the file's own fault.
-    results.wrong = Some((plan.clone(), kind));
+    // This may replace another weakness of the service as the example, because the user asked about this fault.
+    results.wrong = Some((file_plan.clone(), outcome));
 }

@@ -1,7 +1,16 @@
-//! The wording of verdicts and fixes.
+//! The wording of the two parts of `retryscope advise`: the verdict on a retry policy, and the fix.
+//!
+//! | Part | Its lines, in order |
+//! |---|---|
+//! | A pass | "Safe, if …", the meaning of "safe", "Not tested: …", "Searched …" |
+//! | A failure | "Not safe: it can …", "Example: …", the assumptions that failed, "Searched …" |
+//! | The fix | The client's changes, the result of checking the changed client, the service's changes |
+//!
+//! The sentences are written for a charge, and `effect().reword` adapts them to another task, such as an email.
+//! The released [`Advice`] only forwards to [`SpecAdvice`], which also knows pinned keys and circumstances.
 
-use super::recipe::unworded;
-use super::spec::{SpecAdvice, searched};
+use super::recipe::without_rewording;
+use super::spec::{SpecAdvice, search_input};
 use super::{Advice, Answer, Remedy, bounds};
 use crate::model::Scenario;
 use crate::model::fault::{CallFault, RequestDelivery};
@@ -47,12 +56,12 @@ impl SpecAdvice {
     pub fn verdict_lines(&self) -> Vec<String> {
         let assumptions = self.assumptions();
         let events = coverage::extra_events(self.extra_runs()).join(", ");
-        let tried = format!("Searched {}, plus {events}.", self.bounds().brief(self.spec().settings()));
+        let search_scope = format!("Searched {}, plus {events}.", self.bounds().brief(self.spec().settings()));
         if self.results().is_safe() {
             let verdict = format!("Safe{}.", proviso(&assumptions.named));
             let mut lines = vec![verdict, self.meaning_of_safe()];
             lines.extend(assumptions.alternative());
-            lines.extend([self.not_tested(), tried]);
+            lines.extend([self.not_tested(), search_scope]);
             return lines;
         }
 
@@ -60,53 +69,55 @@ impl SpecAdvice {
         let mut lines = vec![self.objection()];
         lines.extend(failure.iter().map(|failure| format!("Example: {}.", failure.describe())));
         lines.extend(assumptions.describe_failed());
-        // Only a failure after a crash has a hint, on what to save. It replaces the bounds, which are about faults.
-        lines.extend(failure.map(|failure| failure.hint().unwrap_or(tried)));
+        if let Some(failure) = failure {
+            // A failure after a crash ends with a hint on what to save. Other failures have no hint.
+            lines.push(failure.hint().unwrap_or(search_scope));
+        }
         lines
     }
 
     /// The verdict on a policy that is not called safe.
     pub fn objection(&self) -> String {
-        let now = &self.results().now;
-        if let Some(problem) = now.baseline_problem() {
+        let outcomes = &self.results().now;
+        if let Some(problem) = outcomes.baseline_problem() {
             return format!("Not safe. {problem}");
         }
-        let Some((_, kind)) = &now.wrong else {
+        let Some((_plan, wrong_outcome)) = &outcomes.wrong else {
             return "Unknown: some runs have too many events to simulate.".to_owned();
         };
-        let harm = self.failure().as_ref().map_or(words(*kind).action, harm_of);
+        let harm = match self.failure() {
+            Some(failure) => harm_of(&failure),
+            None => words(*wrong_outcome).action,
+        };
         format!("Not safe: it can {}.", self.spec().settings().task.effect().reword(harm))
     }
 
     /// What "safe" promises for this policy.
     pub fn meaning_of_safe(&self) -> String {
-        let limits = general_caveats(self.spec().settings(), &self.results().now);
-        format!("It causes no duplicate and no false report.{limits}")
+        let caveats = general_caveats(self.spec().settings(), &self.results().now);
+        format!("It causes no duplicate and no false report.{caveats}")
     }
 
     /// A sentence that names what the check has left out.
     pub fn not_tested(&self) -> String {
-        let file = searched(self.spec()).under(self.spec().plain().fault.clone());
-        format!(
-            "Not tested: {}.",
-            coverage::untested_beside(OwnFault::Tested, &file, &self.bounds(), self.extra_runs())
-        )
+        let run = self.run_with_file_fault();
+        let untested = coverage::untested_beside(OwnFault::Tested, &run, &self.bounds(), self.extra_runs());
+        format!("Not tested: {untested}.")
     }
 
-    /// A sentence that names what the check of the fixed client, `recipe`, has left out.
-    fn not_tested_after(&self, changes: &Changes, recipe: &RunSpec) -> String {
-        let own_fault = if changes.client_corrects(self.spec()) { OwnFault::Tested } else { OwnFault::Ignored };
-        let file = recipe.under(self.spec().plain().fault.clone());
-        let bounds = bounds(recipe.settings());
-        format!(
-            "Not tested: {}.",
-            coverage::untested_beside(own_fault, &file, &bounds, &ExtraRuns::of(recipe, &bounds))
-        )
+    /// Like [`Self::not_tested`], but for the client after its `changes`.
+    fn not_tested_after_fix(&self, changes: &Changes, fixed_client: &RunSpec) -> String {
+        // The fault in the user's scenario file counts as tested only if the fixed client survives it.
+        let file_fault = if changes.client_corrects(self.spec()) { OwnFault::Tested } else { OwnFault::Ignored };
+        let run = fixed_client.under(self.spec().plain().fault.clone());
+        let bounds = bounds(fixed_client.settings());
+        let untested = coverage::untested_beside(file_fault, &run, &bounds, &ExtraRuns::of(fixed_client, &bounds));
+        format!("Not tested: {untested}.")
     }
 
     /// The complete bounds of the check.
     pub fn describe_bounds(&self) -> String {
-        coverage::describe_bounds(&searched(self.spec()), &self.bounds(), self.extra_runs())
+        coverage::describe_bounds(&search_input(self.spec()), &self.bounds(), self.extra_runs())
     }
 
     /// The lines of [`Self::fix_outline`] as text, with `bullet` before each step.
@@ -117,30 +128,37 @@ impl SpecAdvice {
     /// The client's changes, what a check of them shows, and the service's changes.
     pub fn fix_outline(&self) -> Vec<FixLine> {
         let Some(changes) = self.changes() else { return vec![FixLine::Remark("No changes are needed.".to_owned())] };
-        let recipe = self.recommended();
+        let fixed_client = self.recommended();
         let results = self.results().recommended_results();
-        let service = changes.service_lines();
-
-        let mut remarks = Vec::new();
-        if results.is_right() && service.is_empty() {
-            remarks = vec![evidence(&recipe, results), self.not_tested_after(&changes, &recipe)];
-        }
-        // A pinned key does not fail because of a rewording, so the example leaves that out if it can.
-        remarks
-            .extend(remaining_failures(&unworded(&recipe), results).or_else(|| remaining_failures(&recipe, results)));
-        remarks.extend(results.baseline_problem().map(str::to_owned));
-        // `Remedy::None` means that the check does not pass even with all the changes.
-        let limit = match (&self.results().mend, service.is_empty()) {
-            (Remedy::None, true) => Some("No change to the service's handling of keys helps with that."),
-            (Remedy::None, false) => Some("The check could not confirm that these changes are enough."),
-            _ => None,
-        };
+        let service_lines = changes.service_lines();
+        let only_client_changes = service_lines.is_empty();
 
         let mut lines = changes.client_lines();
         lines.extend(changes.material_remark());
-        lines.extend(remarks.into_iter().map(FixLine::Remark));
-        lines.extend(service);
-        lines.extend(limit.map(|limit| FixLine::Remark(limit.to_owned())));
+
+        if results.is_right() && only_client_changes {
+            lines.push(FixLine::Remark(describe_safe_fix(&fixed_client, results)));
+            lines.push(FixLine::Remark(self.not_tested_after_fix(&changes, &fixed_client)));
+        }
+        // The fixed client was checked with reworded retries. They do not break a pinned key, so prefer an example that
+        // does not mention them.
+        let remaining_harm = describe_remaining_harm(&without_rewording(&fixed_client), results)
+            .or_else(|| describe_remaining_harm(&fixed_client, results));
+        lines.extend(remaining_harm.map(FixLine::Remark));
+        if let Some(problem_without_faults) = results.baseline_problem() {
+            lines.push(FixLine::Remark(problem_without_faults.to_owned()));
+        }
+
+        lines.extend(service_lines);
+        let fails_despite_all_changes = matches!(self.results().mend, Remedy::None);
+        if fails_despite_all_changes {
+            let warning = if only_client_changes {
+                "No change to the service's handling of keys helps with that."
+            } else {
+                "The check could not confirm that these changes are enough."
+            };
+            lines.push(FixLine::Remark(warning.to_owned()));
+        }
         lines
     }
 
@@ -154,7 +172,7 @@ impl SpecAdvice {
 }
 
 /// The claim that the changed client is safe, with its assumptions.
-fn evidence(recipe: &RunSpec, results: &SweepResult) -> String {
+fn describe_safe_fix(recipe: &RunSpec, results: &SweepResult) -> String {
     let included = if recipe.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
     format!(
         "With these changes it is safe in all {} simulated runs, with {included}{}.{}",
@@ -166,18 +184,24 @@ fn evidence(recipe: &RunSpec, results: &SweepResult) -> String {
 
 /// The caveats that keys never expire and that a person waits before deciding, if they apply, each after a space.
 fn general_caveats(scenario: &Scenario, outcomes: &SweepResult) -> String {
+    let mut caveats = String::new();
+
     // By default a contract keeps keys forever, which few real services do.
     let contract = &scenario.contract;
-    let trusts_key = contract.stores_keys() && scenario.strategy.key != KeyPolicy::None;
-    let retention =
-        if trusts_key && contract.retention.limit().is_none() { " This assumes that keys never expire." } else { "" };
-    // It gives no count, because a share of the simulated runs would read like a rate in production.
-    let person = if outcomes.escalations == 0 { String::new() } else { format!(" {PERSON_WAITS}") };
-    format!("{retention}{person}")
+    let relies_on_key = contract.stores_keys() && scenario.strategy.key != KeyPolicy::None;
+    if relies_on_key && contract.retention.limit().is_none() {
+        caveats.push_str(" This assumes that keys never expire.");
+    }
+    // The number of escalations is left out, because a share of simulated runs would read like a rate in production.
+    if outcomes.escalations > 0 {
+        caveats.push(' ');
+        caveats.push_str(PERSON_WAITS);
+    }
+    caveats
 }
 
 /// The result for a policy that has no duplicates.
-pub(super) fn guarantee(outcomes: &SweepResult) -> String {
+pub(super) fn describe_pass(outcomes: &SweepResult) -> String {
     let plans = thousands(outcomes.plans);
     match outcomes.false_failures {
         0 => format!("That is safe in all {plans} simulated runs."),
@@ -186,11 +210,13 @@ pub(super) fn guarantee(outcomes: &SweepResult) -> String {
 }
 
 /// The harm that a policy can still do, with an example. `None` if no run has failed.
-pub(super) fn remaining_failures(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
+pub(super) fn describe_remaining_harm(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
     let failure = sweep::failure_behind(run, &bounds(run.settings()), outcomes)?;
-    // If the network copies a client's only request, the usual wording would read as if sending once did not work.
-    let is_copy = |call: &CallFault| matches!(call.request, RequestDelivery::Copied { .. });
-    let is_redelivery = matches!(&failure.counterexample.plan.calls[..], [only] if is_copy(only));
+
+    // The network can copy a client's only request. "It can still …" would then suggest that sending once does not
+    // work, so this case has its own wording.
+    let is_redelivery =
+        matches!(failure.counterexample.plan.calls[..], [CallFault { request: RequestDelivery::Copied { .. }, .. }]);
     let sends_once = run.key().pin().is_some_and(Pin::sends_once) || run.settings().strategy.max_attempts.get() == 1;
     if is_redelivery && !run.settings().contract.stores_keys() && sends_once {
         return Some(REDELIVERY_REMAINS.to_owned());
@@ -201,6 +227,6 @@ pub(super) fn remaining_failures(run: &RunSpec, outcomes: &SweepResult) -> Optio
 }
 
 /// The actions that make these questionnaire answers true, such as "Ask the service owner to keep keys for 24 hours."
-pub(super) fn todo(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
+pub(super) fn required_actions(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
     answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().reword(todo)).collect()
 }

@@ -18,31 +18,35 @@ const FILES: [(&str, &str); 14] = files! { "challenges":
 pub const HEADINGS: [(usize, &str); 2] = [(0, "Start here"), (5, "More challenges")];
 
 impl ChallengeSpec {
-    /// The built-in challenges, with `task` in their runs and their texts.
+    /// The built-in challenges, adapted to the user's `task`, such as sending an email.
     ///
     /// A challenge keeps the task of its file if `task` is the default one, or would make the challenge invalid.
     pub fn built_in(task: &Task) -> Vec<Self> {
-        let read = |(_, text): &(&str, &str)| {
-            let original = Self::from_json(text).expect("a shipped challenge");
-            if *task == Task::default() || *task == original.spec.plain().task {
-                return original;
-            }
-            retold(text, &original.spec, task).unwrap_or(original)
-        };
-        FILES.iter().map(read).collect()
+        FILES.iter().map(|(_name, text)| read_built_in(text, task)).collect()
     }
 }
 
-/// Reads the file again with another task, because its rewording and its material arguments depend on that.
-fn retold(text: &str, original: &RunSpec, task: &Task) -> Option<ChallengeSpec> {
+fn read_built_in(text: &str, task: &Task) -> ChallengeSpec {
+    let original = ChallengeSpec::from_json(text).expect("a shipped challenge");
+    if *task == Task::default() || *task == original.spec.plain().task {
+        return original;
+    }
+    read_with_task(text, &original.spec, task).unwrap_or(original)
+}
+
+/// Replaces the task in the JSON and parses it again, because the parser derives the reworded retry from the task.
+fn read_with_task(text: &str, original: &RunSpec, task: &Task) -> Option<ChallengeSpec> {
     let mut file: Value = serde_json::from_str(text).ok()?;
     file["scenario"]["task"] = json!(task);
     if let KeySource::Pinned(_) = original.key() {
+        // The material arguments must be those of the new task. Pinning the key again chooses them.
         let pinned = original.with(|parts| parts.plain.task = task.clone()).with_record();
         file["scenario"]["strategy"]["material"] = json!(pinned.key().pin()?.material);
     }
 
     let mut retold = ChallengeSpec::from_json(&file.to_string()).ok()?;
-    retell(retold.challenge.texts_mut().chain(&mut retold.notes).chain(&mut retold.moral), task.effect());
+    // Replace words such as "charge" with those of the new task.
+    let texts = retold.challenge.texts_mut().chain(&mut retold.notes).chain(&mut retold.moral);
+    retell(texts, task.effect());
     Some(retold)
 }

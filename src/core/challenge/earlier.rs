@@ -1,7 +1,8 @@
-//! The reader of challenges that have no `rules`.
+//! Gives rules to a challenge whose file has no `rules` field.
 //!
-//! Version 0.1.1 shipped 17 files whose rules were in the program. So that they are graded as before, this module
-//! recognises them by their name, limit and scenario. No other module does that.
+//! Most such files get the defaults. But version 0.1.1 shipped 17 files whose rules were in the program. For example, a
+//! copied request did not solve `02-verify-then-retry`. So that a user's copy of such a file is graded as before, this
+//! module recognises it by its name, kind, fault limit and scenario.
 
 use std::sync::LazyLock;
 
@@ -30,24 +31,30 @@ impl ChallengeSpec {
     pub fn of(challenge: Challenge) -> Self {
         let mut spec = RunSpec::of(challenge.scenario.clone());
         let mut rules = ChallengeRules { moves: challenge.faults.get(), ..ChallengeRules::default() };
-        let Some(number) = number_of(&challenge) else { return Self::new(challenge, spec, rules) };
+        let Some(file_name) = shipped_file_name(&challenge) else { return Self::new(challenge, spec, rules) };
 
         let rewording = CircumstanceKind::Rewording.usual(&challenge.scenario);
         let late_or_copied = vec![Exclusion::LateRequests, Exclusion::Copies];
-        // These are the numbers in `FILES`: 1 is `01-naive-retry`. Faults in `without` do not count as a solution, and
-        // those in `best_without` do not earn the best mark.
-        match number {
-            1 => rules.best_without = late_or_copied,
-            2 => rules.without = vec![Exclusion::Copies],
-            3 | 16 => rules.without = late_or_copied,
-            4 => rules = ChallengeRules { moves: 2, circumstances: vec![rewording.clone()], ..rules },
-            6 => rules = ChallengeRules { without: vec![Exclusion::Copies], best_has_no_lookup: true, ..rules },
+        // Faults in `without` do not count as a solution, and those in `best_without` do not earn the best mark.
+        match file_name {
+            "01-naive-retry" => rules.best_without = late_or_copied,
+            "02-verify-then-retry" => rules.without = vec![Exclusion::Copies],
+            "03-new-key-each-time" | "16-two-agents" => rules.without = late_or_copied,
+            "04-hashed-key" => {
+                rules.moves = 2;
+                rules.circumstances = vec![rewording.clone()];
+            }
+            "06-fix-without-keys" => {
+                rules.without = vec![Exclusion::Copies];
+                rules.best_has_no_lookup = true;
+            }
             _ => {}
         }
-        // A fix must also survive a reworded retry. The key `per-intent` does not say whether new words change it, so
-        // it becomes a pinned key with a record.
+
+        // In these files, the player's fix must also survive a reworded retry.
         if challenge.kind == Kind::Mend {
             spec = spec.with(|parts| parts.add(rewording));
+            // The old key `per-intent` does not say whether a reworded retry keeps the key. Treat it as pinned.
             if !spec.key().decides_rewording(&challenge.scenario.strategy) {
                 spec = spec.with_record();
             }
@@ -56,20 +63,24 @@ impl ChallengeSpec {
     }
 }
 
-/// The number of the challenge among the 17, whatever its task, instructions and hints.
-fn number_of(challenge: &Challenge) -> Option<usize> {
-    let is_same = |known: &Challenge| {
-        if known.scenario.strategy != challenge.scenario.strategy {
-            return false;
-        }
-        let known = about(known.clone(), &challenge.scenario.task);
-        Challenge { ask: challenge.ask.clone(), hints: challenge.hints.clone(), ..known } == *challenge
-    };
-    ALL.iter().position(is_same).map(|index| index + 1)
+/// The name in [`FILES`] of the file that this challenge is a copy of, if any.
+fn shipped_file_name(challenge: &Challenge) -> Option<&'static str> {
+    let index = ALL.iter().position(|shipped| is_copy_of(challenge, shipped))?;
+    let (name, _text) = FILES[index];
+    Some(name)
+}
+
+/// Whether the two are equal apart from their task, instructions and hints.
+fn is_copy_of(challenge: &Challenge, shipped: &Challenge) -> bool {
+    if shipped.scenario.strategy != challenge.scenario.strategy {
+        return false;
+    }
+    let shipped = with_task(shipped.clone(), &challenge.scenario.task);
+    Challenge { ask: challenge.ask.clone(), hints: challenge.hints.clone(), ..shipped } == *challenge
 }
 
 /// The challenge with `task` in its scenario and its texts. The default task changes nothing.
-fn about(mut challenge: Challenge, task: &Task) -> Challenge {
+fn with_task(mut challenge: Challenge, task: &Task) -> Challenge {
     if *task != challenge.scenario.task && *task != Task::default() {
         challenge.scenario.task = task.clone();
         retell(challenge.texts_mut(), task.effect());

@@ -35,17 +35,18 @@ pub struct Game {
     challenge: Arc<ChallengeSpec>,
     /// The run without any move.
     start: RunSpec,
-    /// The player's decision about each message so far, such as `Response(1)`: `Lost`.
+    /// The player's decision about each message so far. A slot names a message, so the slot `Response(1)` may have the
+    /// fate `Lost`.
     fates: BTreeMap<Slot, Fate>,
+    /// The held messages.
     hands: [Option<Slot>; HANDS],
     /// The circumstances that the moves have added.
     circumstances: Vec<Circumstance>,
-    /// Whether the player has chosen the words of the model's second call.
-    has_chosen_words: bool,
+    /// Whether the player has already decided if the model rewords its second call.
+    has_decided_rewording: bool,
     played: Vec<Played>,
     now: Time,
-    /// The time of the previous stop.
-    since: Time,
+    previous_stop_at: Time,
     stop: Stop,
     /// The whole run, if the player keeps holding and makes no further trick.
     trace: Arc<Trace>,
@@ -69,7 +70,7 @@ pub enum Stop {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Move {
-    /// Delivers the message, keeps the words, or lets time pass. It keeps holding.
+    /// Delivers the message, lets the model repeat its call unchanged, or lets time pass. Held messages stay held.
     Proceed,
     Trick(Trick),
     /// Releases the message in the hand with this index.
@@ -88,32 +89,35 @@ pub struct Played {
 }
 
 impl Game {
-    /// The first stop of a `break` or `read` challenge.
+    /// The first stop of a challenge in which the player breaks a strategy or reproduces a run.
     pub fn new(challenge: &ChallengeSpec) -> Result<Self, TooManyEvents> {
         let mut start = challenge.start();
         let rules = challenge.rules();
         // A rewording sets the words of the first call as well as the retry's. Adding it in the middle of a game would
-        // change that first call, and so its hash. So start with one whose retry repeats the first words.
+        // change that first call, and so its hash. So start with a rewording whose retry repeats the first words. The
+        // trick `Reword` later replaces it, which changes only the retry.
         if let Some(Circumstance::Rewording(rewording)) = rules.circumstance_of(Trick::Reword) {
             start = start.with(|parts| parts.add(Circumstance::Rewording(rewording.with_same_words())));
         }
 
         let mut game = Self {
             challenge: Arc::new(challenge.clone()),
-            trace: Arc::new(start.with(name_empty_fault).simulate()?),
+            trace: Arc::new(start.with(rename_fault_if_empty).simulate()?),
             start,
             fates: BTreeMap::new(),
             hands: [None; HANDS],
             circumstances: Vec::new(),
-            has_chosen_words: false,
+            has_decided_rewording: false,
             played: Vec::new(),
             now: Time::ZERO,
-            since: Time::ZERO,
+            previous_stop_at: Time::ZERO,
             stop: Stop::Opening,
         };
-        // Skip the opening if there is nothing to switch on. A level adds circumstances through tricks instead.
-        if rules.is_level() || rules.circumstances.is_empty() {
-            game.advance()?;
+
+        // A *level* lists its tricks, and the player adds circumstances through those instead of through switches.
+        let has_switches = !rules.is_level() && !rules.circumstances.is_empty();
+        if !has_switches {
+            game.advance_to_next_choice()?;
         }
         Ok(game)
     }
@@ -160,7 +164,8 @@ impl Game {
 
     /// The message in the hand with this index.
     pub fn held_in(&self, hand: usize) -> Option<&Message> {
-        (*self.hands.get(hand)?)?.message_in(&self.trace)
+        let slot = self.hands.get(hand).copied().flatten()?;
+        slot.message_in(&self.trace)
     }
 
     pub fn held(&self) -> impl Iterator<Item = &Message> {
@@ -171,11 +176,11 @@ impl Game {
     pub fn scenario(&self) -> RunSpec {
         let mut released = self.clone();
         released.release_all();
-        released.spec()
+        released.spec_with_moves()
     }
 
-    /// The run from which to generate the code that the player reads. In a level, it has every circumstance that a
-    /// trick can add, so the code stays true whatever the player does.
+    /// The run from which the screen generates its listing of the agent's code. In a level, this run has every
+    /// circumstance that a trick can add, so the listing stays true whatever the player does.
     pub fn fullest_run(&self) -> RunSpec {
         if !self.challenge.rules().is_level() {
             return self.trace.spec().clone();
@@ -184,21 +189,21 @@ impl Game {
         self.start.with(|parts| parts.circumstances = circumstances)
     }
 
-    fn spec(&self) -> RunSpec {
+    fn spec_with_moves(&self) -> RunSpec {
         let latency = self.latency();
         self.start.with(|parts| {
             for (slot, fate) in &self.fates {
-                slot.write(*fate, latency, &mut parts.plain.fault.plan);
+                slot.write_fate(*fate, latency, &mut parts.plain.fault.plan);
             }
             for circumstance in &self.circumstances {
                 parts.add(circumstance.clone());
             }
-            name_empty_fault(parts);
+            rename_fault_if_empty(parts);
         })
     }
 
-    fn simulate(&mut self) -> Result<(), TooManyEvents> {
-        let spec = self.spec();
+    fn update_trace(&mut self) -> Result<(), TooManyEvents> {
+        let spec = self.spec_with_moves();
         if spec != *self.trace.spec() {
             self.trace = Arc::new(spec.simulate()?);
         }
@@ -210,18 +215,18 @@ impl Game {
     }
 
     /// The time from a message's departure to its stop.
-    fn first_half(&self) -> SimDuration {
+    fn time_to_halfway(&self) -> SimDuration {
         SimDuration::ms(self.latency().as_ms() / 2)
     }
 
     /// The time from a message's stop, or from its release, to its arrival.
-    fn second_half(&self) -> SimDuration {
+    fn time_from_halfway(&self) -> SimDuration {
         SimDuration::ms(self.latency().as_ms().div_ceil(2))
     }
 }
 
 /// Renames the fault from "yours" to "none" while the player has not injected any.
-fn name_empty_fault(parts: &mut Parts) {
+fn rename_fault_if_empty(parts: &mut Parts) {
     if parts.plain.fault.plan.is_empty() {
         parts.plain.fault.name = Text::new("none");
     }

@@ -1,31 +1,29 @@
-//! Grades a solution: a run by its outcome, and a policy or a claim by a bounded exhaustive search.
+//! Grades a player's solution.
 //!
-//! The player causes harm (`break`), reproduces a target run (`read`), or submits a retry policy as a *fix* (`mend`). A
-//! *claim* says that nothing breaks the challenge's strategy. A *plan* is the list of faults in one run. *Par* is the
-//! best known score, which earns the *best mark*. *Ordinary events* are the everyday faults that `explore` tries on any
-//! policy, such as a reset connection, a 503 or a 429. They count only for the best mark.
+//! | Kind of challenge | The player submits | It is graded by |
+//! |---|---|---|
+//! | `break` | A run with a duplicate or a false success | [`ChallengeSpec::judge_run`] |
+//! | `read` | A run with the same ledger and reports as a target run | [`ChallengeSpec::judge_run`] |
+//! | `break` | The *claim* that no run breaks the strategy | A search, in [`claim`] |
+//! | `mend` | A retry policy, the *fix* | A search, in [`fix`] |
+//!
+//! A *plan* is the list of faults in one run, and a *move* is a fault or a circumstance. A solution at par earns the
+//! *best mark*. For example, if the par is 1, a duplicate after two faults solves the challenge without that mark.
 
-use std::cmp::Reverse;
-
-use rayon::prelude::*;
+mod claim;
+mod fix;
 
 use super::Kind;
 use super::rules::Exclusion;
-use super::search::{Moves, Search};
+use super::search::Moves;
 use super::spec::ChallengeSpec;
 use crate::model::kind::words::words;
-use crate::model::number::{counted, thousands};
-use crate::model::spec::{HasSpec as _, KeySource, Pin, RunSpec};
-use crate::model::strategy::OnExhausted;
-use crate::model::{FaultPlan, Scenario, Strategy, Text};
-use crate::recipe::lifetime;
-use crate::search::bounds::{Bounds, Forbid};
-use crate::search::coverage;
+use crate::model::number::counted;
+use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::{FaultPlan, Text};
 use crate::search::fix::{SweepResult, is_unsafe};
-use crate::search::safety::{ExtraRuns, Failure, Trigger};
+use crate::search::safety::Failure;
 use crate::trace::{OutcomeKind, Snapshot, Trace};
-
-const NO_MARGIN: &str = "But its key lifetime leaves no margin: a slow resend would arrive after the key has expired.";
 
 /// The quality of a solution. Lower is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,11 +34,10 @@ pub struct Score {
     pub cost: u32,
 }
 
-/// How well one of the standard policies fixes a challenge.
-#[derive(Clone, Copy)]
-struct RatedFix {
-    score: Score,
-    survives_ordinary_events: bool,
+impl Score {
+    pub(super) fn with_cost(cost: usize) -> Self {
+        Self { escalations: 0, cost: u32::try_from(cost).unwrap_or(u32::MAX) }
+    }
 }
 
 /// The result of grading a solution.
@@ -57,18 +54,38 @@ pub struct Grade {
 }
 
 impl Grade {
-    pub(super) fn unsolved(feedback: String) -> Self {
+    /// The grade of a run that solves the challenge in this many `moves`. If no par is known, it earns the best mark.
+    pub(super) fn solved(score: Score, feedback: String, moves: usize, par: Option<usize>) -> Self {
+        match par {
+            Some(par) if par < moves => Self::short_of_best(score, format!("{feedback} It can be done with {par}.")),
+            _ => Self::best(score, feedback),
+        }
+    }
+
+    fn best(score: Score, feedback: String) -> Self {
+        Self { score: Some(score), at_par: true, told: feedback, counterexample: None }
+    }
+
+    fn short_of_best(score: Score, feedback: String) -> Self {
+        Self { at_par: false, ..Self::best(score, feedback) }
+    }
+
+    fn unsolved(feedback: String) -> Self {
         Self { score: None, at_par: false, told: feedback, counterexample: None }
+    }
+
+    fn inconclusive(totals: &SweepResult) -> Self {
+        Self::unsolved(format!("Unknown: {} had too many events to simulate.", counted(totals.too_long, "run")))
     }
 }
 
-/// The result of a search over all moves.
+/// The grade of a fix or a claim, with the failing run to show to the player.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Submission {
     pub grade: Grade,
     /// The moves under which a fix fails. The public [`Grade`] can only hold their faults.
     pub counterexample: Option<Moves>,
-    /// The wrong run that the grade mentions, if no moves describe it: a crash, or an ordinary event.
+    /// The failing run, if its cause is not among the moves of the challenge. Examples are a crash and a 503.
     pub failure: Option<Failure>,
 }
 
@@ -87,49 +104,50 @@ impl ChallengeSpec {
     /// Like [`Self::judge_run`]. It asks for the par only if the run is a solution.
     pub fn judge_run_against(&self, trace: &Trace, par: impl FnOnce() -> Option<usize>) -> Option<Grade> {
         let moves = self.rules.moves_in(trace.spec());
-        let feedback = match self.challenge.kind {
-            Kind::Break => {
-                let kinds = trace.kinds();
-                let Some(caused) = kinds.iter().copied().filter(|kind| self.forbidden()(*kind)).max() else {
-                    return self.missed_goal(&kinds);
-                };
-                format!("You caused {}.", harm(caused))
-            }
-            Kind::Read if moves > 0 && facts(trace) == facts(&self.truth()?) => {
-                "You reproduced the incident.".to_owned()
-            }
-            Kind::Read | Kind::Mend => return None,
-        };
+        let Some(feedback) = self.describe_success(trace, moves) else { return self.judge_missed_goal(trace) };
 
         let plan = &trace.scenario().fault.plan;
-        let has_any = |exclusions: &[Exclusion]| exclusions.iter().any(|exclusion| exclusion.occurs_in(plan));
-        if let Some(excess) = self.excess(plan.len(), moves) {
+        if let Some(excess) = self.describe_exceeded_limit(plan.len(), moves) {
             return Some(Grade::unsolved(format!("{feedback} {excess}")));
         }
-        if has_any(&self.rules.without) {
+        if self.rules.without.iter().any(|exclusion| exclusion.occurs_in(plan)) {
             let excluded = Exclusion::describe(&self.rules.without);
             return Some(Grade::unsolved(format!("That works too. Now do it without {excluded}.")));
         }
 
-        let score = Some(Score { escalations: 0, cost: u32::try_from(plan.len()).unwrap_or(u32::MAX) });
-        if has_any(&self.rules.best_without) {
-            let told = format!("For the best mark, do it without {}.", Exclusion::describe(&self.rules.best_without));
-            return Some(Grade { score, at_par: false, told, counterexample: None });
+        let score = Score::with_cost(plan.len());
+        if self.rules.best_without.iter().any(|exclusion| exclusion.occurs_in(plan)) {
+            let excluded = Exclusion::describe(&self.rules.best_without);
+            return Some(Grade::short_of_best(score, format!("For the best mark, do it without {excluded}.")));
         }
-        let par = par().unwrap_or(moves);
-        let told = if moves > par { format!("{feedback} It can be done with {par}.") } else { feedback };
-        Some(Grade { score, at_par: moves <= par, told, counterexample: None })
+        Some(Grade::solved(score, feedback, moves, par()))
     }
 
-    /// The grade of a run that does harm, but not the one that the rules ask for.
-    pub(super) fn missed_goal(&self, kinds: &[OutcomeKind]) -> Option<Grade> {
-        let caused = kinds.iter().copied().filter(|kind| is_unsafe(*kind)).max()?;
+    /// Tells the player what their run has achieved. `None` if it does not meet the goal.
+    pub(super) fn describe_success(&self, trace: &Trace, moves: usize) -> Option<String> {
+        match self.challenge.kind {
+            Kind::Break => {
+                let caused = worst_matching_outcome(trace, self.rules.goal_predicate())?;
+                Some(format!("You caused {}.", harm(caused)))
+            }
+            Kind::Read if moves > 0 && facts(trace) == facts(&self.truth()?) => {
+                Some("You reproduced the incident.".to_owned())
+            }
+            Kind::Read | Kind::Mend => None,
+        }
+    }
+
+    /// Grades a run that has missed the goal. `None` unless it does another kind of harm, such as a false success when
+    /// the goal is a duplicate.
+    pub(super) fn judge_missed_goal(&self, trace: &Trace) -> Option<Grade> {
+        // Only a `break` challenge can state a goal.
         let goal = self.rules.goal?.describe();
+        let caused = worst_matching_outcome(trace, is_unsafe)?;
         Some(Grade::unsolved(format!("You caused {}. But the goal is {goal}.", harm(caused))))
     }
 
     /// Says that a run has more faults or more moves than the challenge allows, if it does.
-    fn excess(&self, faults: usize, moves: usize) -> Option<String> {
+    fn describe_exceeded_limit(&self, faults: usize, moves: usize) -> Option<String> {
         let (used, limit, noun) = if faults > self.challenge.faults.get() as usize {
             (faults, self.challenge.faults.get(), "fault")
         } else if moves > self.rules.moves as usize {
@@ -148,7 +166,7 @@ impl ChallengeSpec {
         counted(moves, if self.rules.circumstances.is_empty() { "fault" } else { "move" })
     }
 
-    /// The run that a `read` challenge asks for. `None` if it has too many events.
+    /// The target run of a `read` challenge. `None` if it has too many events.
     pub fn truth(&self) -> Option<Trace> {
         self.spec.simulate().ok()
     }
@@ -175,225 +193,32 @@ impl ChallengeSpec {
             return grade.into();
         }
         match self.challenge.kind {
-            Kind::Break if self.rules.is_level() => self.judge_claim_by_games(self.judge_claim(spec)).into(),
             Kind::Break => self.judge_claim(spec).into(),
-            Kind::Mend => self.judge_fix(&self.in_circumstances(spec, &[])),
+            Kind::Mend => self.judge_fix(spec),
             Kind::Read => {
                 Grade::unsolved("Keep trying until your ledger and reports match the target.".to_owned()).into()
             }
         }
     }
-
-    fn judge_claim(&self, spec: &RunSpec) -> Grade {
-        let Search { totals, shortest } = self.search(spec);
-        if let Some((moves, _)) = shortest {
-            return Grade::unsolved(format!("Keep trying: {} can break it.", self.counted_moves(moves.count())));
-        }
-        if totals.too_long > 0 {
-            return incomplete(&totals);
-        }
-
-        let scenario = spec.settings();
-        let bounds = if self.rules.circumstances.is_empty() {
-            self.search_bounds().brief(scenario)
-        } else {
-            format!("at most {}", self.counted_moves(self.rules.moves as usize))
-        };
-        let harm = self.rules.goal.map_or_else(|| "breaks it".to_owned(), |goal| format!("causes {}", goal.describe()));
-        let runs = thousands(totals.plans);
-        let horizon = scenario.horizon.human();
-        let mut feedback = format!("None of {runs} simulated runs {harm} ({bounds}, delays up to {horizon}).");
-
-        // Without `drift`, which changes a retry's arguments, a key derived from the task is the same in every attempt.
-        let is_steady = *spec.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
-        let has_one_key = spec.key().pin().is_some() || is_steady;
-        if spec.key().pin().is_some_and(Pin::sends_once) {
-            feedback.push_str(" The harness saves the call, and sends it only once.");
-        } else if has_one_key && scenario.contract.stores_keys() && scenario.strategy.max_attempts.get() > 1 {
-            feedback.push_str(" The key is pinned: every attempt resends it with the first arguments.");
-        }
-        Grade { score: Some(Score { escalations: 0, cost: 0 }), at_par: true, told: feedback, counterexample: None }
-    }
-
-    fn judge_fix(&self, spec: &RunSpec) -> Submission {
-        let crash = |of: &Scenario| of.strategy.crash.as_ref().map(|crash| (crash.at, crash.resume_after));
-        let given = crash(self.spec.settings());
-        // Otherwise the player could pass by removing the crash, or by moving it to a harmless moment.
-        if given.is_some() && crash(spec.settings()) != given {
-            return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
-        }
-
-        let Search { totals, shortest } = self.search(spec);
-        if let Some((moves, outcome)) = shortest {
-            let feedback = format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.plain().task));
-            let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
-            return Submission { grade, counterexample: Some(moves), failure: None };
-        }
-        if totals.too_long > 0 {
-            return incomplete(&totals).into();
-        }
-        match totals.baseline_problem() {
-            Some(problem) => Grade::unsolved(problem.to_owned()).into(),
-            None => self.grade_fix(spec, &totals),
-        }
-    }
-
-    /// Grades a policy that is correct under every plan within the challenge's bounds.
-    ///
-    /// A crash is a single fault, so the policy has to survive it. Failing every attempt can take more faults than the
-    /// challenge allows, so the policy only has to report that as unknown. Any other harm in that run is mentioned.
-    fn grade_fix(&self, spec: &RunSpec, swept: &SweepResult) -> Submission {
-        let failure = self.extra_failure(spec);
-        if let Some(crash) = &failure
-            && is_crash(crash)
-        {
-            let outcome = harm(crash.counterexample.kind);
-            let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
-            return Submission { failure, ..grade.into() };
-        }
-        if !ends_honestly(&spec.settings().strategy) {
-            let is_overruled =
-                spec.key().pin().is_some() && spec.settings().strategy.on_exhausted == OnExhausted::Failed;
-            let feedback = if is_overruled {
-                "If every attempt times out, \"failed\" may be false, so the harness overrules it. Choose to ask a person."
-            } else {
-                "If every attempt times out, the outcome is unknown. Report that, and let a person decide."
-            };
-            return Grade::unsolved(feedback.to_owned()).into();
-        }
-
-        let score = self.score(spec);
-        let best = self.best_fix();
-        let par = best.map_or(score, |best| best.score.min(score));
-        // If no standard policy survives the ordinary events, the best mark cannot depend on them.
-        let is_required = best.is_some_and(|best| best.survives_ordinary_events);
-        let lacks_margin = self.lacks_margin(spec);
-        let ordinary_failure = if is_required && !lacks_margin { self.ordinary_failure(spec) } else { None };
-
-        let mut feedback =
-            vec![format!("Correct in all {} runs. It {}.", thousands(swept.plans), self.describe(score))];
-        if lacks_margin {
-            feedback.push(NO_MARGIN.to_owned());
-        } else if let Some(failure) = &ordinary_failure {
-            let outcome = harm(failure.counterexample.kind);
-            feedback.push(format!("But an ordinary event ends in {outcome} ({}).", failure.describe()));
-        } else if par < score {
-            feedback.push(format!("The best solution {}.", self.describe(par)));
-        }
-        if let Some(failure) = failure {
-            feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
-        }
-
-        let at_par = score <= par && !lacks_margin && ordinary_failure.is_none();
-        let grade = Grade { score: Some(score), at_par, told: feedback.join(" "), counterexample: None };
-        Submission { failure: ordinary_failure, ..grade.into() }
-    }
-
-    /// Whether a pinned key is resent too close to its expiry, although the rules offer a lifetime that is not.
-    ///
-    /// Such a resend causes a duplicate only if it is slow. If the challenge excludes late requests, no run shows that,
-    /// and without this check the longest lifetime would get the best score.
-    fn lacks_margin(&self, policy: &RunSpec) -> bool {
-        let is_offered = |longest| self.rules.key_lifetimes.iter().any(|offered| *offered <= longest);
-        lifetime::lacks_margin(policy) && lifetime::longest(policy).is_some_and(is_offered)
-    }
-
-    /// The first wrong run among those that are tried beside the search: an agent crashes, or every attempt fails.
-    fn extra_failure(&self, spec: &RunSpec) -> Option<Failure> {
-        ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&OutcomeKind::ALL.map(Forbid::Kind))
-    }
-
-    /// The first wrong run among the ordinary events that the rules do not exclude.
-    fn ordinary_failure(&self, spec: &RunSpec) -> Option<Failure> {
-        let mut bounds = Bounds::default();
-        bounds.kinds.retain(|kind| !self.rules.without.iter().any(|exclusion| exclusion.covers(*kind)));
-        if !self.rules.allows_faults() {
-            bounds.faults = 0;
-        }
-        spec.ordinary_events(&bounds).failure(&OutcomeKind::ALL.map(Forbid::Kind))
-    }
-
-    /// The best score among the standard policy variants. `None` if none of them is correct.
-    pub fn par(&self) -> Option<Score> {
-        self.best_fix().map(|best| best.score)
-    }
-
-    /// The best correct policy that survives the ordinary events, or else the best correct one.
-    fn best_fix(&self) -> Option<RatedFix> {
-        let policies = self.standard_policies().into_par_iter();
-        let mut rated: Vec<(RatedFix, RunSpec)> =
-            policies.filter_map(|policy| Some((self.rate(&policy)?, policy))).collect();
-        rated.sort_by_key(|(fix, _)| (Reverse(fix.survives_ordinary_events), fix.score));
-
-        // The full search is slow, so it starts with the best policy and stops at the first correct one.
-        for (fix, policy) in rated {
-            let fails_after_crash = self.extra_failure(&policy).as_ref().is_some_and(is_crash);
-            if !fails_after_crash && self.is_correct(&policy) {
-                return Some(fix);
-            }
-        }
-        None
-    }
-
-    /// Rates a standard policy. `None` if a quick check shows that it cannot be the best fix.
-    fn rate(&self, policy: &RunSpec) -> Option<RatedFix> {
-        let strategy = &policy.plain().strategy;
-        let has_excluded_lookup = self.rules.best_has_no_lookup && strategy.verify.looks_alike();
-        if has_excluded_lookup || !ends_honestly(strategy) {
-            return None;
-        }
-        if self.lacks_margin(policy) || !self.survives_one_move(policy) {
-            return None;
-        }
-        Some(RatedFix { score: self.score(policy), survives_ordinary_events: self.ordinary_failure(policy).is_none() })
-    }
-
-    /// The score of a policy, as the predicate of a sentence.
-    fn describe(&self, score: Score) -> String {
-        // If the rules offer circumstances or key lifetimes, the score counts *cases*: combinations of moves.
-        let unit = if self.rules.has_choices() { "case" } else { "run" };
-        let asks = match score.escalations {
-            0 => "never asks a person".to_owned(),
-            count => format!("asks a person in {}", counted(count, unit)),
-        };
-        format!("{asks}, and makes at most {}", counted(score.cost, "call"))
-    }
-
-    /// The hazards that the grading of a fix leaves out, as a list in a sentence.
-    pub fn untested(&self, fix: &RunSpec) -> String {
-        let mut hazards: Vec<String> = self.rules.without.iter().map(|one| one.hazard().to_owned()).collect();
-        let bounds = self.search_bounds();
-        let under_every_move = self.in_circumstances(fix, &self.rules.circumstances);
-        hazards.push(coverage::untested_in_brief(&under_every_move, &bounds, &ExtraRuns::for_challenge(fix, &bounds)));
-        hazards.join(", ")
-    }
 }
 
-fn incomplete(totals: &SweepResult) -> Grade {
-    Grade::unsolved(format!("Unknown: {} had too many events to simulate.", counted(totals.too_long, "run")))
+/// A run has one outcome for each agent. Returns the worst of those that match.
+fn worst_matching_outcome(trace: &Trace, matches: fn(OutcomeKind) -> bool) -> Option<OutcomeKind> {
+    trace.kinds().into_iter().filter(|outcome| matches(*outcome)).max()
 }
 
-/// A wrong outcome in the lesson's words.
-pub(super) const fn harm(kind: OutcomeKind) -> &'static str {
+/// A wrong outcome as a noun phrase, which can follow "You caused".
+const fn harm(kind: OutcomeKind) -> &'static str {
     words(kind).result
-}
-
-/// Whether the policy asks a person after its last attempt. Any other report would be a guess.
-fn ends_honestly(strategy: &Strategy) -> bool {
-    strategy.on_exhausted == OnExhausted::Escalate
-}
-
-const fn is_crash(failure: &Failure) -> bool {
-    matches!(failure.trigger, Trigger::Crash(_))
 }
 
 /// The ledger entries and reports of a run.
 pub fn facts(trace: &Trace) -> Vec<Text> {
     let charges = trace.ledger().iter().map(|charge| format!("{} at {}", trace.effect_id(charge.id), charge.at));
     let end = Snapshot::at(trace, trace.end());
-    let several = trace.agents().len() > 1;
+    let has_several_agents = trace.agents().len() > 1;
     let reports = trace.agents().map(|agent| {
-        let who = if several { format!("{agent} ") } else { String::new() };
+        let who = if has_several_agents { format!("{agent} ") } else { String::new() };
         match end.report_of(agent) {
             Some((at, report)) => format!("{who}{report} at {at}"),
             None => format!("{who}no report"),

@@ -23,10 +23,8 @@ impl Monitor {
         self.runs.load(Ordering::Relaxed)
     }
 
-    /// Counts runs, and returns whether the search may go on.
-    pub(super) fn count(&self, runs: u64) -> bool {
+    pub(super) fn add_runs(&self, runs: u64) {
         self.runs.fetch_add(runs, Ordering::Relaxed);
-        !self.is_cancelled()
     }
 }
 

@@ -5,6 +5,12 @@
 //! ```json
 //! { "moves": 2, "without": ["faults"], "circumstances": ["model-rewords", "agent-restarts", "second-worker"] }
 //! ```
+//!
+//! A challenge is called a *level* here only if it lists its tricks instead, as in `{ "tricks": ["lose", "crash"] }`.
+//! The player of a level chooses when a circumstance happens. In other challenges, the file decides that.
+//!
+//! In a `break` challenge, the player makes the moves. In a `mend` challenge, the player submits a retry policy, the
+//! *fix*, and a search tests it with all the moves.
 
 use serde::Deserialize;
 
@@ -17,11 +23,10 @@ use crate::search::bounds::FaultKind;
 use crate::search::fix::is_unsafe;
 use crate::trace::OutcomeKind;
 
-/// With less latency, a message has no halfway point at which a game could stop.
+/// A game pauses each message halfway. Time passes in whole milliseconds, so a faster message has no halfway point.
 pub(super) const LATENCY_MIN: SimDuration = SimDuration::ms(2);
-/// The most kinds of trick in a level. Each has a button, as does proceeding, so the player sees at most six. A
-/// rewording does not count, because the game offers it alone, just before the model's second call.
-pub(super) const TRICKS_MAX: usize = 5;
+/// The most buttons for tricks that are shown at once. With the button that proceeds, the player sees at most six.
+pub(super) const TRICK_BUTTONS_MAX: usize = 5;
 
 /// A challenge's rules, with their defaults filled in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,20 +35,20 @@ pub struct ChallengeRules {
     pub goal: Option<Goal>,
     /// The most faults and circumstances in one run.
     pub moves: u32,
-    /// The tricks of a level, which the player makes at any stop. Empty in any other challenge.
+    /// The tricks of a level. Empty in any other challenge.
     pub tricks: Vec<Trick>,
     /// The par that the file states, which saves the search for it.
     pub par: Option<usize>,
     /// The circumstances that the player can choose, or with which a fix is tested. In a level, they are those of its
     /// tricks, at their usual times.
     pub circumstances: Vec<Circumstance>,
-    /// The faults that do not count, and with which a fix is not tested.
+    /// The faults that do not count as a solution, and with which a fix is not tested.
     pub without: Vec<Exclusion>,
-    /// The faults that count, but not for the best mark.
+    /// The faults that count as a solution, but do not earn the best mark.
     pub best_without: Vec<Exclusion>,
     /// The lifetimes that a fix can give its pinned key.
     pub key_lifetimes: Vec<SimDuration>,
-    /// Whether the best fix does without a lookup by arguments. Only the reader of earlier files sets this.
+    /// Whether the best fix does without a lookup by arguments. Only one challenge of version 0.1.1 has this rule.
     pub(super) best_has_no_lookup: bool,
 }
 
@@ -77,7 +82,8 @@ impl ChallengeRules {
         !self.tricks.is_empty()
     }
 
-    /// Whether a game has this trick. Without a list, it has those for the faults that are not excluded.
+    /// Whether the player may use this trick. Outside a level, the tricks are `Lose`, `Hold` and `Copy`, unless
+    /// `without` excludes them.
     pub fn offers_trick(&self, trick: Trick) -> bool {
         if self.is_level() {
             return self.tricks.contains(&trick);
@@ -95,15 +101,10 @@ impl ChallengeRules {
         self.circumstances.iter().find(|circumstance| circumstance.kind() == kind)
     }
 
-    /// The number of the tricks that have a button at the same stop.
-    pub(super) fn trick_buttons(&self) -> usize {
-        self.tricks.iter().filter(|trick| **trick != Trick::Reword).count()
-    }
-
     /// The most messages that the player can hold at once. Each needs a button for its release, so a level with the
     /// full number of trick buttons allows only one.
-    pub(super) fn hands(&self) -> usize {
-        if self.trick_buttons() < TRICKS_MAX { 2 } else { 1 }
+    pub(super) fn usable_hands(&self) -> usize {
+        if count_buttons(&self.tricks) < TRICK_BUTTONS_MAX { 2 } else { 1 }
     }
 
     /// Whether the player may inject any fault.
@@ -111,14 +112,13 @@ impl ChallengeRules {
         !self.without.contains(&Exclusion::Faults)
     }
 
-    /// Whether the rules offer circumstances or key lifetimes to choose from.
-    pub(super) const fn has_choices(&self) -> bool {
+    pub(super) const fn offers_circumstances_or_lifetimes(&self) -> bool {
         !self.circumstances.is_empty() || !self.key_lifetimes.is_empty()
     }
 
     /// The circumstances of a run that are moves of the player.
     pub fn chosen_in<'a>(&'a self, run: &'a RunSpec) -> impl Iterator<Item = &'a Circumstance> {
-        run.circumstances().iter().filter(|one| self.offers(one))
+        run.circumstances().iter().filter(|circumstance| self.offers(circumstance))
     }
 
     /// The number of faults and chosen circumstances in a run.
@@ -127,22 +127,28 @@ impl ChallengeRules {
     }
 
     /// The same run without the circumstances that the player has chosen.
-    pub(super) fn without_choices(&self, run: &RunSpec) -> RunSpec {
-        run.with(|parts| parts.circumstances.retain(|one| !self.offers(one)))
+    pub(super) fn without_chosen_circumstances(&self, run: &RunSpec) -> RunSpec {
+        run.with(|parts| parts.circumstances.retain(|circumstance| !self.offers(circumstance)))
     }
 
     fn offers(&self, circumstance: &Circumstance) -> bool {
         self.circumstances.iter().any(|offered| offered.kind() == circumstance.kind())
     }
 
-    /// The outcomes that solve a `break` challenge.
-    pub(super) fn meets_goal(&self) -> fn(OutcomeKind) -> bool {
+    /// The function that says whether an outcome solves a `break` challenge.
+    pub(super) fn goal_predicate(&self) -> fn(OutcomeKind) -> bool {
         match self.goal {
             None => is_unsafe,
             Some(Goal::Duplicate) => |kind| matches!(kind, OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate),
             Some(Goal::FalseSuccess) => |kind| kind == OutcomeKind::FalseSuccess,
         }
     }
+}
+
+/// The number of buttons that these tricks need side by side. `Reword` does not count, because the game offers it
+/// alone, just before the model's second call.
+pub(super) fn count_buttons(tricks: &[Trick]) -> usize {
+    tricks.iter().filter(|trick| **trick != Trick::Reword).count()
 }
 
 impl Goal {

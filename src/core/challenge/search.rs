@@ -2,6 +2,9 @@
 //!
 //! A *move* is a fault or a circumstance. Each set of circumstances gets one *sweep*, which runs every fault plan that
 //! fits into the remaining moves. For example, with two moves, a restart is combined with every single fault.
+//!
+//! The *given* circumstances always hold, and cost no move. The rules *offer* others, of which a run has the *chosen*
+//! ones. The search finds the par of a `break` challenge, and tests the player's policy in a `mend` challenge.
 
 use rayon::prelude::*;
 
@@ -15,7 +18,7 @@ use crate::search::fix::{SweepResult, candidates, is_wrong, run_plans};
 use crate::trace::OutcomeKind;
 
 /// Faults are injected into this many calls, plus one for each additional agent.
-const CALLS: u32 = 2;
+const FAULTY_CALLS: u32 = 2;
 
 /// The moves of one run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,7 +34,8 @@ impl Moves {
 
     /// One clause for each move.
     pub(super) fn describe(&self, task: &Task) -> String {
-        let mut clauses: Vec<String> = self.circumstances.iter().map(|one| one.describe(task)).collect();
+        let mut clauses: Vec<String> =
+            self.circumstances.iter().map(|circumstance| circumstance.describe(task)).collect();
         // Mention the absence of faults only if there is nothing else to say.
         if clauses.is_empty() || !self.plan.is_empty() {
             clauses.push(self.plan.describe());
@@ -41,11 +45,12 @@ impl Moves {
 }
 
 /// The results of a policy over all combinations of moves.
-pub(super) struct Search {
-    /// The number of runs, and the outcome without any move.
+pub(super) struct MoveSearch {
+    /// Only three fields are filled in: the runs (`plans`), those with too many events (`too_long`), and whether the
+    /// policy fails without any move (`never_works`).
     pub(super) totals: SweepResult,
-    /// The fewest moves that lead to a forbidden outcome, and that outcome.
-    pub(super) shortest: Option<(Moves, OutcomeKind)>,
+    /// The fewest moves that break the policy, and their outcome.
+    pub(super) shortest_failure: Option<(Moves, OutcomeKind)>,
 }
 
 /// How far a sweep goes.
@@ -63,9 +68,10 @@ impl ChallengeSpec {
 
     /// The fewest moves that earn the best mark of a `break` challenge. `None` if nothing within its rules does.
     pub(super) fn shortest_solution(&self) -> Option<Moves> {
+        // The faults in `best_without` do not earn the best mark, so exclude them too.
         let mut strict = self.clone();
         strict.rules.without.extend(&self.rules.best_without);
-        strict.search(&self.start()).shortest.map(|(moves, _)| moves)
+        strict.search_all_moves(&self.start()).shortest_failure.map(|(moves, _)| moves)
     }
 
     /// The player's run in the circumstances that the challenge gives, and under these moves.
@@ -79,53 +85,58 @@ impl ChallengeSpec {
         run.with(|parts| parts.circumstances = circumstances)
     }
 
-    pub(super) fn search(&self, run: &RunSpec) -> Search {
+    pub(super) fn search_all_moves(&self, run: &RunSpec) -> MoveSearch {
         let sweep = |chosen: Vec<Circumstance>| (self.sweep(run, &chosen, self.rules.moves, Until::End), chosen);
-        let sweeps: Vec<_> = self.combinations().into_par_iter().map(sweep).collect();
+        let sweeps: Vec<_> = self.circumstance_sets().into_par_iter().map(sweep).collect();
 
         let mut totals = SweepResult::default();
         let mut failures = Vec::new();
-        for (swept, circumstances) in sweeps {
-            totals.plans += swept.plans;
-            totals.too_long += swept.too_long;
+        for (results, circumstances) in sweeps {
+            totals.plans += results.plans;
+            totals.too_long += results.too_long;
             if circumstances.is_empty() {
-                totals.never_works = swept.never_works;
+                totals.never_works = results.never_works;
             }
-            failures.extend(swept.wrong.map(|(plan, outcome)| (Moves { plan, circumstances }, outcome)));
+            if let Some((plan, outcome)) = results.wrong {
+                failures.push((Moves { plan, circumstances }, outcome));
+            }
         }
-        Search { totals, shortest: failures.into_iter().min_by_key(|(moves, _)| moves.count()) }
+        MoveSearch { totals, shortest_failure: failures.into_iter().min_by_key(|(moves, _)| moves.count()) }
     }
 
     /// Whether a policy works without faults, and is correct in every run.
     pub(super) fn is_correct(&self, policy: &RunSpec) -> bool {
-        let Search { totals, shortest } = self.search(policy);
-        shortest.is_none() && totals.is_right()
+        let MoveSearch { totals, shortest_failure } = self.search_all_moves(policy);
+        shortest_failure.is_none() && totals.is_right()
     }
 
     /// Whether no single move breaks a policy. That rules out most policies, and is much faster than the full search.
     pub(super) fn survives_one_move(&self, policy: &RunSpec) -> bool {
-        let mut single = self.combinations().into_iter().filter(|chosen| chosen.len() <= 1);
-        single.all(|chosen| self.sweep(policy, &chosen, 1, Until::FirstFailure).wrong.is_none())
+        let max_moves = 1;
+        let mut small_sets = self.circumstance_sets().into_iter().filter(|chosen| chosen.len() <= 1);
+        small_sets.all(|chosen| self.sweep(policy, &chosen, max_moves, Until::FirstFailure).wrong.is_none())
     }
 
     /// How often a policy asks a person, and the most calls that it makes without a circumstance.
-    ///
-    /// Counting runs would be unfair. The search tries a delay for every instant at which something happens, so a
-    /// policy with one more timer gets more runs, even if that timer sends nothing. The score therefore counts *cases*:
-    /// combinations of moves, with one delay of three timeouts. A challenge that offers no circumstances or key
-    /// lifetimes still counts runs, because the grades of earlier releases must not change.
     pub(super) fn score(&self, policy: &RunSpec) -> Score {
-        let late = self.spec.plain().strategy.timeout.scaled(3, 1);
-        let delays = if self.rules.has_choices() { Delays::Listed(vec![late]) } else { Delays::Critical };
+        // `Delays::Critical` tries one delay for every instant at which something happens. A policy with one more timer
+        // would thus get more runs, and so more escalations. One fixed delay gives all policies the same cases.
+        let delays = if self.rules.offers_circumstances_or_lifetimes() {
+            let three_timeouts = self.spec.plain().strategy.timeout.scaled(3, 1);
+            Delays::Listed(vec![three_timeouts])
+        } else {
+            // The challenge may be from an earlier release, whose grades must not change.
+            Delays::Critical
+        };
 
         let mut score = Score { escalations: 0, cost: 0 };
-        for chosen in self.combinations() {
+        for chosen in self.circumstance_sets() {
             let run = self.in_circumstances(policy, &chosen);
             let bounds = Bounds { delays: delays.clone(), ..self.bounds_for(&run, &chosen) };
-            let swept = self.run_plans(&run, &bounds, Until::End);
-            score.escalations += swept.escalations;
+            let results = self.run_plans(&run, &bounds, Until::End);
+            score.escalations += results.escalations;
             if chosen.is_empty() {
-                score.cost = swept.calls;
+                score.cost = results.calls;
             }
         }
         score
@@ -134,9 +145,9 @@ impl ChallengeSpec {
     /// The usual variants of the challenge's strategy. A pinned key comes with each lifetime that the rules offer.
     pub(super) fn standard_policies(&self) -> Vec<RunSpec> {
         let start = self.start();
-        // A candidate is a `Strategy`, whose nearest thing to a pinned key is `per-intent`, without a record. It gets
-        // the record if the challenge has circumstances, key lifetimes, or a pinned or hashed key.
-        let needs_record = self.rules.has_choices() || !start.is_plain();
+        // `candidates` cannot express a pinned key, only the key `per-intent`, which has no record. Turn that into a
+        // pinned key if the challenge has circumstances, key lifetimes, or a pinned or hashed key.
+        let needs_record = self.rules.offers_circumstances_or_lifetimes() || !start.is_plain();
         let mut policies = Vec::new();
         for strategy in candidates(start.plain()) {
             let policy = start.with(|parts| parts.set_policy(Policy::of(strategy)));
@@ -147,39 +158,42 @@ impl ChallengeSpec {
         policies
     }
 
-    /// Every set of offered circumstances that fits into the moves, from the smallest.
-    fn combinations(&self) -> Vec<Vec<Circumstance>> {
-        let mut all = vec![Vec::new()];
+    /// Every set of offered circumstances that is within the limit on moves, smallest first: `[], [a], [b], [a, b]`.
+    fn circumstance_sets(&self) -> Vec<Vec<Circumstance>> {
+        let mut sets = vec![Vec::new()];
         for offered in &self.rules.circumstances {
-            let with_room = all.iter().filter(|chosen| chosen.len() < self.rules.moves as usize);
-            let extended: Vec<_> =
-                with_room.map(|chosen| [&chosen[..], std::slice::from_ref(offered)].concat()).collect();
-            all.extend(extended);
+            for mut set in sets.clone() {
+                if set.len() < self.rules.moves as usize {
+                    set.push(offered.clone());
+                    sets.push(set);
+                }
+            }
         }
-        all.sort_by_key(Vec::len);
-        all
+        sets.sort_by_key(Vec::len);
+        sets
     }
 
-    /// Runs every plan that, together with the chosen circumstances, has at most this many moves.
-    fn sweep(&self, run: &RunSpec, chosen: &[Circumstance], moves: u32, until: Until) -> SweepResult {
+    /// Runs every plan that, together with the chosen circumstances, has at most `max_moves` moves.
+    fn sweep(&self, run: &RunSpec, chosen: &[Circumstance], max_moves: u32, until: Until) -> SweepResult {
         let run = self.in_circumstances(run, chosen);
         let mut bounds = self.bounds_for(&run, chosen);
-        bounds.faults = bounds.faults.min(moves_left(moves, chosen));
+        bounds.faults = bounds.faults.min(moves_left(max_moves, chosen));
         self.run_plans(&run, &bounds, until)
     }
 
     fn run_plans(&self, run: &RunSpec, bounds: &Bounds, until: Until) -> SweepResult {
         let fail_fast = until == Until::FirstFailure;
-        let swept = run_plans(run, bounds, self.forbidden(), fail_fast, &self.monitor.is_cancelled);
-        self.monitor.count(swept.plans);
-        swept
+        let results = run_plans(run, bounds, self.failure_predicate(), fail_fast, &self.monitor.is_cancelled);
+        self.monitor.add_runs(results.plans);
+        results
     }
 
     fn bounds_for(&self, run: &RunSpec, chosen: &[Circumstance]) -> Bounds {
-        let others = u32::try_from(run.settings().others.len()).unwrap_or(0);
-        let allowed = if self.rules.allows_faults() { self.challenge.faults.get() } else { 0 };
-        let faults = allowed.min(moves_left(self.rules.moves, chosen));
-        let mut bounds = Bounds { calls: CALLS + others, faults, ..Bounds::default() };
+        let other_agents = u32::try_from(run.settings().others.len()).unwrap_or(0);
+        let fault_limit = if self.rules.allows_faults() { self.challenge.faults.get() } else { 0 };
+        let faults = fault_limit.min(moves_left(self.rules.moves, chosen));
+
+        let mut bounds = Bounds { calls: FAULTY_CALLS + other_agents, faults, ..Bounds::default() };
         bounds.kinds.retain(|kind| !self.rules.without.iter().any(|exclusion| exclusion.covers(*kind)));
         if self.rules.is_level() {
             bounds.kinds.retain(|kind| self.rules.tricks.iter().any(|trick| trick.causes(*kind)));
@@ -187,9 +201,10 @@ impl ChallengeSpec {
         bounds
     }
 
-    /// The outcomes that count as broken. A fix must also avoid false failures. Escalating is always allowed.
-    pub(super) fn forbidden(&self) -> fn(OutcomeKind) -> bool {
-        if self.challenge.kind == Kind::Mend { is_wrong } else { self.rules.meets_goal() }
+    /// The function that says whether an outcome breaks the policy. In a `mend` challenge, any duplicate or false
+    /// report does. Asking a person never does.
+    fn failure_predicate(&self) -> fn(OutcomeKind) -> bool {
+        if self.challenge.kind == Kind::Mend { is_wrong } else { self.rules.goal_predicate() }
     }
 }
 

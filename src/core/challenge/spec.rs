@@ -13,7 +13,7 @@ use crate::model::{Fault, FaultPlan, Text};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct ChallengeSpec {
-    /// Its scenario is the one that the file states, as far as that type can hold it.
+    /// The texts, the kind and the fault limit. Its `scenario` is only an approximation of `spec`.
     pub(super) challenge: Challenge,
     pub(super) spec: RunSpec,
     pub(super) rules: ChallengeRules,
@@ -42,7 +42,7 @@ impl ChallengeSpec {
         self.moral.as_ref()
     }
 
-    /// Its texts and limits. Grade it through this type, because a [`Challenge`] lacks the spec and the rules.
+    /// The texts and limits. Do not call the grading methods of the result, which lacks the spec and the rules.
     pub const fn challenge(&self) -> &Challenge {
         &self.challenge
     }
@@ -53,8 +53,9 @@ impl ChallengeSpec {
 
     /// The run that the player starts with.
     pub fn start(&self) -> RunSpec {
-        self.rules.without_choices(&self.spec).with(|parts| {
+        self.rules.without_chosen_circumstances(&self.spec).with(|parts| {
             let plain = &mut parts.plain;
+            // A player who fixes a strategy first sees it under the file's fault. Other players inject their own.
             if self.challenge.kind != Kind::Mend {
                 plain.fault = Fault { name: Text::new("yours"), plan: FaultPlan::default() };
             }
@@ -64,9 +65,9 @@ impl ChallengeSpec {
         })
     }
 
-    /// Every circumstance that a run of this challenge can have: the given ones, and then the moves.
+    /// Every circumstance that a run can have: first those that always hold, then those that the player can add.
     pub fn circumstances(&self) -> Vec<Circumstance> {
-        let given = self.rules.without_choices(&self.spec);
+        let given = self.rules.without_chosen_circumstances(&self.spec);
         [given.circumstances(), &self.rules.circumstances].concat()
     }
 

@@ -43,8 +43,13 @@ impl Trick {
         self.circumstance().is_none()
     }
 
-    /// Its circumstance with the default timing. A player picks the moment, but the search that grades uses this one.
-    pub(super) fn usual(self, scenario: &Scenario, restart_after: Option<SimDuration>) -> Option<Circumstance> {
+    /// The circumstance of this trick at its default time, which grading uses. In a game, the player picks the time.
+    /// `restart_after` overrides how long the agent is down after a crash.
+    pub(super) fn default_circumstance(
+        self,
+        scenario: &Scenario,
+        restart_after: Option<SimDuration>,
+    ) -> Option<Circumstance> {
         let mut usual = self.circumstance()?.usual(scenario);
         if let (Circumstance::Restart { crash, .. }, Some(after)) = (&mut usual, restart_after) {
             crash.resume_after = after;

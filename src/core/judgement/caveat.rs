@@ -1,4 +1,4 @@
-//! What the counts of a simulated run hide. A run with a caveat is never simply called right.
+//! A *caveat* is a reason not to call a simulated run right, although its count of charges looks fine.
 //!
 //! The *horizon* is how long messages can still arrive after the last report. For example, a copy of a request is due
 //! after 25 hours, when its key has expired. With a horizon of one hour, the run ends with one charge. With 25 hours it
@@ -29,7 +29,7 @@ pub enum Caveat {
 pub struct LateRequest {
     /// A horizon, in whole hours, within which it arrives.
     pub horizon: SimDuration,
-    /// The outcome after that. `None` if the longer run has too many events to tell.
+    /// The outcome once the request has arrived. `None` if the longer run has too many events to tell.
     pub outcome: Option<OutcomeKind>,
 }
 
@@ -53,41 +53,43 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
     None
 }
 
-/// If the horizon has cut off a request, simulates the run again without one to see whether that request matters.
+/// If the horizon has cut off a request, simulates the run again with no horizon to see if the result changes.
 pub fn late_request(trace: &Trace) -> Option<LateRequest> {
-    let last = trace.event(trace.event_count().checked_sub(1)?)?;
-    if trace.observed().is_some() || !matches!(last.what, EventKind::Ended { never_landed: 1.. }) {
+    let last_event = trace.event(trace.event_count().checked_sub(1)?)?;
+    let ended_with_message_in_flight = matches!(last_event.what, EventKind::Ended { never_landed: 1.. });
+    if trace.observed().is_some() || !ended_with_message_in_flight {
         return None;
     }
-    let horizon = horizon_for(trace);
-    if horizon <= trace.scenario().horizon {
+    let horizon = horizon_needed(trace);
+    let have_all_requests_arrived = horizon <= trace.scenario().horizon;
+    if have_all_requests_arrived {
         return None;
     }
 
-    // `whole` is the same run, continued until every message has arrived.
-    let Ok(whole) = trace.spec().with_horizon_for(ENDLESS).simulate() else {
+    let Ok(uncut) = trace.spec().with_horizon_for(ENDLESS).simulate() else {
         return Some(LateRequest { horizon, outcome: None });
     };
-    if has_same_result(trace, &whole) {
+    if has_same_result(trace, &uncut) {
         return None;
     }
-    Some(LateRequest { horizon: horizon_for(&whole), outcome: Some(whole.worst()) })
+    Some(LateRequest { horizon: horizon_needed(&uncut), outcome: Some(uncut.worst()) })
 }
 
-/// Whether each task has the same verdict in both runs. A third charge matters only if the file expects exact counts.
-fn has_same_result(trace: &Trace, whole: &Trace) -> bool {
+/// Whether each task has the same verdict in both runs. Two charges and three are the same verdict, a duplicate. But if
+/// the scenario file expects exact counts, the counts themselves must be equal.
+fn has_same_result(trace: &Trace, uncut: &Trace) -> bool {
     let counts = trace.tally().charged_each(trace.scenario());
-    let whole_counts = whole.tally().charged_each(whole.scenario());
+    let uncut_counts = uncut.tally().charged_each(uncut.scenario());
     if let Some(expect) = &trace.scenario().expect
         && (expect.charges.is_some() || !expect.tasks.is_empty())
     {
-        return counts == whole_counts;
+        return counts == uncut_counts;
     }
-    counts.into_iter().map(Verdict::of).eq(whole_counts.into_iter().map(Verdict::of))
+    counts.into_iter().map(Verdict::of).eq(uncut_counts.into_iter().map(Verdict::of))
 }
 
 /// The time from the last report to the arrival of the last request, rounded up to whole hours.
-fn horizon_for(trace: &Trace) -> SimDuration {
+fn horizon_needed(trace: &Trace) -> SimDuration {
     let requests = trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
     let arrival = requests.filter_map(Message::arrives_at).max().unwrap_or(Time::ZERO);
     let report = trace.events().iter().rfind(|event| matches!(event.what, EventKind::Reported(_)));
@@ -101,17 +103,20 @@ pub fn other_arguments(trace: &Trace) -> Option<ChargeId> {
         return None;
     }
     // A charge without a task was in the ledger before the run.
-    let mut own = trace.ledger().iter().filter(|charge| charge.task.is_some());
-    let other = own.find(|charge| is_beyond_rewording(trace.task_of(charge.agent), trace.args_of(charge)));
-    other.map(|charge| charge.id)
+    let mut new_charges = trace.ledger().iter().filter(|charge| charge.task.is_some());
+    let unintended = new_charges.find(|charge| is_beyond_rewording(trace.task_of(charge.agent), trace.args_of(charge)));
+    unintended.map(|charge| charge.id)
 }
 
 /// Whether `sent` differs from the task in more than wording. A new description is only a rewording, but another
 /// customer, currency or material argument is not.
 pub(crate) fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
+    // `payee` is the `customer` argument in lower case, so "Acme" for "acme" is only a rewording.
+    if payee(task.args.map()) != payee(sent.map()) {
+        return true;
+    }
     let mut changed = task.args.map().iter().filter(|(name, value)| sent.map().get(*name) != Some(value));
-    // The customer is compared without regard to case.
-    payee(task.args.map()) != payee(sent.map()) || changed.any(|(name, _)| name != "customer" && task.is_material(name))
+    changed.any(|(name, _)| name != "customer" && task.is_material(name))
 }
 
 impl Caveat {
@@ -124,7 +129,7 @@ impl Caveat {
         }
     }
 
-    /// A sentence that states it, and one that gives the details.
+    /// Two sentences: the caveat, and then its details.
     pub fn sentences(self, trace: &Trace) -> [String; 2] {
         match self {
             Self::LateRequest(late) => late.sentences(),
@@ -136,6 +141,7 @@ impl Caveat {
                 let charge = &trace.ledger()[id.index()];
                 let task = trace.task_of(charge.agent);
                 let [intended, made] = [&task.args, trace.args_of(charge)].map(|args| task.effect().shown(args));
+                // The changed argument may not be among those that are shown.
                 let detail = if intended == made {
                     "A retry changed its arguments.".to_owned()
                 } else {
@@ -148,7 +154,7 @@ impl Caveat {
 }
 
 impl LateRequest {
-    /// A sentence that states it, and one that names the horizon to set.
+    /// Two sentences: the consequence of the late request, and then the horizon to set.
     pub fn sentences(self) -> [String; 2] {
         let consequence = match self.outcome {
             Some(OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate) => "would cause a duplicate".to_owned(),

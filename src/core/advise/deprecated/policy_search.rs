@@ -1,69 +1,92 @@
-//! Searches the variations of an unsafe policy for the smallest fix. Only [`prevent`](super::prevent) still does that.
+//! Searches for the smallest fix of an unsafe retry policy, for the deprecated [`prevent`](super::prevent).
 //!
-//! Changes beyond the policy are *answers* to the questions of `retryscope advise`, such as keeping keys for 24 hours.
+//! The fixes are preferred in this order:
+//!
+//! 1. Another retry policy, such as one key for all attempts.
+//! 2. Another change to the client as well, such as turning off SDK retries.
+//! 3. A policy with a *look-alike lookup*, which searches the ledger for a charge with the same arguments. It ranks low
+//!    because it can match another task's charge, which the search does not simulate.
+//! 4. Any one or two changes, including those to the service, such as keeping keys for 24 hours.
+//!
+//! The changes in 2 and 4 are new *answers* to the questions of `retryscope advise`.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
-use crate::advise::questionnaire::name_of;
-use crate::advise::{Answer, Remedy, answered, bounds, for_search, is_same, needs_service_change, questions};
+use crate::advise::questionnaire::preset_name_or;
+use crate::advise::{Answer, Remedy, answered, bounds, is_same, needs_service_change, questions, with_time_to_overlap};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{OnExhausted, Reaction};
 use crate::model::{Contract, Scenario, Strategy, Text};
 use crate::search::fix::{Fix, is_wrong, least_wrong};
 use crate::search::{Bounds, safety};
 
-/// Prefers, in order: a policy change, another client-side change, a look-alike lookup, a change to the service.
-///
-/// A look-alike lookup searches the ledger for a charge with the same arguments. It ranks low because it can match
-/// another task's charge, which no fault plan simulates. A safe policy that needs one is kept as the *fallback*.
 pub(super) fn find(scenario: &Scenario, stop: &AtomicBool) -> Remedy {
-    let bounds = bounds(scenario);
-    let fallback = match smallest_safe_policy(scenario, &bounds, stop) {
-        Some(policy) if !policy.strategy.verify.looks_alike() => return Remedy::Policy(policy),
-        other => other,
+    let Some(policy) = smallest_safe_policy(scenario, &bounds(scenario), stop) else {
+        return find_answers(scenario, Wanted::AnyFix, stop).unwrap_or(Remedy::None);
     };
-    let has_fallback = fallback.is_some();
-    let keyed = with_default_key_handling(scenario);
+    if policy.strategy.verify.looks_alike()
+        && let Some(better) = find_answers(scenario, Wanted::BetterThanLookAlike, stop)
+    {
+        return better;
+    }
+    Remedy::Policy(policy)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wanted {
+    /// A look-alike lookup is safe already, so only a single, easy change to the client is an improvement.
+    BetterThanLookAlike,
+    /// No policy is safe on its own.
+    AnyFix,
+}
+
+/// The first set of new answers with which some policy is safe.
+fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Option<Remedy> {
+    let bounds = bounds(scenario);
+    let ready_for_keys = with_default_key_handling(scenario);
     let mut tried = vec![scenario.clone()];
-    for answers in candidates(scenario, has_fallback) {
-        let base = if needs_service_change(&answers) { &keyed } else { scenario };
+    for answers in answer_sets(scenario, wanted) {
+        let base = if needs_service_change(&answers) { &ready_for_keys } else { scenario };
         let Ok(changed) = answered(base, &answers.iter().collect::<Vec<_>>()) else { continue };
-        if tried.iter().any(|tried| is_same(tried, &changed)) || !is_acceptable(scenario, &changed, has_fallback) {
+        let was_tried = tried.iter().any(|earlier| is_same(earlier, &changed));
+        if was_tried || !is_acceptable(scenario, &changed, wanted) {
             continue;
         }
+
         if let Some(policy) = smallest_safe_policy(&changed, &bounds, stop)
-            && !(has_fallback && policy.strategy.verify.looks_alike())
+            && (wanted == Wanted::AnyFix || !policy.strategy.verify.looks_alike())
         {
-            return Remedy::Answers { answers, scenario: Box::new(changed), mend: policy };
+            return Some(Remedy::Answers { answers, scenario: Box::new(changed), mend: policy });
         }
         tried.push(changed);
     }
-    fallback.map_or(Remedy::None, Remedy::Policy)
+    None
 }
 
-/// The policy that fails under the fewest plans.
+/// The policy that fails under the fewest combinations of faults.
 pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fix> {
     let bounds = bounds(scenario);
-    let mut scenario = for_search(scenario);
+    let mut scenario = with_time_to_overlap(scenario);
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
-    // Two faults never use up three attempts, so the search may not have tested the report after the last one. Only
-    // "unknown" is truthful there.
+    // The search injects two faults, so a policy with three attempts may never have run out of them. If it does run
+    // out, the only truthful report is "unknown".
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
     let swept = safety::sweep::check(&RunSpec::of(scenario.clone()), &bounds, stop, &AtomicU64::default());
-    Some(named(Fix { strategy: scenario.strategy, swept }))
+    Some(with_strategy_name(Fix { strategy: scenario.strategy, swept }))
 }
 
+/// The safe policy that differs least from the current one. It has a look-alike lookup only if all safe ones do.
 fn smallest_safe_policy(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool) -> Option<Fix> {
-    let own = &scenario.strategy;
-    let mut starts = vec![own.clone(), escalating(own)];
-    starts.dedup();
-    let safe = starts.into_iter().flat_map(|strategy| {
-        safety::sweep::safe_policies(&Scenario { strategy, ..for_search(scenario) }, bounds, is_wrong, stop)
+    let current = &scenario.strategy;
+    let mut starting_points = vec![current.clone(), escalating(current)];
+    starting_points.dedup();
+    let safe = starting_points.into_iter().flat_map(|strategy| {
+        safety::sweep::safe_policies(&Scenario { strategy, ..with_time_to_overlap(scenario) }, bounds, is_wrong, stop)
     });
-    safe.min_by_key(|policy| (policy.strategy.verify.looks_alike(), policy.size(own))).map(named)
+    safe.min_by_key(|policy| (policy.strategy.verify.looks_alike(), policy.size(current))).map(with_strategy_name)
 }
 
 /// The policy, changed to escalate wherever it reports an ambiguous outcome as failed.
@@ -78,27 +101,34 @@ fn escalating(policy: &Strategy) -> Strategy {
     policy
 }
 
-/// The answers to try, singly and then in pairs, client-side ones first. If there is a fallback, only a single
-/// client-side change is preferable to it, so nothing else is listed.
-fn candidates(scenario: &Scenario, has_fallback: bool) -> Vec<Vec<Answer>> {
-    let listed = questions().into_iter().rev().flat_map(|question| question.answers);
-    let mut answers: Vec<Answer> = one_policy(scenario).into_iter().chain(listed).collect();
-    answers.retain(|answer| answer.todo.is_some() && !(has_fallback && answer.is_of_service()));
+/// The sets of answers to try, in order: single answers before pairs, and the client's before the service's.
+fn answer_sets(scenario: &Scenario, wanted: Wanted) -> Vec<Vec<Answer>> {
+    // The questionnaire asks about the client last.
+    let client_first = questions().into_iter().rev().flat_map(|question| question.answers);
+    let mut answers: Vec<Answer> = shared_policy_answer(scenario).into_iter().chain(client_first).collect();
+    // An answer without a `todo`, such as "no, or not sure", is never recommended.
+    answers.retain(|answer| answer.todo.is_some());
+    if wanted == Wanted::BetterThanLookAlike {
+        return answers.into_iter().filter(|answer| !answer.is_of_service()).map(|answer| vec![answer]).collect();
+    }
+
     let mut sets: Vec<Vec<Answer>> = answers.iter().map(|answer| vec![answer.clone()]).collect();
-    if !has_fallback {
-        for (n, first) in answers.iter().enumerate() {
-            sets.extend(answers[n + 1..].iter().map(|second| vec![first.clone(), second.clone()]));
-        }
+    for (index, first) in answers.iter().enumerate() {
+        sets.extend(answers[index + 1..].iter().map(|second| vec![first.clone(), second.clone()]));
     }
     sets
 }
 
-/// A fix must not add a crash or drop a task. Changing how tasks are restarted is harder than using the fallback.
-fn is_acceptable(original: &Scenario, changed: &Scenario, has_fallback: bool) -> bool {
-    let changes_restarts = changed.others != original.others || changed.strategy.crash != original.strategy.crash;
+fn is_acceptable(original: &Scenario, changed: &Scenario, wanted: Wanted) -> bool {
     let adds_crash = changed.strategy.crash.is_some() && original.strategy.crash.is_none();
     let drops_task = changed.tasks().len() < original.tasks().len();
-    !(adds_crash || drops_task || (changes_restarts && has_fallback))
+    if adds_crash || drops_task {
+        return false;
+    }
+
+    // Changing how tasks are restarted is harder than adding a look-alike lookup.
+    let changes_restarts = changed.others != original.others || changed.strategy.crash != original.strategy.crash;
+    wanted == Wanted::AnyFix || !changes_restarts
 }
 
 /// If the service ignores keys, its other key settings mean nothing. Assume the defaults for when it adds support.
@@ -113,17 +143,27 @@ fn with_default_key_handling(scenario: &Scenario) -> Scenario {
 
 /// An answer that gives all agents the first agent's policy. `None` if they share it already, or if any of them
 /// crashes.
-fn one_policy(scenario: &Scenario) -> Option<Answer> {
+fn shared_policy_answer(scenario: &Scenario) -> Option<Answer> {
+    // An agent without a `strategy` field uses the first agent's.
     let mut others = scenario.to_expanded_json()["others"].take();
-    let own = others.as_array_mut()?.iter_mut().filter_map(|other| other.as_object_mut()?.remove("strategy")).count();
-    let id = "one-policy".to_owned();
-    let say = Text::new("the same as the first agent");
-    let todo = Some(Text::new("Give every agent the first agent's retry policy."));
-    let differ = own > 0 && scenario.all_agent_settings().all(|(_, strategy, _)| strategy.crash.is_none());
-    differ.then(|| Answer { id, say, todo, set: json!({ "others": others }) })
+    let mut had_own_strategy = false;
+    for agent in others.as_array_mut()?.iter_mut().filter_map(Value::as_object_mut) {
+        had_own_strategy |= agent.remove("strategy").is_some();
+    }
+
+    let has_crash = scenario.all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some());
+    if !had_own_strategy || has_crash {
+        return None;
+    }
+    Some(Answer {
+        id: "one-policy".to_owned(),
+        say: Text::new("the same as the first agent"),
+        todo: Some(Text::new("Give every agent the first agent's retry policy.")),
+        set: json!({ "others": others }),
+    })
 }
 
-fn named(fix: Fix) -> Fix {
-    let name = name_of(&fix.strategy, "mended");
+fn with_strategy_name(fix: Fix) -> Fix {
+    let name = preset_name_or(&fix.strategy, "mended");
     Fix { strategy: Strategy { name, ..fix.strategy }, ..fix }
 }

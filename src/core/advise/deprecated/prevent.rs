@@ -5,8 +5,8 @@
 use std::sync::atomic::AtomicBool;
 
 use super::policy_search;
-use crate::advise::text::{guarantee, remaining_failures, todo};
-use crate::advise::{Remedy, bounds, changes, for_search, is_affordable};
+use crate::advise::text::{describe_pass, describe_remaining_harm, required_actions};
+use crate::advise::{Remedy, bounds, changes, is_affordable, with_time_to_overlap};
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario};
 use crate::search::fix::{Fix, SweepResult, all_right, is_unsafe, is_wrong};
@@ -31,43 +31,62 @@ pub struct Prevention {
 /// fails least often.
 #[deprecated(note = "use `advise`")]
 pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
-    // Gives `None` if the run still goes wrong with `fix`. `todo` lists the changes beyond the policy.
-    let try_fix = |scenario: &Scenario, fix: Fix, todo: Vec<String>| {
-        let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
-        let trace = simulate(&fixed).ok().filter(|trace| !trace.kinds().into_iter().any(is_wrong))?;
-        // The fix is for the first agent's policy. If some agent has another, each change names the agents it is for.
-        let has_own = |agent: &AgentId| agent.index() > 0 && scenario.others[agent.index() - 1].strategy.is_some();
-        let (independent, sharing): (Vec<AgentId>, Vec<AgentId>) = trace.agents().partition(has_own);
-        let whose = if independent.is_empty() { String::new() } else { format!("{}: ", AgentId::named(&sharing)) };
-        let changes = changes(scenario, &fix).into_iter().map(|change| whose.clone() + &change);
-        let changes = todo.into_iter().chain(changes).map(|change| change.trim_end_matches('.').to_owned()).collect();
-        Some(Prevention { changes, run: trace, swept: fix.swept })
-    };
-    // After a duplicate or a false success (`is_unsafe`), the fix need only rule out those two under other faults.
-    // Otherwise it must also never report "failed" despite an effect (`is_wrong`).
-    let is_harmed = simulate(run).is_ok_and(|trace| trace.kinds().into_iter().any(is_unsafe));
-    let original = &run.strategy;
-    let is_affordable = is_affordable(run);
-    let is_forbidden = if is_harmed { is_unsafe } else { is_wrong };
-    let mut safe = if is_affordable {
-        safety::sweep::safe_policies(&for_search(run), &bounds(run), is_forbidden, stop)
-    } else {
-        // The full search would take too long, but a fix for this run is still useful.
-        all_right(&for_search(run), &Bounds { faults: 0, ..bounds(run) }, is_forbidden, stop)
-    };
-    // Never introduce a lookup that compares arguments: it can match another task's charge of the same amount.
-    safe.retain(|fix| !fix.strategy.verify.looks_alike() || fix.strategy.verify == original.verify);
-    safe.sort_by_cached_key(|fix| fix.size(original));
-    let policy = safe.into_iter().find_map(|fix| try_fix(run, fix, Vec::new()));
-    if policy.is_some() || !is_affordable {
-        return policy;
+    let by_policy = safe_policies_smallest_first(run, stop).into_iter().find_map(|fix| try_fix(run, fix, Vec::new()));
+    if by_policy.is_some() || !is_affordable(run) {
+        return by_policy;
     }
-    let advised = match policy_search::find(run, stop) {
+
+    let by_wider_search = match policy_search::find(run, stop) {
         Remedy::Policy(fix) => try_fix(run, fix, Vec::new()),
-        Remedy::Answers { answers, scenario, mend: fix } => try_fix(&scenario, fix, todo(&answers, &scenario)),
+        Remedy::Answers { answers, scenario, mend: fix } => {
+            try_fix(&scenario, fix, required_actions(&answers, &scenario))
+        }
         Remedy::Unneeded | Remedy::None => None,
     };
-    advised.or_else(|| try_fix(run, policy_search::least_harmful(run, stop)?, Vec::new()))
+    by_wider_search.or_else(|| try_fix(run, policy_search::least_harmful(run, stop)?, Vec::new()))
+}
+
+fn safe_policies_smallest_first(run: &Scenario, stop: &AtomicBool) -> Vec<Fix> {
+    // If the run has a duplicate or a false success (`is_unsafe`), the fix need only rule out those two outcomes.
+    // Otherwise it must also never report "failed" despite an effect (`is_wrong`).
+    let was_unsafe = simulate(run).is_ok_and(|trace| trace.kinds().into_iter().any(is_unsafe));
+    let is_forbidden = if was_unsafe { is_unsafe } else { is_wrong };
+    let mut safe = if is_affordable(run) {
+        safety::sweep::safe_policies(&with_time_to_overlap(run), &bounds(run), is_forbidden, stop)
+    } else {
+        // The full search would take too long, so try no other faults. A fix for this one run is still useful.
+        all_right(&with_time_to_overlap(run), &Bounds { faults: 0, ..bounds(run) }, is_forbidden, stop)
+    };
+
+    // Never introduce a lookup that compares arguments: it can match another task's charge of the same amount.
+    safe.retain(|fix| !fix.strategy.verify.looks_alike() || fix.strategy.verify == run.strategy.verify);
+    safe.sort_by_cached_key(|fix| fix.size(&run.strategy));
+    safe
+}
+
+/// Simulates the run with the policy of `fix`. `None` if it still goes wrong.
+///
+/// `earlier_changes` describes the changes that `scenario` already has, such as a service that supports keys.
+fn try_fix(scenario: &Scenario, fix: Fix, earlier_changes: Vec<String>) -> Option<Prevention> {
+    let trace = simulate(&Scenario { strategy: fix.strategy.clone(), ..scenario.clone() }).ok()?;
+    if trace.kinds().into_iter().any(is_wrong) {
+        return None;
+    }
+
+    // The fix changes the first agent's policy. Unless all agents share that policy, name the agents that do.
+    let (affected, unaffected): (Vec<AgentId>, Vec<AgentId>) =
+        trace.agents().partition(|agent| uses_first_policy(scenario, *agent));
+    let prefix = if unaffected.is_empty() { String::new() } else { format!("{}: ", AgentId::named(&affected)) };
+    let policy_changes = changes(scenario, &fix).into_iter().map(|change| format!("{prefix}{change}"));
+
+    let all_changes = earlier_changes.into_iter().chain(policy_changes);
+    let changes = all_changes.map(|change| change.trim_end_matches('.').to_owned()).collect();
+    Some(Prevention { changes, run: trace, swept: fix.swept })
+}
+
+fn uses_first_policy(scenario: &Scenario, agent: AgentId) -> bool {
+    // `others` starts with the second agent.
+    agent.index() == 0 || scenario.others[agent.index() - 1].strategy.is_none()
 }
 
 impl Prevention {
@@ -85,16 +104,17 @@ impl Prevention {
             _ => " and is reported as failed",
         };
         let effects = scenario.task.effect().counted_each(&self.run.tally().charged_each(scenario));
-        let under_other_faults = match (
-            remaining_failures(&RunSpec::of(for_search(scenario)), &self.swept),
-            self.swept.baseline_problem(),
-        ) {
-            (Some(fails), _) => fails,
-            _ if self.is_safe() => guarantee(&self.swept),
-            (None, problem) => {
-                problem.unwrap_or("Other faults were not tried, because the search would take too long.").to_owned()
-            }
-        };
-        format!("The same run then ends with {effects}{reported}. {under_other_faults}")
+        format!("The same run then ends with {effects}{reported}. {}", self.describe_other_faults(scenario))
+    }
+
+    fn describe_other_faults(&self, scenario: &Scenario) -> String {
+        if let Some(harm) = describe_remaining_harm(&RunSpec::of(with_time_to_overlap(scenario)), &self.swept) {
+            return harm;
+        }
+        if self.is_safe() {
+            return describe_pass(&self.swept);
+        }
+        let not_searched = "Other faults were not tried, because the search would take too long.";
+        self.swept.baseline_problem().unwrap_or(not_searched).to_owned()
     }
 }

@@ -1,18 +1,21 @@
 //! Reads and applies the answers of `retryscope advise` for a `RunSpec`.
 //!
-//! That is a `Scenario` (its `plain` part), plus any pinned or hashed keys and circumstances. Its `flattened` form has
-//! the settings of the circumstances written into that scenario.
+//! An answer is a JSON merge patch of a scenario file, such as `{"contract": {"retention": "24h"}}`. A `RunSpec` is a
+//! `Scenario` (its `plain` part) with two additions, and each needs special care here:
+//!
+//! - A pinned or hashed key is not in the `plain` part, so its answer is looked up separately.
+//! - A circumstance overrides fields. So the spec is first *flattened*: `key-expires` becomes a `retention` of 20 s.
 
 use serde_json::{Value, json};
 
-use super::{Answer, CLIENT_KEY, Question, is_same_service, name_of};
+use super::{Answer, CLIENT_KEY, Question, is_same_service, preset_name_or};
 use crate::advise::rewording;
 use crate::model::contract::Retention;
 use crate::model::spec::{KeySource, RunSpec};
 use crate::model::{SimDuration, Text, json};
 
-/// The name of a strategy that is no preset.
-const OWN_CLIENT: &str = "your-client";
+/// The name of a strategy that matches no preset.
+const CUSTOM_CLIENT_NAME: &str = "your-client";
 
 /// The questions with all of their answers. Only [`answered_spec`] can apply the answer that pins the key.
 pub fn all_questions() -> Vec<Question> {
@@ -22,61 +25,75 @@ pub fn all_questions() -> Vec<Question> {
 /// The answer that keys are kept for a time such as `5m` or `7d`.
 pub fn retention_answer(text: &str) -> Result<Answer, String> {
     let days = text.strip_suffix('d').and_then(|days| days.parse::<u16>().ok());
-    let kept: SimDuration = days.map_or_else(|| text.parse(), |days| format!("{}h", u32::from(days) * 24).parse())?;
+    let retention: SimDuration = match days {
+        Some(days) => format!("{}h", u32::from(days) * 24).parse()?,
+        None => text.parse()?,
+    };
     Ok(Answer {
         id: text.to_owned(),
-        say: Text::new(&kept.human()),
+        say: Text::new(&retention.human()),
         todo: None,
-        set: json!({ "contract": { "retention": Retention::For(kept) } }),
+        set: json!({ "contract": { "retention": Retention::For(retention) } }),
     })
 }
 
 /// The index of the answer that describes the run, if any.
 pub fn given_in(question: &Question, run: &RunSpec) -> Option<usize> {
-    answer_about_key(question, run).or_else(|| question.given(run.flattened().plain()))
+    pinned_or_hashed_answer(question, run).or_else(|| question.given(run.flattened().plain()))
 }
 
 /// The text of the answer that describes the run, or the run's own value if none does.
 pub fn answer_text_in(question: &Question, run: &RunSpec) -> String {
-    let Some(given) = answer_about_key(question, run) else { return question.answer_text(run.flattened().plain()) };
-    question.answers[given].say.to_string()
+    match pinned_or_hashed_answer(question, run) {
+        Some(index) => question.answers[index].say.to_string(),
+        None => question.answer_text(run.flattened().plain()),
+    }
 }
 
-/// The index of the answer for a pinned or a hashed key.
-fn answer_about_key(question: &Question, run: &RunSpec) -> Option<usize> {
-    let word = match run.key() {
+/// The index of the answer for a pinned or a hashed key. `None` for any other key or question.
+fn pinned_or_hashed_answer(question: &Question, run: &RunSpec) -> Option<usize> {
+    if question.id != CLIENT_KEY {
+        return None;
+    }
+    let key_name = match run.key() {
         KeySource::Pinned(_) => "pinned",
         KeySource::Hashed => "hashed",
         _ => return None,
     };
-    question.answers.iter().position(|answer| question.id == CLIENT_KEY && answer.key() == Some(word))
+    question.answers.iter().position(|answer| answer.client_key() == Some(key_name))
 }
 
 /// Applies all answers. Fails if they contradict each other or the run.
 pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Errors> {
-    // Otherwise a circumstance such as `keys-ignored` would override the answer.
+    // Without flattening, a circumstance such as `keys-ignored` would override the answer.
     let flat = run.flattened();
     let mut document = flat.to_expanded_json();
     for answer in answers {
-        if let Some(key) = answer.key() {
-            forget_other_key(&mut document, key);
+        if let Some(key) = answer.client_key() {
+            remove_previous_key_settings(&mut document, key);
         }
         merge(&mut document, &answer.set);
     }
+
     // The document is generated, so its line numbers would not help.
     let mut changed = RunSpec::from_json(&document.to_string()).map_err(json::Errors::without_lines)?;
     if answers.is_empty() || is_same_spec(&changed, &flat) {
         return Ok(run.clone());
     }
 
-    if changed.key().pin().is_some() && run.key().pin().is_none() {
+    let is_newly_pinned = changed.key().pin().is_some() && run.key().pin().is_none();
+    if is_newly_pinned {
+        // The patch says only `"key": "pinned"`. Fill in the key's options as the recipe would.
         changed = changed.with_record();
     }
+
+    // A strategy or a contract that has changed must not keep the name of its old preset.
     let is_hashed = *changed.key() == KeySource::Hashed;
     Ok(changed.with(|parts| {
         let plain = &mut parts.plain;
         // No preset has a hashed key.
-        plain.strategy.name = if is_hashed { Text::new(OWN_CLIENT) } else { name_of(&plain.strategy, OWN_CLIENT) };
+        plain.strategy.name =
+            if is_hashed { Text::new(CUSTOM_CLIENT_NAME) } else { preset_name_or(&plain.strategy, CUSTOM_CLIENT_NAME) };
         if !is_same_service(&plain.contract, &flat.plain().contract) {
             plain.contract.name = Text::new("your-service");
             plain.contract.source = None;
@@ -84,12 +101,12 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
     }))
 }
 
-/// Removes the settings that belong to another answer about the key.
-fn forget_other_key(document: &mut Value, key: &str) {
+/// Removes the settings that came with the previous key: the rewording of `hashed`, and the options of `pinned`.
+fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
     if document["strategy"]["drift"] == json!(rewording::drift()) {
         merge(document, &json!({ "strategy": { "drift": null } }));
     }
-    if key != "pinned" {
+    if new_key != "pinned" {
         merge(document, &json!({ "strategy": { "keyLifetime": null, "material": null } }));
     }
 }
@@ -108,7 +125,7 @@ pub fn is_same_spec(one: &RunSpec, other: &RunSpec) -> bool {
     unnamed(one) == unnamed(other)
 }
 
-/// Applies a JSON merge patch (RFC 7386).
+/// Applies a JSON merge patch (RFC 7386), in which `null` removes a field.
 fn merge(target: &mut Value, patch: &Value) {
     let Value::Object(patch) = patch else {
         *target = patch.clone();

@@ -1,4 +1,8 @@
-//! The timers that are running at an instant. They follow from the events up to then, so they reveal nothing.
+//! The timers that are running at an instant of a game, which the screen shows to the player.
+//!
+//! For example, after a request at 00:00 with a timeout of 30 s, the agent has the deadline `Timeout` at 00:30. A
+//! response at 00:04 cancels it. The game has already simulated the whole run, but deadlines are computed only from
+//! past events, so that they do not give away what happens next.
 
 use std::collections::BTreeMap;
 
@@ -24,11 +28,14 @@ pub enum DeadlineKind {
     BackoffEnds(AgentId),
     /// The agent stops waiting for another attempt with its key.
     WaitEnds(AgentId),
+    /// A person checks the ledger, after a report of "unknown".
     PersonLooks,
     Start(AgentId),
     Crash(AgentId),
     Restart(AgentId),
+    /// The service finishes processing a request.
     WorkEnds,
+    /// The service unlocks a key although its request is still running.
     LockExpires,
     KeyExpires,
 }
@@ -38,10 +45,11 @@ impl Game {
     pub fn deadlines(&self) -> Vec<Deadline> {
         let mut deadlines = deadlines_at(&self.trace, self.now);
 
-        // No event announces a crash, or the start of another agent.
+        // No event announces a crash, or the start of another agent, so their times come from the settings.
         for circumstance in &self.circumstances {
             if let Circumstance::Restart { crash, .. } = circumstance {
-                deadlines.push(Deadline { at: Time::ZERO + crash.at, kind: DeadlineKind::Crash(AgentId::default()) });
+                let first_agent = AgentId::default();
+                deadlines.push(Deadline { at: Time::ZERO + crash.at, kind: DeadlineKind::Crash(first_agent) });
             }
         }
         for (agent, other) in self.trace.agents().skip(1).zip(&self.trace.scenario().others) {
@@ -55,22 +63,23 @@ impl Game {
 
     /// The deadlines that have been reached since the previous stop, from the earliest.
     pub fn reached_deadlines(&self) -> Vec<Deadline> {
-        let mut instants: Vec<Time> = self.trace.during(self.since, self.now).iter().map(|event| event.at).collect();
-        instants.extend([self.since, self.now]);
+        let mut instants: Vec<Time> =
+            self.trace.during(self.previous_stop_at, self.now).iter().map(|event| event.at).collect();
+        instants.extend([self.previous_stop_at, self.now]);
         instants.sort_unstable();
         instants.dedup();
 
         // An event can cancel a deadline, so each period between events has its own list.
         let mut reached = Vec::new();
-        for period in instants.windows(2) {
-            let running = deadlines_at(&self.trace, period[0]);
-            reached.extend(running.into_iter().filter(|deadline| deadline.at <= period[1]));
+        for (&start, &end) in instants.iter().zip(&instants[1..]) {
+            let running = deadlines_at(&self.trace, start);
+            reached.extend(running.into_iter().filter(|deadline| deadline.at <= end));
         }
         reached.retain(|deadline| self.has_fired(*deadline));
         reached
     }
 
-    /// Whether a deadline that is due has fired. A timeout has not if the response arrived at that very instant.
+    /// Whether a deadline that is due has fired. A response that arrives at the same instant prevents a timeout.
     fn has_fired(&self, deadline: Deadline) -> bool {
         let (DeadlineKind::Timeout(agent) | DeadlineKind::SdkTimeout(agent)) = deadline.kind else { return true };
         let mut own_events = self.trace.events_at(deadline.at).iter().filter(|event| event.agent == agent);
@@ -81,7 +90,8 @@ impl Game {
 /// The deadlines of a run at an instant, from the earliest.
 pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
     let past = trace.during(Time::ZERO, now);
-    let mut deadlines: Vec<Deadline> = of_agents(trace, past).into_values().collect();
+    let mut deadlines: Vec<Deadline> = agent_timers(trace, past).into_values().collect();
+    // These two waits are recorded among the steps of the harness, not among the events.
     for agent in trace.agents() {
         let last_step = steps::all(trace).iter().rfind(|step| step.agent == agent && step.at <= now);
         match last_step.map(|step| step.what) {
@@ -90,7 +100,7 @@ pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
             _ => {}
         }
     }
-    deadlines.extend(of_service(trace, past));
+    deadlines.extend(service_deadlines(trace, past));
 
     deadlines.retain(|deadline| deadline.at > now);
     deadlines.sort_unstable();
@@ -99,25 +109,28 @@ pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
 }
 
 /// The timer of each agent after the `past` events. An agent has one at a time, so a new one replaces the old.
-fn of_agents(trace: &Trace, past: &[Event]) -> BTreeMap<AgentId, Deadline> {
+fn agent_timers(trace: &Trace, past: &[Event]) -> BTreeMap<AgentId, Deadline> {
     let mut timers = BTreeMap::new();
-    let mut attempt_ends = BTreeMap::new();
+    let mut attempt_timeouts = BTreeMap::new();
     for &Event { at, agent, what } in past {
         let strategy = trace.strategy_of(agent);
-        let (at, kind) = match what {
+        let (due_at, kind) = match what {
             EventKind::AttemptStarted { times_out_at, .. } => {
-                attempt_ends.extend(times_out_at.map(|end| (agent, end)));
+                // Remember the timeout. It becomes the agent's timer when a request is sent.
+                if let Some(times_out_at) = times_out_at {
+                    attempt_timeouts.insert(agent, times_out_at);
+                }
                 continue;
             }
             EventKind::Sent(message) if matches!(message.payload, Payload::Lookup { .. }) => {
                 (at + strategy.timeout, DeadlineKind::Timeout(agent))
             }
             EventKind::Sent(message) if message.is_outbound() => {
-                let Some(&end) = attempt_ends.get(&agent) else { continue };
+                let Some(&attempt_end) = attempt_timeouts.get(&agent) else { continue };
                 match &strategy.transport {
                     // An SDK has its own timeout for each request. It counts if it fires before the attempt's.
-                    Some(sdk) if at + sdk.timeout < end => (at + sdk.timeout, DeadlineKind::SdkTimeout(agent)),
-                    _ => (end, DeadlineKind::Timeout(agent)),
+                    Some(sdk) if at + sdk.timeout < attempt_end => (at + sdk.timeout, DeadlineKind::SdkTimeout(agent)),
+                    _ => (attempt_end, DeadlineKind::Timeout(agent)),
                 }
             }
             EventKind::Paused { until } | EventKind::Resending { until, .. } => {
@@ -132,21 +145,21 @@ fn of_agents(trace: &Trace, past: &[Event]) -> BTreeMap<AgentId, Deadline> {
             }
             _ => continue,
         };
-        timers.insert(agent, Deadline { at, kind });
+        timers.insert(agent, Deadline { at: due_at, kind });
     }
     timers
 }
 
 /// The deadlines that the `past` events have set in the service.
-fn of_service(trace: &Trace, past: &[Event]) -> Vec<Deadline> {
+fn service_deadlines(trace: &Trace, past: &[Event]) -> Vec<Deadline> {
     let contract = &trace.scenario().contract;
     let mut deadlines = Vec::new();
     for event in past {
         match event.what {
-            EventKind::Began { request, until } => {
-                deadlines.push(Deadline { at: until, kind: DeadlineKind::WorkEnds });
+            EventKind::Began { request, until: work_end } => {
+                deadlines.push(Deadline { at: work_end, kind: DeadlineKind::WorkEnds });
                 if let Some(expiry) = locked_until(trace, event.at, request)
-                    && expiry < until
+                    && expiry < work_end
                 {
                     deadlines.push(Deadline { at: expiry, kind: DeadlineKind::LockExpires });
                 }

@@ -1,8 +1,14 @@
-//! The moves at a stop, and what each of them changes.
+//! Lists the moves that the player has, and applies the chosen one.
 //!
-//! A *stop* is an instant at which the player has a choice, and a *trick* is a move that a healthy system would not
-//! make. For example, the trick `Hold` at request 1 gives that message's *slot* in the fault plan the *fate* `Held`,
-//! and fills one of the player's *hands* until they release it.
+//! The game pauses at *stops*, for example when a message is halfway. A move there changes the simulator's input, and
+//! the run is simulated again. So no move may change an event that the player has already seen.
+//!
+//! For example, with a latency of 2 s, request 1 is sent at 00:00 and stops at 00:01:
+//!
+//! | Move | Effect |
+//! |---|---|
+//! | `Trick(Hold)` at 00:01 | The message's *slot*, `Request(1)`, gets the *fate* `Held` and fills *hand* 0. |
+//! | `Release(0)` at 00:36 | The hand is free again. The request needs 1 s more, so its fate is a delay of 37 s. |
 
 use super::slot::{Fate, Slot};
 use super::{Game, HANDS, Move, Played, Stop};
@@ -14,7 +20,7 @@ use crate::sim::TooManyEvents;
 use crate::trace::{EventKind, Message, steps};
 
 impl Game {
-    /// The moves at this stop. [`Move::Proceed`] comes first, if it is one.
+    /// The moves at this stop. [`Move::Proceed`] comes first, if it is allowed.
     pub fn moves(&self) -> Vec<Move> {
         let mut moves = match self.stop {
             Stop::End => return Vec::new(),
@@ -23,30 +29,29 @@ impl Game {
             Stop::Idle => Vec::new(),
             Stop::Message(_) | Stop::Timer => vec![Move::Proceed],
         };
-        let possible = |tricks: &[Trick]| -> Vec<Move> {
-            tricks.iter().copied().filter(|trick| self.is_possible(*trick)).map(Move::Trick).collect()
-        };
-        moves.extend(possible(&[Trick::Lose, Trick::Hold]));
+        moves.extend(self.possible_tricks(&[Trick::Lose, Trick::Hold]));
         moves.extend((0..HANDS).filter(|hand| self.may_release(*hand)).map(Move::Release));
-        moves.extend(possible(&[Trick::Copy, Trick::Crash, Trick::SecondWorker, Trick::SecondOperation]));
+        moves.extend(self.possible_tricks(&[Trick::Copy, Trick::Crash, Trick::SecondWorker, Trick::SecondOperation]));
         moves
     }
 
-    /// The next stop after one of [`Game::moves`].
+    /// The game at its next stop, after the player has made one of [`Game::moves`].
     pub fn after(&self, made: Move) -> Result<Self, TooManyEvents> {
-        let mut game = Self { since: self.now, ..self.clone() };
+        let mut game = Self { previous_stop_at: self.now, ..self.clone() };
         match made {
-            Move::Proceed => game.proceed(),
+            Move::Proceed => game.decline_tricks(),
             Move::Trick(trick) => game.make_trick(trick),
             Move::Release(hand) => {
                 game.played.push(Played { at: game.now, made, slot: game.hands[hand] });
                 game.release(hand);
             }
-            Move::Switch(index) => game.switch(index),
+            Move::Switch(index) => game.toggle_circumstance(index),
         }
-        game.simulate()?;
+        game.update_trace()?;
+
+        // After a switch, the game stays at the opening, so that the player can switch other circumstances too.
         if !matches!(made, Move::Switch(_)) {
-            game.advance()?;
+            game.advance_to_next_choice()?;
         }
         Ok(game)
     }
@@ -55,8 +60,10 @@ impl Game {
     pub fn after_running_on(&self) -> Result<Self, TooManyEvents> {
         let mut game = self.clone();
         while game.moves().first() == Some(&Move::Proceed) {
-            game = Self { since: self.now, ..game.after(Move::Proceed)? };
-            if game.timers().any(|at| self.now < at && at <= game.now) {
+            game = game.after(Move::Proceed)?;
+            // The player has not seen the stops in between.
+            game.previous_stop_at = self.now;
+            if game.timer_instants().any(|at| self.now < at && at <= game.now) {
                 break;
             }
         }
@@ -71,37 +78,48 @@ impl Game {
     }
 
     /// Whether the rules offer a trick, and the player has one left.
-    pub(super) fn has_left(&self, trick: Trick) -> bool {
+    fn has_trick_left(&self, trick: Trick) -> bool {
         let rules = self.challenge.rules();
         if !rules.offers_trick(trick) || self.tricks() >= rules.moves as usize {
             return false;
         }
+        // A trick that adds a circumstance, such as a crash, can be played once.
         if !trick.is_fault() {
             return !self.has_played(Move::Trick(trick));
         }
-        let is_fault = |played: &&Played| matches!(played.made, Move::Trick(trick) if trick.is_fault());
-        let faults = self.played.iter().filter(is_fault).count();
         // With less latency, a message has no halfway point at which the game could stop for a fault.
-        faults < self.challenge.challenge().faults.get() as usize && self.latency() >= LATENCY_MIN
+        if self.latency() < LATENCY_MIN {
+            return false;
+        }
+
+        let fault_limit = self.challenge.challenge().faults.get() as usize;
+        let faults = self.played.iter().filter(|played| matches!(played.made, Move::Trick(made) if made.is_fault()));
+        faults.count() < fault_limit
     }
 
-    fn is_possible(&self, trick: Trick) -> bool {
+    fn possible_tricks(&self, tricks: &[Trick]) -> impl Iterator<Item = Move> {
+        tricks.iter().copied().filter(|trick| self.fits_stop(*trick) && self.has_trick_left(*trick)).map(Move::Trick)
+    }
+
+    /// Whether a trick can be carried out at this stop. For example, `Lose` needs a message.
+    fn fits_stop(&self, trick: Trick) -> bool {
         let slot = self.slot_at_stop();
-        let is_busy = |agent: AgentId| !self.has_reported(agent);
-        let has_chance = match trick {
+        let first_agent = AgentId::default();
+        match trick {
             Trick::Lose => slot.is_some(),
             Trick::Hold => self.free_hand().is_some() && slot.is_some_and(|slot| self.may_hold(slot)),
             Trick::Copy => self.free_hand().is_some() && matches!(slot, Some(Slot::Request(_))),
-            Trick::Crash => is_busy(AgentId::default()),
-            // The simulator numbers a second worker before the agent of a second operation. If that agent is already on
-            // screen as agent 2, a new worker would turn it into agent 3.
+            Trick::Crash => !self.has_reported(first_agent),
             Trick::SecondWorker => {
-                self.trace.agents().any(is_busy) && !self.has_played(Move::Trick(Trick::SecondOperation))
+                let is_any_agent_busy = self.trace.agents().any(|agent| !self.has_reported(agent));
+                // The simulator numbers a second worker before the agent of a second operation. If that agent is
+                // already on screen as agent 2, a new worker would turn it into agent 3.
+                let would_renumber_agents = self.has_played(Move::Trick(Trick::SecondOperation));
+                is_any_agent_busy && !would_renumber_agents
             }
             Trick::Reword => matches!(self.stop, Stop::Call(_)),
             Trick::SecondOperation => self.stop != Stop::Idle,
-        };
-        has_chance && self.has_left(trick)
+        }
     }
 
     fn may_hold(&self, slot: Slot) -> bool {
@@ -116,15 +134,22 @@ impl Game {
 
     fn may_release(&self, hand: usize) -> bool {
         let Some(held) = self.held_in(hand) else { return false };
-        let arrival = self.now + self.second_half();
+        // At `Idle`, nothing else happens until a message is released, so that must always be possible.
+        if self.stop == Stop::Idle {
+            return true;
+        }
+        // If a message were released at the instant at which it was held, it would arrive on time.
+        let held_at = held.sent_at + self.time_to_halfway();
+        if self.now <= held_at {
+            return false;
+        }
+
         // Simultaneous messages arrive in sending order. If the player has just delivered request 2, then request 1,
         // released at the same instant, would arrive first, although it was let through second.
-        let would_overtake =
-            |other: &Message| other.id > held.id && other.arrives_at() == Some(arrival) && self.is_decided(other);
-        // A message is held halfway. If it were released at that same instant, it would arrive on time.
-        let is_late = held.sent_at + self.first_half() < self.now;
-        // At `Idle`, nothing else happens until a message is released, so that must always be possible.
-        self.stop == Stop::Idle || (is_late && !self.trace.messages().any(would_overtake))
+        let arrival = self.now + self.time_from_halfway();
+        let mut sent_later = self.trace.messages().filter(|other| other.id > held.id);
+        let would_overtake = sent_later.any(|other| other.arrives_at() == Some(arrival) && self.is_decided(other));
+        !would_overtake
     }
 
     fn has_reported(&self, agent: AgentId) -> bool {
@@ -143,11 +168,12 @@ impl Game {
     }
 
     fn free_hand(&self) -> Option<usize> {
-        self.hands[..self.challenge.rules().hands()].iter().position(Option::is_none)
+        self.hands[..self.challenge.rules().usable_hands()].iter().position(Option::is_none)
     }
 
-    pub(super) fn proceed(&mut self) {
-        self.has_chosen_words |= matches!(self.stop, Stop::Call(_));
+    /// Delivers the message of this stop, or lets the model repeat its call unchanged. The clock does not move.
+    pub(super) fn decline_tricks(&mut self) {
+        self.has_decided_rewording |= matches!(self.stop, Stop::Call(_));
         if let Some(slot) = self.slot_at_stop() {
             self.fates.insert(slot, Fate::Delivered);
         }
@@ -156,37 +182,41 @@ impl Game {
     fn make_trick(&mut self, trick: Trick) {
         let slot = if trick.is_fault() { self.slot_at_stop() } else { None };
         match (trick, slot) {
-            (Trick::Lose, Some(slot)) => _ = self.fates.insert(slot, Fate::Lost),
+            (Trick::Lose, Some(slot)) => {
+                self.fates.insert(slot, Fate::Lost);
+            }
             (Trick::Hold, Some(slot)) => self.hold(slot),
             (Trick::Copy, Some(Slot::Request(call))) => {
-                self.proceed();
+                self.fates.insert(Slot::Request(call), Fate::Delivered);
                 self.hold(Slot::Copy(call));
             }
-            _ => self.circumstances.extend(self.circumstance_now(trick)),
+            _ => self.circumstances.extend(self.circumstance_starting_now(trick)),
         }
-        self.has_chosen_words |= trick == Trick::Reword;
+        self.has_decided_rewording |= trick == Trick::Reword;
         self.played.push(Played { at: self.now, made: Move::Trick(trick), slot });
     }
 
     /// The circumstance of a trick, as early as it can happen without changing what the player has seen.
-    fn circumstance_now(&self, trick: Trick) -> Option<Circumstance> {
+    fn circumstance_starting_now(&self, trick: Trick) -> Option<Circumstance> {
         let now = self.now.since(Time::ZERO);
-        // `second_half` is half the latency: the time from a message's stop to its arrival.
-        let soon = now + self.second_half();
+        let half_latency_later = now + self.time_from_halfway();
         let mut circumstance = self.challenge.rules().circumstance_of(trick)?.clone();
         match &mut circumstance {
             Circumstance::Restart { crash, .. } => {
                 // The simulator handles a crash first within its instant. A crash at 00:30 would thus erase a timeout
                 // at 00:30 that is already on screen, so it comes a little later.
                 let has_step = steps::all(&self.trace).iter().any(|step| step.at == self.now);
-                let is_tied = has_step || !self.trace.events_at(self.now).is_empty();
-                crash.at = if is_tied { soon } else { now };
+                let has_shown_something_now = has_step || !self.trace.events_at(self.now).is_empty();
+                crash.at = if has_shown_something_now { half_latency_later } else { now };
             }
-            // The worker's call may be the second one, whose words the player must be able to choose first.
-            Circumstance::SecondWorker(starts_at) => *starts_at = if self.may_reword() { soon } else { now },
+            // The new worker may make the operation's second call. Leave time for the stop at which the player can
+            // reword that call.
+            Circumstance::SecondWorker(starts_at) => {
+                *starts_at = if self.may_reword() { half_latency_later } else { now }
+            }
             Circumstance::SecondOperation(starts_at) => {
                 let has_worker = self.has_played(Move::Trick(Trick::SecondWorker));
-                *starts_at = if has_worker { soon } else { now };
+                *starts_at = if has_worker { half_latency_later } else { now };
             }
             _ => {}
         }
@@ -194,7 +224,7 @@ impl Game {
     }
 
     pub(super) fn may_reword(&self) -> bool {
-        !self.has_chosen_words && self.has_left(Trick::Reword)
+        !self.has_decided_rewording && self.has_trick_left(Trick::Reword)
     }
 
     fn hold(&mut self, slot: Slot) {
@@ -206,7 +236,7 @@ impl Game {
 
     fn release(&mut self, hand: usize) {
         let Some(sent_at) = self.held_in(hand).map(|held| held.sent_at) else { return };
-        let delay = (self.now + self.second_half()).since(sent_at);
+        let delay = (self.now + self.time_from_halfway()).since(sent_at);
         if let Some(slot) = self.hands[hand].take() {
             self.fates.insert(slot, Fate::Released(delay));
         }
@@ -218,7 +248,7 @@ impl Game {
         }
     }
 
-    fn switch(&mut self, index: usize) {
+    fn toggle_circumstance(&mut self, index: usize) {
         let made = Move::Switch(index);
         let circumstance = self.challenge.rules().circumstances[index].clone();
         if self.has_played(made) {

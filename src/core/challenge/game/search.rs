@@ -1,16 +1,14 @@
-//! The search over stops, which plays every game of a challenge.
+//! Plays every possible game of a challenge, to find the fewest tricks that win.
 //!
 //! A *stop* is an instant at which the player has a choice. The search tries every move at every stop, depth first.
-
-use std::ops::ControlFlow;
 
 use super::{Game, Move};
 use crate::challenge::spec::ChallengeSpec;
 
-/// The most games with one number of tricks. A search that reaches it proves nothing.
+/// The search gives up after this many games with the same limit on tricks.
 const GAMES_MAX: u64 = 200_000;
 
-/// The result of the search over stops.
+/// The result of playing every game.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Games {
     /// The fewest tricks that win.
@@ -24,48 +22,60 @@ pub enum Games {
 impl ChallengeSpec {
     /// Plays every game without a trick, then every game with up to one, and so on, until one earns the best mark.
     pub fn play_every_game(&self) -> Games {
-        let Ok(first) = Game::new(self) else { return Games::Incomplete };
-        let mut games = 0;
-        for limit in 0..=self.rules.moves as usize {
-            games = 0;
-            if let ControlFlow::Break(result) = self.play_from(&first, limit, &mut games) {
+        let Ok(start) = Game::new(self) else { return Games::Incomplete };
+        let most_tricks = self.rules.moves as usize;
+        for trick_limit in 0..most_tricks {
+            let result = self.play_within_limit(&start, trick_limit);
+            if !matches!(result, Games::Lost { .. }) {
                 return result;
             }
         }
-        Games::Lost { games }
+        self.play_within_limit(&start, most_tricks)
     }
 
-    fn play_from(&self, game: &Game, limit: usize, games: &mut u64) -> ControlFlow<Games> {
-        // A long run has thousands of stops, so the games to come are on a stack and not in nested calls.
-        let mut open = vec![game.clone()];
-        while let Some(game) = open.pop() {
+    fn play_within_limit(&self, start: &Game, trick_limit: usize) -> Games {
+        let mut finished_games = 0;
+        // A long run has thousands of stops, which is too deep for recursion.
+        let mut positions = vec![start.clone()];
+        while let Some(game) = positions.pop() {
             if game.is_over() {
-                *games += 1;
-                if !self.monitor.count(1) || *games > GAMES_MAX {
-                    return ControlFlow::Break(Games::Incomplete);
+                finished_games += 1;
+                self.monitor.add_runs(1);
+                if self.monitor.is_cancelled() || finished_games > GAMES_MAX {
+                    return Games::Incomplete;
                 }
-                if game.tricks() == limit && self.judge_game(&game, None).is_some_and(|grade| grade.at_par) {
-                    return ControlFlow::Break(Games::Won { tricks: limit });
+                // A game with fewer tricks has already lost under a lower limit.
+                if game.tricks() == trick_limit && self.is_best_mark_possible(&game) {
+                    return Games::Won { tricks: trick_limit };
                 }
             }
-            for made in game.moves().into_iter().filter(|made| is_worth_trying(&game, *made, limit)) {
-                let Ok(next) = game.after(made) else { return ControlFlow::Break(Games::Incomplete) };
-                open.push(next);
+
+            for next_move in game.moves() {
+                if is_worth_trying(&game, next_move, trick_limit) {
+                    let Ok(next_position) = game.after(next_move) else { return Games::Incomplete };
+                    positions.push(next_position);
+                }
             }
         }
-        ControlFlow::Continue(())
+        Games::Lost { games: finished_games }
+    }
+
+    /// Whether a finished game meets every condition for the best mark, apart from the par, which is not known yet.
+    fn is_best_mark_possible(&self, game: &Game) -> bool {
+        self.judge_game(game, None).is_some_and(|grade| grade.at_par)
     }
 }
 
-/// Whether a move stays within `limit` tricks. A switch turns a circumstance on before the run. Switching 0 and then 1
-/// gives the same game as 1 and then 0, so only ascending order is tried.
-fn is_worth_trying(game: &Game, made: Move, limit: usize) -> bool {
-    match made {
+fn is_worth_trying(game: &Game, next_move: Move, trick_limit: usize) -> bool {
+    match next_move {
         Move::Proceed | Move::Release(_) => true,
-        Move::Trick(_) => game.tricks() < limit,
+        Move::Trick(_) => game.tricks() < trick_limit,
+        // A switch turns a circumstance on before the run, and counts as a trick. Switching 0 and then 1 gives the same
+        // game as 1 and then 0, so only ascending order is tried.
         Move::Switch(index) => {
-            let is_earlier = |made| matches!(made, Move::Switch(other) if other < index);
-            game.tricks() < limit && game.played().iter().all(|played| is_earlier(played.made))
+            let is_ascending =
+                game.played().iter().all(|played| matches!(played.made, Move::Switch(earlier) if earlier < index));
+            game.tricks() < trick_limit && is_ascending
         }
     }
 }

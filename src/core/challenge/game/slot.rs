@@ -7,14 +7,15 @@ use crate::model::{FaultPlan, SimDuration};
 use crate::trace::{Message, Payload, Trace};
 
 /// The delay of a message that is still held. The run ends before it is over, so the message never arrives.
-const HELD: SimDuration = SimDuration::MAX;
+const HELD_DELAY: SimDuration = SimDuration::MAX;
 
 /// The place of a message in a fault plan, with the number of its call or lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Slot {
     Request(u32),
+    /// A second delivery of the request.
     Copy(u32),
-    /// The responses to a request and to its copy share this, and so share one fate.
+    /// The responses to a request and to its copy share this slot, and so share one fate.
     Response(u32),
     Lookup(u32),
     LookupResult(u32),
@@ -25,7 +26,7 @@ pub(super) enum Fate {
     Delivered,
     Lost,
     Held,
-    /// It was held, and has taken this long in all.
+    /// The player held the message and then released it. This is its whole time in flight.
     Released(SimDuration),
 }
 
@@ -46,17 +47,19 @@ impl Slot {
         trace.messages().find(|message| Self::of(message, trace) == Some(self))
     }
 
-    pub(super) fn write(self, fate: Fate, latency: SimDuration, plan: &mut FaultPlan) {
+    /// Adds the fault that gives this message its fate. `latency` is the time that a message takes without a fault.
+    pub(super) fn write_fate(self, fate: Fate, latency: SimDuration, plan: &mut FaultPlan) {
         let delivery = match fate {
             Fate::Delivered => return,
             Fate::Lost => MessageDelivery::Lost,
-            Fate::Held => MessageDelivery::Delayed(HELD),
+            Fate::Held => MessageDelivery::Delayed(HELD_DELAY),
             Fate::Released(delay) => MessageDelivery::Delayed(delay),
         };
         match self {
             Self::Request(call) => plan.call_mut(Call::new(call)).request = RequestDelivery::Once(delivery),
             Self::Copy(call) => {
-                let delay = if let Fate::Released(delay) = fate { delay } else { HELD };
+                // The player holds a copy from the moment of making it, so a copy is either held or released.
+                let delay = if let Fate::Released(delay) = fate { delay } else { HELD_DELAY };
                 // A plan states how long after the original a copy arrives, and the original takes the latency.
                 let apart = SimDuration::ms(delay.as_ms().saturating_sub(latency.as_ms()));
                 plan.call_mut(Call::new(call)).request = RequestDelivery::Copied { copies: Copies::new(2), apart };
@@ -70,11 +73,14 @@ impl Slot {
     /// The time that this message takes under a plan, if the plan states one.
     pub(super) fn delay_in(self, plan: &FaultPlan, latency: SimDuration) -> Option<SimDuration> {
         let delivery = match self {
-            Self::Request(call) | Self::Copy(call) => match (self, plan.call(call)?.request) {
-                (Self::Request(_), RequestDelivery::Once(delivery)) => delivery,
-                (Self::Copy(_), RequestDelivery::Copied { apart, .. }) => return Some(latency + apart),
-                _ => return None,
-            },
+            Self::Request(call) => {
+                let RequestDelivery::Once(delivery) = plan.call(call)?.request else { return None };
+                delivery
+            }
+            Self::Copy(call) => {
+                let RequestDelivery::Copied { apart, .. } = plan.call(call)?.request else { return None };
+                return Some(latency + apart);
+            }
             Self::Response(call) => plan.call(call)?.response,
             Self::Lookup(number) => plan.lookup(number)?.request,
             Self::LookupResult(number) => plan.lookup(number)?.response,

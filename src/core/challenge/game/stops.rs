@@ -1,6 +1,14 @@
-//! Runs the clock to the next instant at which the player has a choice.
+//! Runs the clock to the next *stop*: an instant at which the player has a choice.
 //!
-//! Such a *stop* comes halfway along a message, at a timer, or just before the model repeats its call.
+//! `self.trace` already holds the whole run, as it goes on if the player makes no further trick. So the next stop is
+//! found by looking ahead in that trace. For example, with a latency of 2 s and a timeout of 30 s:
+//!
+//! | Time | Stop | Reason |
+//! |---|---|---|
+//! | 00:01 | `Message` | Request 1 is halfway. The player holds it. |
+//! | 00:30 | `Timer` | The agent has timed out, so the player may want to release the request. |
+//! | Before the retry | `Call` | The player can let the model reword its call, if the challenge has that trick. |
+//! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
 
 use super::{Game, Stop};
 use crate::challenge::Kind;
@@ -9,47 +17,58 @@ use crate::model::Time;
 use crate::model::spec::HasSpec as _;
 use crate::sim::TooManyEvents;
 use crate::trace::event::any_event;
-use crate::trace::steps::{self, StepKind};
+use crate::trace::steps::{self, HarnessStep, StepKind};
 use crate::trace::{Event, EventKind, Message};
+
+#[derive(Clone, Copy)]
+struct TimedStop {
+    at: Time,
+    stop: Stop,
+}
 
 impl Game {
     /// Moves on to the next stop that offers more than one move, or to the end of the game.
-    pub(super) fn advance(&mut self) -> Result<(), TooManyEvents> {
+    pub(super) fn advance_to_next_choice(&mut self) -> Result<(), TooManyEvents> {
         loop {
             let next = self.next_stop();
-            if let Some(won_at) = self.won_at()
-                && next.is_none_or(|(next_at, _)| won_at <= next_at)
+            if let Some(won_at) = self.winning_duplicate_at()
+                && next.is_none_or(|next| won_at <= next.at)
             {
                 self.now = self.now.max(won_at);
                 return self.finish();
             }
-            let Some((at, stop)) = next else { return self.run_out() };
+            let Some(TimedStop { at, stop }) = next else { return self.idle_or_finish() };
 
             self.now = self.now.max(at);
             self.stop = stop;
             if let Stop::Message(id) = stop
                 && !self.is_awaited(self.trace.message(id))
             {
-                // The agent no longer waits for this response, so deliver it without asking. Stop here only to let the
-                // player release a held message, unless the next message stops at this instant anyway.
-                self.proceed();
-                let is_next_due = self.next_message().is_some_and(|(at, _)| at <= self.now);
-                if is_next_due || self.held().next().is_none() {
+                // The agent no longer waits for this response, so deliver it without asking.
+                self.decline_tricks();
+
+                // The player may still want to release a held message now. `Timer` is a stop without a message, and is
+                // needed unless another message stops the game at this instant.
+                let is_holding = self.held().next().is_some();
+                let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
+                if !is_holding || stops_now_anyway {
                     continue;
                 }
                 self.stop = Stop::Timer;
             }
-            if self.moves().len() > 1 {
+
+            let has_choice = self.moves().len() > 1;
+            if has_choice {
                 return Ok(());
             }
-            self.proceed();
+            self.decline_tricks();
         }
     }
 
     /// After the last event, only a held request or lookup can still change anything.
-    fn run_out(&mut self) -> Result<(), TooManyEvents> {
-        let last = self.trace.events().iter().rfind(|event| !matches!(event.what, EventKind::Ended { .. }));
-        self.now = self.now.max(last.map_or(Time::ZERO, |event| event.at));
+    fn idle_or_finish(&mut self) -> Result<(), TooManyEvents> {
+        let last_event = self.trace.events().iter().rfind(|event| !matches!(event.what, EventKind::Ended { .. }));
+        self.now = self.now.max(last_event.map_or(Time::ZERO, |event| event.at));
         if self.held().any(Message::is_outbound) {
             self.stop = Stop::Idle;
             return Ok(());
@@ -60,14 +79,14 @@ impl Game {
     /// Delivers everything that is left, so that the verdict is that of a complete run.
     fn finish(&mut self) -> Result<(), TooManyEvents> {
         self.release_all();
-        self.simulate()?;
+        self.update_trace()?;
         self.now = self.trace.end();
         self.stop = Stop::End;
         Ok(())
     }
 
-    /// The time of the first duplicate, if that is a goal.
-    fn won_at(&self) -> Option<Time> {
+    /// The time of the first duplicate, if a duplicate wins this challenge. Nothing can undo it, so the game ends then.
+    fn winning_duplicate_at(&self) -> Option<Time> {
         let is_break = self.challenge.challenge().kind == Kind::Break;
         if !is_break || self.challenge.rules().goal == Some(Goal::FalseSuccess) {
             return None;
@@ -75,42 +94,56 @@ impl Game {
         self.trace.ledger().iter().find(|charge| charge.nth > 1).map(|duplicate| duplicate.at)
     }
 
-    /// At one instant, a message comes before a timer, and that before a call.
-    fn next_stop(&self) -> Option<(Time, Stop)> {
-        let timer = self.timers().chain(self.target_releases()).filter(|at| *at > self.now).min();
-        let stops = [self.next_message(), timer.map(|at| (at, Stop::Timer)), self.second_call()];
-        stops.into_iter().flatten().min_by_key(|(at, _)| *at)
+    /// The earliest stop to come. If several are at the same instant, the order is message, timer, call.
+    fn next_stop(&self) -> Option<TimedStop> {
+        let stops = [self.next_message_stop(), self.next_timer_stop(), self.rewording_stop()];
+        stops.into_iter().flatten().min_by_key(|stop| stop.at)
     }
 
-    fn next_message(&self) -> Option<(Time, Stop)> {
+    fn next_message_stop(&self) -> Option<TimedStop> {
         // Skip a message that a circumstance has already lost, because the player has no choice about it.
-        let message = self.trace.messages().find(|one| !self.is_decided(one) && one.arrives_at().is_some())?;
-        Some((message.sent_at + self.first_half(), Stop::Message(message.id)))
+        let message =
+            self.trace.messages().find(|message| !self.is_decided(message) && message.arrives_at().is_some())?;
+        Some(TimedStop { at: message.sent_at + self.time_to_halfway(), stop: Stop::Message(message.id) })
     }
 
-    /// The stop just before an operation is called for the second time, if the player can still reword that call.
-    fn second_call(&self) -> Option<(Time, Stop)> {
+    fn next_timer_stop(&self) -> Option<TimedStop> {
+        let at = self.timer_instants().chain(self.release_times_matching_target()).filter(|at| *at > self.now).min()?;
+        Some(TimedStop { at, stop: Stop::Timer })
+    }
+
+    /// The stop half a latency before an operation's second call, if the player can still reword that call.
+    fn rewording_stop(&self) -> Option<TimedStop> {
         if !self.may_reword() {
             return None;
         }
-        let mut called = Vec::new();
-        for step in steps::all(&self.trace).iter().filter(|step| matches!(step.what, StepKind::Called(_))) {
-            let task = self.trace.task_id_of(step.agent);
-            if called.contains(&task) {
-                let at = step.at.back(self.second_half()).max(self.now);
-                return if self.now < step.at { Some((at, Stop::Call(step.agent))) } else { None };
+        let call = self.first_repeated_call()?;
+        if call.at <= self.now {
+            return None;
+        }
+        let at = call.at.back(self.time_from_halfway()).max(self.now);
+        Some(TimedStop { at, stop: Stop::Call(call.agent) })
+    }
+
+    /// The first tool call for an operation that some agent has called before.
+    fn first_repeated_call(&self) -> Option<&HarnessStep> {
+        let mut called_tasks = Vec::new();
+        for call in steps::all(&self.trace).iter().filter(|step| matches!(step.what, StepKind::Called(_))) {
+            let task = self.trace.task_id_of(call.agent);
+            if called_tasks.contains(&task) {
+                return Some(call);
             }
-            called.push(task);
+            called_tasks.push(task);
         }
         None
     }
 
     /// The instants of all timeouts, reports and expiries, and those at which slow work starts or ends.
-    pub(super) fn timers(&self) -> impl Iterator<Item = Time> {
-        let is_slow = !self.trace.scenario().contract.processing.is_zero();
+    pub(super) fn timer_instants(&self) -> impl Iterator<Item = Time> {
+        let is_service_slow = !self.trace.scenario().contract.processing.is_zero();
         let is_timer = move |event: &&Event| match event.what {
             any_event!(TimedOut | LookupTimedOut | Resending | Reported | Began) => true,
-            EventKind::Committed { .. } => is_slow,
+            EventKind::Committed { .. } => is_service_slow,
             _ => false,
         };
         // Ignore expiries in the last moments of the run: a message released then would not arrive before the end.
@@ -118,15 +151,16 @@ impl Game {
         self.trace.events().iter().filter(is_timer).map(|event| event.at).chain(expiries.iter().map(|(at, _)| *at))
     }
 
-    /// Extra stops for a `read` challenge, in which the player reproduces a target run. If the target delays request 1
-    /// by 90 s and the player holds it, the game stops when a release gives it exactly that delay.
-    fn target_releases(&self) -> impl Iterator<Item = Time> {
+    /// Extra stops for a `read` challenge, in which the player reproduces a target run. Suppose that the target delays
+    /// request 1 by 90 s, and the player holds that request. The game then stops when a release gives exactly 90 s.
+    fn release_times_matching_target(&self) -> impl Iterator<Item = Time> {
         let is_read = self.challenge.challenge().kind == Kind::Read;
-        let target = &self.challenge.spec().plain().fault.plan;
+        let target_plan = &self.challenge.spec().plain().fault.plan;
         let hands = if is_read { self.hands.as_slice() } else { &[] };
         hands.iter().flatten().filter_map(move |slot| {
-            let arrival = slot.message_in(&self.trace)?.sent_at + slot.delay_in(target, self.latency())?;
-            Some(arrival.back(self.second_half()))
+            let held = slot.message_in(&self.trace)?;
+            let arrival = held.sent_at + slot.delay_in(target_plan, self.latency())?;
+            Some(arrival.back(self.time_from_halfway()))
         })
     }
 

@@ -1,0 +1,205 @@
+//! Validates the `rules` of a challenge file, and fills in their defaults.
+//!
+//! A file states the player's moves in one of two ways, which cannot be mixed:
+//!
+//! - `{"tricks": ["lose", "crash"]}` lists everything that the player can do while the run goes on.
+//! - `{"circumstances": ["agent-restarts"], "without": ["copies"]}` offers these circumstances, and any fault that is
+//!   not excluded.
+//!
+//! The kinds of challenge are `break` (cause harm), `mend` (fix the strategy) and `read` (reproduce a given run).
+
+use serde::Deserialize;
+
+use crate::challenge::rules::{ChallengeRules, Exclusion, Goal, LATENCY_MIN, TRICK_BUTTONS_MAX, count_buttons};
+use crate::challenge::trick::Trick;
+use crate::challenge::{Challenge, Kind};
+use crate::model::SimDuration;
+use crate::model::circumstance::{Circumstance, WhatIfEntry};
+use crate::model::json::{Error, Errors};
+use crate::model::number::WholeNumber;
+use crate::model::spec::RunSpec;
+
+/// The most circumstances, and the most key lifetimes. Grading tries all their combinations.
+const CHOICES_MAX: usize = 6;
+/// The most moves in one run. With a fourth, grading could take minutes.
+const MOVES_MAX: u32 = 3;
+
+/// The goal, and the moves that the player has. A move is a fault or a circumstance.
+#[derive(Default, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Rules"))]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub(super) struct RulesFile {
+    /// The harm that solves a `break` challenge. By default, either one does.
+    goal: Option<Goal>,
+    /// The most faults and circumstances in one run. By default, one more than `faults`, up to 3.
+    moves: Option<WholeNumber<1, MOVES_MAX>>,
+    /// The tricks that the player can make at any stop. They replace `circumstances`, `without` and `bestWithout`.
+    tricks: Vec<Trick>,
+    /// How long the agent is down after the trick `crash`. By default, two and a half times the latency.
+    restart_after: Option<SimDuration>,
+    /// The fewest tricks that win, which `challenge check` verifies. By default, it is searched for at every start.
+    par: Option<WholeNumber<1, MOVES_MAX>>,
+    /// The circumstances that the player can choose, or with which a fix is tested.
+    circumstances: Vec<WhatIfEntry>,
+    /// The faults that do not count, and with which a fix is not tested.
+    without: Vec<Exclusion>,
+    /// The faults that solve a `break` challenge, but not for the best mark.
+    best_without: Vec<Exclusion>,
+    /// The lifetimes that a `mend` challenge offers for a pinned key.
+    key_lifetimes: Vec<SimDuration>,
+}
+
+impl RulesFile {
+    pub(super) fn resolve(self, challenge: &Challenge, spec: &RunSpec) -> Result<ChallengeRules, Errors> {
+        self.check_fields(challenge.kind)?;
+        self.check_tricks(challenge.kind, spec)?;
+        let circumstances = self.offered_circumstances(challenge.kind, spec)?;
+
+        let Self { goal, moves, tricks, par, mut without, best_without, mut key_lifetimes, .. } = self;
+        let lists_tricks_but_no_fault = !tricks.is_empty() && !tricks.iter().any(|trick| trick.is_fault());
+        if lists_tricks_but_no_fault {
+            without.push(Exclusion::Faults);
+        }
+        let par = par.map(|par| par.get() as usize);
+        key_lifetimes.sort_unstable();
+        key_lifetimes.dedup();
+        let mut rules = ChallengeRules {
+            goal,
+            tricks,
+            par,
+            circumstances,
+            without,
+            best_without,
+            key_lifetimes,
+            ..ChallengeRules::default()
+        };
+
+        let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
+        let available_moves = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
+        if available_moves == 0 {
+            let message = "without faults, the player has no move; add rules.circumstances";
+            return Err(Error::at_path("without", message).into());
+        }
+        let default_moves = challenge.faults.get() + 1;
+        rules.moves = moves.map_or(default_moves, WholeNumber::get).min(available_moves).min(MOVES_MAX);
+        Ok(rules)
+    }
+
+    /// The circumstances that the player can add, from `circumstances` or from `tricks`.
+    fn offered_circumstances(&self, kind: Kind, spec: &RunSpec) -> Result<Vec<Circumstance>, Error> {
+        let mut offered = Vec::new();
+        for (index, entry) in self.circumstances.iter().enumerate() {
+            let checked = check_offer(entry.resolve(spec.plain()), &offered, kind, spec);
+            offered.push(checked.map_err(|message| Error::at_path(format!("circumstances[{index}]"), message))?);
+        }
+        for (index, trick) in self.tricks.iter().enumerate() {
+            // A trick such as `crash` is played as a circumstance. A fault, such as `lose`, has none.
+            let Some(circumstance) = trick.default_circumstance(spec.plain(), self.restart_after) else { continue };
+            let checked = check_offer(circumstance, &offered, kind, spec);
+            offered.push(checked.map_err(|message| Error::at_path(format!("tricks[{index}]"), message))?);
+        }
+        Ok(offered)
+    }
+
+    /// Refuses a list that is too long, and a field that this kind of challenge would ignore.
+    fn check_fields(&self, kind: Kind) -> Result<(), Error> {
+        let lengths = [
+            ("circumstances", self.circumstances.len()),
+            ("keyLifetimes", self.key_lifetimes.len()),
+            ("without", self.without.len()),
+            ("bestWithout", self.best_without.len()),
+        ];
+        if let Some((path, length)) = lengths.into_iter().find(|(_, length)| *length > CHOICES_MAX) {
+            return Err(Error::at_path(path, format!("found {length} entries, allowed: at most {CHOICES_MAX}")));
+        }
+
+        let misplaced = |path, needed| Error::at_path(path, format!("this rule only applies if kind is \"{needed}\""));
+        if kind != Kind::Break && self.goal.is_some() {
+            return Err(misplaced("goal", "break"));
+        }
+        if kind != Kind::Break && !self.best_without.is_empty() {
+            return Err(misplaced("bestWithout", "break"));
+        }
+        if kind != Kind::Mend && !self.key_lifetimes.is_empty() {
+            return Err(misplaced("keyLifetimes", "mend"));
+        }
+        Ok(())
+    }
+
+    /// Refuses a field that needs `tricks` or conflicts with it, and a list of tricks that cannot be played.
+    fn check_tricks(&self, kind: Kind, spec: &RunSpec) -> Result<(), Error> {
+        let refuse = |path: &str, message: &str| Err(Error::at_path(path.to_owned(), message.to_owned()));
+        if self.restart_after.is_some() && !self.tricks.contains(&Trick::Crash) {
+            return refuse("restartAfter", "this rule only applies if rules.tricks has \"crash\"");
+        }
+        if self.tricks.is_empty() {
+            if self.par.is_some() {
+                return refuse("par", "this rule only applies beside rules.tricks");
+            }
+            return Ok(());
+        }
+
+        if kind == Kind::Mend {
+            return refuse("tricks", "this rule only applies if kind is \"break\" or \"read\"");
+        }
+        let replaced_by_tricks = [
+            ("circumstances", self.circumstances.len()),
+            ("without", self.without.len()),
+            ("bestWithout", self.best_without.len()),
+        ];
+        if let Some((path, _)) = replaced_by_tricks.into_iter().find(|(_, length)| *length > 0) {
+            return refuse(
+                path,
+                "this rule does not apply beside rules.tricks, which lists all that the player can do",
+            );
+        }
+
+        for (index, trick) in self.tricks.iter().enumerate() {
+            if self.tricks[..index].contains(trick) {
+                return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
+            }
+        }
+        let buttons = count_buttons(&self.tricks);
+        if buttons > TRICK_BUTTONS_MAX {
+            return refuse(
+                "tricks",
+                &format!("found {buttons} tricks, allowed: at most {TRICK_BUTTONS_MAX}, and \"reword\""),
+            );
+        }
+
+        let latency = spec.settings().network.latency;
+        if latency < LATENCY_MIN {
+            let message =
+                format!("found a latency of {latency}, allowed: at least {LATENCY_MIN}, so that messages can stop");
+            return refuse("tricks", &message);
+        }
+        Ok(())
+    }
+}
+
+/// Checks that a circumstance can be offered together with the `earlier` ones, and returns the version to offer.
+fn check_offer(
+    entry: Circumstance,
+    earlier: &[Circumstance],
+    kind: Kind,
+    spec: &RunSpec,
+) -> Result<Circumstance, String> {
+    let name = entry.kind().name();
+    if earlier.iter().any(|other| other.kind() == entry.kind()) {
+        return Err(format!("found {name} again, allowed: each circumstance once"));
+    }
+
+    // A circumstance in the scenario always holds, so it cannot also be a move. The exception is a `read` challenge,
+    // whose scenario is the solution. The player is then offered the scenario's version, which has the right times.
+    let in_scenario = spec.circumstances().iter().find(|given| given.kind() == entry.kind());
+    if in_scenario.is_some() && kind != Kind::Read {
+        return Err(format!("found {name}, which scenario.whatIf has too, allowed: in one of the two lists"));
+    }
+
+    let offered = in_scenario.cloned().unwrap_or(entry);
+    let with_all = spec.with(|parts| earlier.iter().chain([&offered]).for_each(|added| parts.add(added.clone())));
+    match with_all.check() {
+        Ok(()) => Ok(offered),
+        Err(errors) => Err(errors.into_iter().map(|error| error.message).collect::<Vec<_>>().join("; ")),
+    }
+}

@@ -1,0 +1,210 @@
+//! Grades a *fix*: the retry policy that a player submits in a `mend` challenge.
+//!
+//! A fix solves the challenge if it is correct under all the challenge's moves (faults and circumstances), survives an
+//! agent crash, and asks a person after its last attempt. For the *best mark*, it must also:
+//!
+//! - Stop resending a safe *margin* before its key expires. If keys are kept for 24 h, it may resend for 23 h.
+//! - Survive the *ordinary events*: everyday faults such as a reset connection, a 503 or a 429.
+//! - Ask a person as rarely as the best *standard policy*, and make as few calls. The standard policies are the usual
+//!   combinations of a key, a lookup and a number of attempts.
+
+use std::cmp::Reverse;
+
+use rayon::prelude::*;
+
+use super::{Grade, Score, Submission, harm};
+use crate::challenge::search::MoveSearch;
+use crate::challenge::spec::ChallengeSpec;
+use crate::model::Strategy;
+use crate::model::number::{counted, thousands};
+use crate::model::spec::RunSpec;
+use crate::model::strategy::OnExhausted;
+use crate::recipe::lifetime;
+use crate::search::bounds::{Bounds, Forbid};
+use crate::search::coverage;
+use crate::search::safety::{ExtraRuns, Failure, Trigger};
+use crate::trace::OutcomeKind;
+
+const NO_MARGIN: &str = "But its key lifetime leaves no margin: a slow resend would arrive after the key has expired.";
+
+/// How well one of the standard policies fixes a challenge.
+#[derive(Clone, Copy)]
+struct RatedFix {
+    score: Score,
+    survives_ordinary_events: bool,
+}
+
+impl ChallengeSpec {
+    pub(super) fn judge_fix(&self, submitted: &RunSpec) -> Submission {
+        // Start from only the circumstances that always hold. The search adds the others.
+        let spec = &self.in_circumstances(submitted, &[]);
+        if !self.keeps_given_crash(spec) {
+            return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
+        }
+
+        let MoveSearch { totals, shortest_failure } = self.search_all_moves(spec);
+        if let Some((moves, outcome)) = shortest_failure {
+            let feedback = format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.plain().task));
+            let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
+            return Submission { grade, counterexample: Some(moves), failure: None };
+        }
+        if totals.too_long > 0 {
+            return Grade::inconclusive(&totals).into();
+        }
+        if let Some(problem_without_faults) = totals.baseline_problem() {
+            return Grade::unsolved(problem_without_faults.to_owned()).into();
+        }
+
+        let exhaustion_failure = match self.crash_or_exhaustion_failure(spec) {
+            // A crash is a single fault, so the fix has to survive it.
+            Some(crash) if is_crash(&crash) => {
+                let outcome = harm(crash.counterexample.kind);
+                let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
+                return Submission { grade, counterexample: None, failure: Some(crash) };
+            }
+            // Failing every attempt can take more faults than the challenge allows, so harm there is only mentioned.
+            other => other,
+        };
+        if !ends_by_asking_person(&spec.settings().strategy) {
+            return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
+        }
+        self.grade_correct_fix(spec, totals.plans, exhaustion_failure)
+    }
+
+    /// If the challenge has a crash, the player must not pass by removing it, or by moving it to a harmless moment.
+    fn keeps_given_crash(&self, fix: &RunSpec) -> bool {
+        let Some(given) = &self.spec.settings().strategy.crash else { return true };
+        let Some(submitted) = &fix.settings().strategy.crash else { return false };
+        submitted.at == given.at && submitted.resume_after == given.resume_after
+    }
+
+    /// Decides whether a fix that solves the challenge also earns the best mark, and writes its feedback.
+    fn grade_correct_fix(&self, spec: &RunSpec, run_count: u64, exhaustion_failure: Option<Failure>) -> Submission {
+        let score = self.score(spec);
+        let best = self.best_standard_fix();
+        // A lower score is better.
+        let better_score = best.map(|best| best.score).filter(|best_score| *best_score < score);
+        let lacks_margin = self.lacks_margin(spec);
+        // If no standard policy survives the ordinary events, the best mark cannot depend on them.
+        let ordinary_events_matter = best.is_some_and(|best| best.survives_ordinary_events);
+        let ordinary_failure = if ordinary_events_matter && !lacks_margin { self.ordinary_failure(spec) } else { None };
+
+        // The feedback names only the first reason for missing the best mark.
+        let mut feedback =
+            vec![format!("Correct in all {} runs. It {}.", thousands(run_count), self.describe_score(score))];
+        if lacks_margin {
+            feedback.push(NO_MARGIN.to_owned());
+        } else if let Some(failure) = &ordinary_failure {
+            let outcome = harm(failure.counterexample.kind);
+            feedback.push(format!("But an ordinary event ends in {outcome} ({}).", failure.describe()));
+        } else if let Some(better_score) = better_score {
+            feedback.push(format!("The best solution {}.", self.describe_score(better_score)));
+        }
+        if let Some(failure) = exhaustion_failure {
+            feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
+        }
+
+        let at_par = better_score.is_none() && !lacks_margin && ordinary_failure.is_none();
+        let grade = Grade { score: Some(score), at_par, told: feedback.join(" "), counterexample: None };
+        Submission { grade, counterexample: None, failure: ordinary_failure }
+    }
+
+    /// Whether a pinned key is resent too close to its expiry, although the player could have chosen a safe lifetime.
+    ///
+    /// Such a resend causes a duplicate only if it is slow. If the challenge excludes late requests, no run shows that,
+    /// and without this check the longest lifetime would get the best score.
+    fn lacks_margin(&self, policy: &RunSpec) -> bool {
+        let Some(longest_safe) = lifetime::longest(policy) else { return false };
+        let offers_safe_lifetime = self.rules.key_lifetimes.iter().any(|offered| *offered <= longest_safe);
+        offers_safe_lifetime && lifetime::lacks_margin(policy)
+    }
+
+    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*).
+    fn crash_or_exhaustion_failure(&self, spec: &RunSpec) -> Option<Failure> {
+        ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&OutcomeKind::ALL.map(Forbid::Kind))
+    }
+
+    /// The first wrong run among the ordinary events that the rules do not exclude.
+    fn ordinary_failure(&self, spec: &RunSpec) -> Option<Failure> {
+        let mut bounds = Bounds::default();
+        bounds.kinds.retain(|kind| !self.rules.without.iter().any(|exclusion| exclusion.covers(*kind)));
+        if !self.rules.allows_faults() {
+            bounds.faults = 0;
+        }
+        spec.ordinary_events(&bounds).failure(&OutcomeKind::ALL.map(Forbid::Kind))
+    }
+
+    /// The best score among the standard policy variants. `None` if none of them is correct.
+    pub fn par(&self) -> Option<Score> {
+        self.best_standard_fix().map(|best| best.score)
+    }
+
+    /// The best correct policy that survives the ordinary events, or else the best correct one.
+    fn best_standard_fix(&self) -> Option<RatedFix> {
+        let policies = self.standard_policies().into_par_iter();
+        let mut rated: Vec<(RatedFix, RunSpec)> =
+            policies.filter_map(|policy| Some((self.rate(&policy)?, policy))).collect();
+        rated.sort_by_key(|(fix, _)| (Reverse(fix.survives_ordinary_events), fix.score));
+
+        // The full search is slow, so it starts with the best policy and stops at the first correct one.
+        for (fix, policy) in rated {
+            let fails_after_crash = self.crash_or_exhaustion_failure(&policy).as_ref().is_some_and(is_crash);
+            if !fails_after_crash && self.is_correct(&policy) {
+                return Some(fix);
+            }
+        }
+        None
+    }
+
+    /// Rates a standard policy. `None` if a quick check shows that it cannot be the best fix.
+    fn rate(&self, policy: &RunSpec) -> Option<RatedFix> {
+        let strategy = &policy.plain().strategy;
+        let has_excluded_lookup = self.rules.best_has_no_lookup && strategy.verify.looks_alike();
+        if has_excluded_lookup || !ends_by_asking_person(strategy) {
+            return None;
+        }
+        if self.lacks_margin(policy) || !self.survives_one_move(policy) {
+            return None;
+        }
+        Some(RatedFix { score: self.score(policy), survives_ordinary_events: self.ordinary_failure(policy).is_none() })
+    }
+
+    /// The score of a policy, such as "never asks a person, and makes at most 3 calls".
+    fn describe_score(&self, score: Score) -> String {
+        // If the rules offer circumstances or key lifetimes, the score counts *cases*: combinations of moves.
+        let unit = if self.rules.offers_circumstances_or_lifetimes() { "case" } else { "run" };
+        let asks = match score.escalations {
+            0 => "never asks a person".to_owned(),
+            count => format!("asks a person in {}", counted(count, unit)),
+        };
+        format!("{asks}, and makes at most {}", counted(score.cost, "call"))
+    }
+
+    /// The hazards that the grading of a fix leaves out, as a list in a sentence.
+    pub fn untested(&self, fix: &RunSpec) -> String {
+        let mut hazards: Vec<String> = self.rules.without.iter().map(|excluded| excluded.hazard().to_owned()).collect();
+        let bounds = self.search_bounds();
+        let under_every_move = self.in_circumstances(fix, &self.rules.circumstances);
+        hazards.push(coverage::untested_in_brief(&under_every_move, &bounds, &ExtraRuns::for_challenge(fix, &bounds)));
+        hazards.join(", ")
+    }
+}
+
+/// Whether the policy asks a person after its last attempt. Any other report would be a guess.
+fn ends_by_asking_person(strategy: &Strategy) -> bool {
+    strategy.on_exhausted == OnExhausted::Escalate
+}
+
+/// The feedback on a fix that guesses the outcome after its last attempt.
+fn why_ask_a_person(fix: &RunSpec) -> &'static str {
+    let is_overruled = fix.key().pin().is_some() && fix.settings().strategy.on_exhausted == OnExhausted::Failed;
+    if is_overruled {
+        "If every attempt times out, \"failed\" may be false, so the harness overrules it. Choose to ask a person."
+    } else {
+        "If every attempt times out, the outcome is unknown. Report that, and let a person decide."
+    }
+}
+
+const fn is_crash(failure: &Failure) -> bool {
+    matches!(failure.trigger, Trigger::Crash(_))
+}
