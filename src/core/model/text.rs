@@ -15,25 +15,11 @@ use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 /// The maximum number of combining marks per base character. Written languages need three or four.
 const MARKS_MAX: usize = 4;
 
+/// The mark that turns an ordinary character into a keycap emoji, as in `1\u{fe0f}\u{20e3}`.
+const KEYCAP: char = '\u{20E3}';
+
 /// The maximum display width of a name, in columns.
 const NAME_COLUMNS: usize = 60;
-
-/// An error's message without the `(os error N)` suffix. Unlike `ErrorKind`, it covers cases such as too many open
-/// files.
-pub fn cause(error: &impl fmt::Display) -> String {
-    error.to_string().split(" (os error").next().unwrap_or_default().to_owned()
-}
-
-/// Describes an I/O error, naming the missing `thing` or the denied action `to_do`.
-pub fn reason(error: &io::Error, thing: &str, to_do: &str) -> String {
-    match error.kind() {
-        io::ErrorKind::NotFound => format!("there is no such {thing}"),
-        io::ErrorKind::PermissionDenied => format!("permission denied: cannot {to_do}"),
-        io::ErrorKind::IsADirectory => "it is a directory, not a file".to_owned(),
-        io::ErrorKind::StorageFull => "no space is left".to_owned(),
-        _ => cause(error),
-    }
-}
 
 /// Text that is safe to print: every character is visible or a plain space.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -49,25 +35,24 @@ impl Text {
     /// are dropped. So are emoji joiners and variation selectors, because terminals disagree about the resulting width.
     pub fn new(raw: &str) -> Self {
         let mut safe = String::with_capacity(raw.len());
-        let mut marks = 0;
+        let mut marks_on_base = 0;
         let mut chars = raw.chars().peekable();
         while let Some(c) = chars.next() {
             let is_mark = c.width() == Some(0);
-            // U+20E3 ends a keycap sequence, as in 1\u{fe0f}\u{20e3}.
-            if shapes_emoji(c) && (safe.ends_with(is_emoji) || chars.peek() == Some(&'\u{20E3}')) {
+            if is_joiner_or_selector(c) && (safe.ends_with(is_emoji) || chars.peek() == Some(&KEYCAP)) {
                 continue;
             }
             if is_hidden(c) || (is_mark && safe.is_empty()) {
                 safe.extend(c.escape_unicode());
-                marks = 0;
+                marks_on_base = 0;
             } else if is_mark {
-                marks += 1;
-                if marks <= MARKS_MAX {
+                marks_on_base += 1;
+                if marks_on_base <= MARKS_MAX {
                     safe.push(c);
                 }
             } else {
                 safe.push(c);
-                marks = 0;
+                marks_on_base = 0;
             }
         }
         Self(safe.into())
@@ -79,8 +64,28 @@ impl Text {
     }
 }
 
+impl Deref for Text {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.0
+    }
+}
+
+impl fmt::Display for Text {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&self.0)
+    }
+}
+
+impl From<String> for Text {
+    fn from(raw: String) -> Self {
+        Self::new(&raw)
+    }
+}
+
 /// Whether `c` is the zero-width joiner or an emoji variation selector.
-const fn shapes_emoji(c: char) -> bool {
+const fn is_joiner_or_selector(c: char) -> bool {
     matches!(c, '\u{200D}' | '\u{FE0E}' | '\u{FE0F}')
 }
 
@@ -107,7 +112,7 @@ pub fn is_hidden(c: char) -> bool {
             | '\u{E0000}'..='\u{E0FFF}' | '\u{F0000}'..='\u{10FFFF}')
 }
 
-/// Whether `c` is one of Unicode's 66 noncharacters.
+/// Whether `c` is one of Unicode's 66 noncharacters: a block of 32, and the last two code points of each plane.
 pub fn is_noncharacter(c: char) -> bool {
     matches!(c, '\u{FDD0}'..='\u{FDEF}') || u32::from(c) & 0xFFFE == 0xFFFE
 }
@@ -121,13 +126,13 @@ pub fn width(text: &str) -> usize {
 /// grapheme segmentation, which is ten times slower.
 pub fn plain_width(text: &str) -> Option<usize> {
     // No early exit, so that the loop is vectorised.
-    if text.bytes().fold(true, |plain, byte| plain & matches!(byte, b' '..=b'~')) {
+    if text.bytes().fold(true, |all_printable, byte| all_printable & matches!(byte, b' '..=b'~')) {
         return Some(text.len());
     }
-    text.chars().try_fold(0, |columns, c| is_a_column(c).then_some(columns + 1))
+    text.chars().try_fold(0, |columns, c| is_known_single_column(c).then_some(columns + 1))
 }
 
-const fn is_a_column(c: char) -> bool {
+const fn is_known_single_column(c: char) -> bool {
     matches!(c, ' '..='~' | '·' | '×' | '…' | '←'..='↓' | '↖'..='↙' | '─'..='◼' | '✓' | '≡' | '⠀'..='⣿')
 }
 
@@ -137,11 +142,11 @@ pub fn fit(text: &str, columns: usize, ellipsis: &str) -> String {
         return text.to_owned();
     }
     let ellipsis = if width(ellipsis) <= columns { ellipsis } else { "" };
-    let room = columns - width(ellipsis);
+    let text_columns = columns - width(ellipsis);
     let mut used = 0;
     let kept = text.graphemes(true).take_while(|grapheme| {
         used += grapheme.width();
-        used <= room
+        used <= text_columns
     });
     kept.chain([ellipsis]).collect()
 }
@@ -185,26 +190,6 @@ fn is_unit(word: &str) -> bool {
     matches!(word.trim_end_matches(['.', ',', ':', ';']), "s" | "ms" | "%")
 }
 
-impl Deref for Text {
-    type Target = str;
-
-    fn deref(&self) -> &str {
-        &self.0
-    }
-}
-
-impl fmt::Display for Text {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.0)
-    }
-}
-
-impl From<String> for Text {
-    fn from(raw: String) -> Self {
-        Self::new(&raw)
-    }
-}
-
 /// Escapes text for HTML or XML content and quoted attributes.
 pub fn escape_markup(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
@@ -229,17 +214,32 @@ pub fn capital(text: &str) -> String {
 
 /// Whether `text` matches `pattern`, in which `*` matches any text.
 pub fn fits(pattern: &str, text: &str) -> bool {
-    let mut parts = pattern.split('*');
-    let first = parts.next().unwrap_or_default();
-    let Some(mut rest) = text.strip_prefix(first) else { return false };
-    let mut parts: Vec<&str> = parts.collect();
-    let Some(last) = parts.pop() else { return rest.is_empty() };
-    for part in parts {
-        // The earliest match leaves the most text for the remaining parts.
-        match rest.find(part) {
-            Some(at) => rest = &rest[at + part.len()..],
-            None => return false,
-        }
+    let Some((prefix, after_first_star)) = pattern.split_once('*') else { return text == pattern };
+    let Some(mut unmatched) = text.strip_prefix(prefix) else { return false };
+
+    let mut literals = after_first_star.split('*');
+    let suffix = literals.next_back().unwrap_or_default();
+    for literal in literals {
+        // The earliest match leaves the most text for the remaining literals.
+        let Some(start) = unmatched.find(literal) else { return false };
+        unmatched = &unmatched[start + literal.len()..];
     }
-    rest.ends_with(last)
+    unmatched.ends_with(suffix)
+}
+
+/// An error's message without the `(os error N)` suffix. Unlike `ErrorKind`, it covers cases such as too many open
+/// files.
+pub fn cause(error: &impl fmt::Display) -> String {
+    error.to_string().split(" (os error").next().unwrap_or_default().to_owned()
+}
+
+/// Describes an I/O error, naming the missing `thing` or the denied action `to_do`.
+pub fn reason(error: &io::Error, thing: &str, to_do: &str) -> String {
+    match error.kind() {
+        io::ErrorKind::NotFound => format!("there is no such {thing}"),
+        io::ErrorKind::PermissionDenied => format!("permission denied: cannot {to_do}"),
+        io::ErrorKind::IsADirectory => "it is a directory, not a file".to_owned(),
+        io::ErrorKind::StorageFull => "no space is left".to_owned(),
+        _ => cause(error),
+    }
 }

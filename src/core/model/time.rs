@@ -22,7 +22,7 @@ pub struct Time(u64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SimDuration(u64);
 
-/// Duration units and their lengths in milliseconds.
+/// Duration units and their lengths in milliseconds, largest first.
 const UNITS: [(&str, u64); 4] = [("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1)];
 
 /// One step of the clock on screen.
@@ -88,13 +88,14 @@ impl SimDuration {
 
     /// Formats for display without rounding: `250 ms`, `1.25 s`, `30 s`, `2 min`, `24 h`, `31 days`.
     pub fn human(self) -> String {
-        match self.in_largest_unit(120) {
+        match self.in_largest_unit(Self::secs(120)) {
             (ms, "ms") if ms >= 1_000 => {
-                let rest = format!("{:03}", ms % 1_000);
-                format!("{}.{} s", thousands(ms / 1_000), rest.trim_end_matches('0'))
+                let decimals = format!("{:03}", ms % 1_000);
+                format!("{}.{} s", thousands(ms / 1_000), decimals.trim_end_matches('0'))
             }
             (hours, "h") if hours >= 48 && hours % 24 == 0 => format!("{} days", hours / 24),
-            (number, unit) => format!("{} {}", thousands(number), if unit == "m" { "min" } else { unit }),
+            (minutes, "m") => format!("{} min", thousands(minutes)),
+            (number, unit) => format!("{} {unit}", thousands(number)),
         }
     }
 
@@ -115,22 +116,26 @@ impl SimDuration {
     /// The schema of a duration from `min` (0 or 1) ms to `max`. The pattern has the exact limit for each unit.
     #[cfg(feature = "schema")]
     pub(super) fn schema_of(min: u64, max: Self) -> schemars::Schema {
-        let mut each = UNITS.map(|(unit, ms)| format!("({}){unit}", positive_up_to(max.0 / ms)));
-        each.reverse();
+        let mut alternatives = UNITS.map(|(unit, ms)| format!("({}){unit}", regex_from_one_to(max.0 / ms)));
+        alternatives.reverse();
         let zero = if min == 0 { "|0+(ms|s|m|h)" } else { "" };
         schemars::json_schema!({
             "type": "string",
             "description": format!("{}; {}at most {max}", Self::FORM, if min == 0 { "" } else { "at least 1ms, " }),
-            "pattern": format!("^(0*({}){zero})$", each.join("|")),
+            "pattern": format!("^(0*({}){zero})$", alternatives.join("|")),
         })
     }
 
-    /// The value in the largest unit that divides it. Uses at most seconds below `keep_secs_below`.
-    fn in_largest_unit(self, keep_secs_below: u64) -> (u64, &'static str) {
-        let keeps_secs = self.0 < keep_secs_below * 1_000;
-        let fits = |(_, ms): &(&str, u64)| self.0.is_multiple_of(*ms) && (*ms <= 1_000 || !keeps_secs);
-        let (unit, ms) = UNITS.into_iter().find(fits).unwrap_or(("ms", 1));
-        (self.0 / ms, unit)
+    /// The number and the name of the largest unit that divides this duration: `(3, "m")` for 180 s. A duration below
+    /// `minutes_from` is given in seconds or milliseconds.
+    fn in_largest_unit(self, minutes_from: Self) -> (u64, &'static str) {
+        for (unit, unit_ms) in UNITS {
+            let is_allowed = unit_ms <= 1_000 || self >= minutes_from;
+            if is_allowed && self.0.is_multiple_of(unit_ms) {
+                return (self.0 / unit_ms, unit);
+            }
+        }
+        (self.0, "ms")
     }
 }
 
@@ -172,7 +177,7 @@ impl fmt::Display for Time {
 impl fmt::Display for SimDuration {
     /// As in a scenario file: `90s`, `250ms`, `1h`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (number, unit) = self.in_largest_unit(60);
+        let (number, unit) = self.in_largest_unit(Self::secs(60));
         f.pad(&format!("{number}{unit}"))
     }
 }
@@ -183,13 +188,13 @@ impl FromStr for SimDuration {
     fn from_str(text: &str) -> Result<Self, String> {
         let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
         let (number, unit) = text.split_at(digits);
-        let Some((_, ms)) = UNITS.into_iter().find(|(name, _)| *name == unit && !number.is_empty()) else {
+        let Some((_, unit_ms)) = UNITS.into_iter().find(|(name, _)| *name == unit && !number.is_empty()) else {
             return Err(format!("found {}, allowed: {}", quote(text), Self::FORM));
         };
-        let span = number.parse().ok().and_then(|n: u64| n.checked_mul(ms));
-        span.map(Self)
-            .filter(|span| *span <= Self::MAX)
-            .ok_or_else(|| format!("found {}, allowed: at most {}", quote(text), Self::MAX))
+        match number.parse().ok().and_then(|count: u64| count.checked_mul(unit_ms)) {
+            Some(ms) if ms <= Self::MAX.0 => Ok(Self(ms)),
+            _ => Err(format!("found {}, allowed: at most {}", quote(text), Self::MAX)),
+        }
     }
 }
 
@@ -198,36 +203,16 @@ impl FromStr for Time {
 
     /// Parses a clock such as `00:37`, `1:00:35` or `00:37.250`, or an offset such as `37s`.
     fn from_str(text: &str) -> Result<Self, String> {
-        let span = if text.contains(':') { read_clock(text) } else { text.parse().ok() };
-        span.filter(|span| *span <= SimDuration::MAX).map(|span| Self(span.0)).ok_or_else(|| {
-            let found = quote(text);
-            format!(
-                "found {found}, allowed: a clock such as 00:37 or 1:00:35, or a time such as 37s, up to {}",
+        let offset = if text.contains(':') { read_clock(text) } else { text.parse().ok() };
+        match offset {
+            Some(offset) if offset <= SimDuration::MAX => Ok(Self(offset.0)),
+            _ => Err(format!(
+                "found {}, allowed: a clock such as 00:37 or 1:00:35, or a time such as 37s, up to {}",
+                quote(text),
                 SimDuration::MAX
-            )
-        })
-    }
-}
-
-/// A regular expression for the integers from 1 to `max`, without leading zeros.
-#[cfg(feature = "schema")]
-fn positive_up_to(max: u64) -> String {
-    let digits = max.to_string();
-    let free = |n: usize| if n == 0 { String::new() } else { format!("[0-9]{{{n}}}") };
-    let mut each = vec![digits.clone()];
-    if digits.len() > 1 {
-        each.push(format!("[1-9][0-9]{{0,{}}}", digits.len() - 2));
-    }
-    // Numbers of the same length whose first differing digit is smaller.
-    for (n, digit) in digits.bytes().enumerate() {
-        let least = if n == 0 { b'1' } else { b'0' };
-        if digit > least {
-            let head = &digits[..n];
-            let below = char::from(digit - 1);
-            each.push(format!("{head}[{}-{below}]{}", char::from(least), free(digits.len() - n - 1)));
+            )),
         }
     }
-    each.join("|")
 }
 
 /// Parses `[h:]m:s[.mmm]`. Every part except the first must be below 60.
@@ -266,3 +251,28 @@ impl<'de> Deserialize<'de> for SimDuration {
 }
 
 schema!(SimDuration as "Span", |_| Self::schema_of(0, Self::MAX));
+
+/// A regular expression for the integers from 1 to `max`, without leading zeros.
+///
+/// For 366, it is `366|[1-9][0-9]{0,1}|[1-2][0-9]{2}|3[0-5][0-9]{1}|36[0-5]`.
+#[cfg(feature = "schema")]
+fn regex_from_one_to(max: u64) -> String {
+    let digits = max.to_string();
+    let mut alternatives = vec![digits.clone()];
+    // Numbers with fewer digits.
+    if digits.len() > 1 {
+        alternatives.push(format!("[1-9][0-9]{{0,{}}}", digits.len() - 2));
+    }
+    // Numbers of the same length whose first differing digit is smaller.
+    for (position, digit) in digits.bytes().enumerate() {
+        let lowest = if position == 0 { b'1' } else { b'0' };
+        if digit > lowest {
+            let same_digits = &digits[..position];
+            let smaller_digit = format!("[{}-{}]", char::from(lowest), char::from(digit - 1));
+            let remaining = digits.len() - position - 1;
+            let any_digits = if remaining == 0 { String::new() } else { format!("[0-9]{{{remaining}}}") };
+            alternatives.push(format!("{same_digits}{smaller_digit}{any_digits}"));
+        }
+    }
+    alternatives.join("|")
+}

@@ -1,16 +1,25 @@
 //! How a simulated model words a retry differently.
 //!
-//! Generated wordings differ in their first word, because only a few words fit on the stage. An author's may differ
-//! anywhere, so the stage gets an [`excerpt`].
+//! The model changes one argument with *free text*, which is prose that it need not repeat exactly. The argument's name
+//! tells whether that text is a *message* or a *heading*:
+//!
+//! | Argument | Kind | First attempt | Retry |
+//! |---|---|---|---|
+//! | `body` | Message | Your order has shipped | Please note: your order has shipped |
+//! | `title` | Heading | Printer is jammed | Jammed printer |
+//!
+//! Generated wordings differ in their first word, because only a few words fit on the stage. Wordings from a user's
+//! file may differ anywhere, so the stage shows an [`excerpt`].
 
 use serde_json::{Map, Value};
 
 use crate::model::Task;
 use crate::model::text::{capital, fit, width};
 
-/// Endings of the names of arguments that hold a message, and of those that hold a heading or a remark.
-const MESSAGES: [&str; 7] = ["body", "text", "message", "content", "comment", "instructions", "prompt"];
-const HEADINGS: [&str; 12] = [
+/// An argument holds a message if its name ends with one of these, as `emailBody` does.
+const MESSAGE_NAMES: [&str; 7] = ["body", "text", "message", "content", "comment", "instructions", "prompt"];
+/// An argument holds a heading or a short remark if its name ends with one of these.
+const HEADING_NAMES: [&str; 12] = [
     "title",
     "subject",
     "summary",
@@ -56,7 +65,7 @@ pub(crate) struct Wordings {
 impl Wordings {
     /// Varies the task's longest free text. A task without any gets a description.
     pub(crate) fn of(task: &Task, is_payment: bool) -> Self {
-        let Some((name, text)) = longest_free_text(task) else { return Self::added(task, is_payment) };
+        let Some((name, text)) = longest_free_text(task) else { return Self::invented_description(task, is_payment) };
         Self { name: name.clone(), first: text.to_owned(), retry: reworded(name, text, last_word(&task.effect().noun)) }
     }
 
@@ -65,33 +74,40 @@ impl Wordings {
         longest_free_text(task).map_or(ADDED_NAME, |(name, _)| name)
     }
 
-    /// Two wordings of a description that the task lacks.
-    fn added(task: &Task, is_payment: bool) -> Self {
+    /// Two wordings of a description that the task lacks, such as `Lisbon booking` and `Booking for Lisbon`.
+    fn invented_description(task: &Task, is_payment: bool) -> Self {
         let noun = last_word(&task.effect().noun);
-        let values = texts(task).filter(|(name, text)| !text.is_empty() && *name != "currency");
-        // The subject is a name or a title if the task has one (`false` sorts first), and else its first text.
-        let (first, retry) = match values.min_by_key(|(name, _)| !ends_with_any(name, &["name", "title"])) {
-            _ if is_payment => ("March invoice".to_owned(), "Bill for March".to_owned()),
-            Some((_, subject)) => (format!("{subject} {noun}"), format!("{} for {subject}", capital(noun))),
-            None => (format!("New {noun}"), format!("Requested {noun}")),
+        let (first, retry) = if is_payment {
+            ("March invoice".to_owned(), "Bill for March".to_owned())
+        } else if let Some(subject) = subject_of(task) {
+            (format!("{subject} {noun}"), format!("{} for {subject}", capital(noun)))
+        } else {
+            (format!("New {noun}"), format!("Requested {noun}"))
         };
         Self { name: ADDED_NAME.to_owned(), first, retry }
     }
 
-    /// The longest text that `drift` changes, which holds the arguments that a file sets for a retry. Another customer
-    /// or currency is no rewording.
+    /// The longest rewording that a file states itself. `drift` holds the arguments that the file sets for a retry.
     pub(crate) fn in_drift(task: &Task, drift: &Map<String, Value>) -> Option<Self> {
-        let rewording = |(name, retry): (&String, &Value)| {
-            let first = match task.args.map().get(name) {
-                Some(first) => first.as_str()?.to_owned(),
-                None => Self::added(task, task.args.customer().is_some() && task.args.amount_cents().is_some()).first,
-            };
-            let retry = retry.as_str()?.to_owned();
-            let is_text = !["customer", "currency", "amountCents"].contains(&name.as_str());
-            let is_usable = is_text && first != retry && !first.trim().is_empty() && !retry.trim().is_empty();
-            is_usable.then(|| Self { name: name.clone(), first, retry })
+        let rewordings = drift.iter().filter_map(|(name, retry)| Self::of_change(task, name, retry.as_str()?));
+        rewordings.max_by_key(|rewording| rewording.retry.len())
+    }
+
+    /// The two wordings if a retry sets the argument `name` to `retry`. `None` if that change is not a rewording.
+    fn of_change(task: &Task, name: &str, retry: &str) -> Option<Self> {
+        if ["customer", "currency", "amountCents"].contains(&name) {
+            return None;
+        }
+        let first = if let Some(first) = task.args.map().get(name) {
+            first.as_str()?.to_owned()
+        } else {
+            let is_payment = task.args.customer().is_some() && task.args.amount_cents().is_some();
+            Self::invented_description(task, is_payment).first
         };
-        drift.iter().filter_map(rewording).max_by_key(|rewording| rewording.retry.len())
+        if first == retry || first.trim().is_empty() || retry.trim().is_empty() {
+            return None;
+        }
+        Some(Self { name: name.to_owned(), first, retry: retry.to_owned() })
     }
 
     /// The change to the arguments that sets this one to `text`.
@@ -100,15 +116,16 @@ impl Wordings {
     }
 }
 
-/// At most `columns` of a wording. If it or the `other` wording is longer, it starts at the first word that differs.
+/// Shortens `text` to `columns`. If `text` or the `other` wording is too wide, the excerpt starts at the first word
+/// that differs. Beside `Your order has left`, the text `Your order has shipped` becomes `…shipped`.
 pub(crate) fn excerpt(text: &str, other: &str, columns: usize) -> String {
     let [text, other] = [text, other].map(str::trim);
     if width(text).max(width(other)) <= columns {
         return text.to_owned();
     }
-    // A last word has no space after it, so neither excerpt is empty.
+    // Only words with a space after them are skipped. The last word therefore stays, and the excerpt is not empty.
     let words = text.split_inclusive(' ').zip(other.split_inclusive(' '));
-    let shared = words.take_while(|(own, other)| own == other && own.ends_with(' '));
+    let shared = words.take_while(|(word, other_word)| word == other_word && word.ends_with(' '));
     match shared.map(|(word, _)| word.len()).sum() {
         0 => fit(text, columns, "…"),
         start => fit(&format!("…{}", &text[start..]), columns, "…"),
@@ -116,11 +133,19 @@ pub(crate) fn excerpt(text: &str, other: &str, columns: usize) -> String {
 }
 
 fn longest_free_text(task: &Task) -> Option<(&String, &str)> {
-    texts(task).filter(|(name, text)| is_free_text(name, text)).max_by_key(|(_, text)| text.len())
+    string_arguments(task).filter(|(name, text)| is_free_text(name, text)).max_by_key(|(_, text)| text.len())
 }
 
-/// The arguments that are strings.
-fn texts(task: &Task) -> impl Iterator<Item = (&String, &str)> {
+/// The text that says what a task is about: a name or a title if the task has one, and otherwise its first text.
+fn subject_of(task: &Task) -> Option<&str> {
+    let candidates = || string_arguments(task).filter(|(name, text)| !text.is_empty() && *name != "currency");
+    let name_or_title = candidates().find(|(name, _)| ends_with_any(name, &["name", "title"]));
+    let (_, subject) = name_or_title.or_else(|| candidates().next())?;
+    Some(subject)
+}
+
+/// The name and the trimmed value of each argument that is a string.
+fn string_arguments(task: &Task) -> impl Iterator<Item = (&String, &str)> {
     task.args.map().iter().filter_map(|(name, value)| Some((name, value.as_str()?.trim())))
 }
 
@@ -129,16 +154,16 @@ pub(crate) fn last_word(words: &str) -> &str {
     words.split_whitespace().next_back().unwrap_or_default()
 }
 
-/// Only an argument's name tells prose from a date, an address or a query, which a model has to repeat exactly.
+/// Whether an argument is prose. A space is not enough evidence, because dates, addresses and queries have spaces too.
 pub(crate) fn is_free_text(name: &str, text: &str) -> bool {
-    text.contains(' ') && (ends_with_any(name, &MESSAGES) || ends_with_any(name, &HEADINGS))
+    text.contains(' ') && is_message_or_heading(name)
 }
 
 /// Whether a new value for an argument can mean the same as its old one. Only prose can, so another amount, customer or
 /// identifier never does.
 pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
     let (Some(old), Some(new)) = (old.as_str(), new.as_str()) else { return false };
-    if ends_with_any(name, &MESSAGES) || ends_with_any(name, &HEADINGS) {
+    if is_message_or_heading(name) {
         return true;
     }
     // "3 March" and "4 March" have spaces like prose, but other digits give another meaning.
@@ -147,15 +172,20 @@ pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
     is_prose && digits(old) == digits(new) && !["customer", "currency"].contains(&name)
 }
 
+fn is_message_or_heading(name: &str) -> bool {
+    ends_with_any(name, &MESSAGE_NAMES) || ends_with_any(name, &HEADING_NAMES)
+}
+
 fn ends_with_any(name: &str, endings: &[&str]) -> bool {
     let name = name.to_lowercase();
     endings.iter().any(|ending| name.ends_with(ending))
 }
 
-/// The same text in other words, or with a greeting or a label in front of it.
+/// The same text in other words, or with a greeting or a label in front of it. `name` is the argument's name, and
+/// `noun` is the word for the task's effect, such as `ticket`.
 fn reworded(name: &str, text: &str, noun: &str) -> String {
     let mut candidates = vec![with_other_opening(text), with_sentences_swapped(text)];
-    if ends_with_any(name, &MESSAGES) {
+    if ends_with_any(name, &MESSAGE_NAMES) {
         candidates.push(Some(format!("Hello! {text}")));
     } else {
         let label = if ends_with_any(name, &["subject"]) { "Regarding".to_owned() } else { capital(noun) };
@@ -171,13 +201,16 @@ fn starts_alike(text: &str, other: &str) -> bool {
     text.chars().take(2).eq(other.chars().take(2))
 }
 
+/// `Hi, Sam` becomes `Greetings, Sam`.
 fn with_other_opening(text: &str) -> Option<String> {
     let (opening, rest) = text.split_once(' ')?;
     let word = opening.trim_end_matches([',', '!']);
     let (_, other) = OPENINGS.iter().find(|(known, _)| known.eq_ignore_ascii_case(word))?;
-    Some(format!("{other}{} {rest}", &opening[word.len()..]))
+    let punctuation = &opening[word.len()..];
+    Some(format!("{other}{punctuation} {rest}"))
 }
 
+/// `It has shipped. Thank you.` becomes `Thank you. It has shipped.`
 fn with_sentences_swapped(text: &str) -> Option<String> {
     let (first, second) = text.split_once(". ")?;
     // A single word before a full stop is an abbreviation, as in "Dr. Lee".
@@ -187,14 +220,14 @@ fn with_sentences_swapped(text: &str) -> Option<String> {
 
 /// `Chairs for the Berlin office` becomes `Berlin office: chairs`.
 fn with_parts_swapped(heading: &str) -> Option<String> {
-    let (subject, detail) = [" for ", ", ", " - "].into_iter().find_map(|joint| heading.split_once(joint))?;
+    let (subject, detail) = [" for ", ", ", " - "].into_iter().find_map(|separator| heading.split_once(separator))?;
     let detail = detail.strip_prefix("the ").unwrap_or(detail).trim_end_matches('.');
     let is_reordered = !detail.is_empty() && !subject.is_empty() && !detail.starts_with(subject);
-    is_reordered.then(|| format!("{}: {}", capital(detail), within_sentence(subject)))
+    is_reordered.then(|| format!("{}: {}", capital(detail), lowercase_unless_name(subject)))
 }
 
 /// The text without its capital, unless it may be a name or an acronym.
-fn within_sentence(text: &str) -> String {
+fn lowercase_unless_name(text: &str) -> String {
     if text.chars().skip(1).any(char::is_uppercase) { text.to_owned() } else { text.to_lowercase() }
 }
 
@@ -208,6 +241,6 @@ fn as_noun_phrase(heading: &str) -> Option<String> {
         [noun, "for", purpose] => (noun, &[][..], purpose),
         _ => return None,
     };
-    let noun = within_sentence(noun);
-    Some([&[&*capital(modifier), &noun], details].concat().join(" "))
+    let opening = format!("{} {}", capital(modifier), lowercase_unless_name(noun));
+    Some([&[opening.as_str()], details].concat().join(" "))
 }

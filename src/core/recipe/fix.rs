@@ -1,8 +1,12 @@
-//! The fix for one run: the file's [`Changes`], sorted by whether this run needs them, and the run with those changes.
+//! Finds the fix for one run that went wrong.
 //!
-//! The circumstances stay in force, and every claim is simulated. For example, take a client that has a pinned key, but
-//! reports a timeout as "completed". Its fix is the one change `After a timeout, retry instead of reporting
-//! "completed".`
+//! [`Changes`] lists everything that the run's client and service should change, whatever the fault. This module sorts
+//! those changes into the ones that this run needs, and the ones that only other faults would need. It decides by
+//! simulating the run again, with the same faults and circumstances. A set of changes *corrects* the run if the outcome
+//! is then right, or an honest unknown.
+//!
+//! For example, take a client that has a pinned key, but reports a timeout as "completed". Its fix is the one change
+//! `After a timeout, retry instead of reporting "completed".`
 
 mod changes;
 pub(crate) mod client;
@@ -14,14 +18,14 @@ mod trial;
 pub(crate) use changes::SendOnceReason;
 pub use changes::{Changes, FixLine};
 use client::ClientChange;
-use trial::{FixChange, applied, corrects, is_at_worst, without};
+use trial::{FixChange, ends_no_worse_than, is_corrected_by, with_fix, without};
 
 use crate::model::contract::StoredOutcomes;
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::{SimDuration, Time};
 use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
 
-/// The two ways out of a stored error. It causes no duplicate and no false report, so it is not among the [`Changes`].
+/// The advice for a service that replays errors. [`Changes`] omits it, because no duplicate or false report results.
 pub const STORED_ERROR: &str = "The service stores errors under the key, so every resend gets the stored error. Either \
                                 it stores only successes, or a person decides whether to start again with a new key.";
 
@@ -30,12 +34,14 @@ pub const STORED_ERROR: &str = "The service stores errors under the key, so ever
 pub struct RunFix {
     /// The changes that correct this run, as sentences. It is empty only if nothing has to change.
     pub needed: Vec<String>,
-    /// The other changes that `spec` has, which other faults would need.
+    /// The changes that only other faults would need, but that are made in `spec` too.
     pub further: Vec<String>,
     /// The sentence that says what the fix depends on.
     pub condition: &'static str,
-    /// If the client corrects this run alone: the changes to the service that other faults would need.
+    /// If the client corrects this run alone: the changes to the service that other faults would need. They are not
+    /// made in `spec`.
     pub later: Vec<String>,
+    /// Whether the service has to change, because the client cannot correct this run alone.
     pub changes_service: bool,
     /// The same task, faults and circumstances, with the `needed` and `further` changes and no other.
     pub spec: RunSpec,
@@ -48,27 +54,27 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     let (made, later): (Vec<FixChange>, Vec<FixChange>) = if changes_service {
         (changes.all().collect(), Vec::new())
     } else {
-        (changes.of_client().collect(), changes.beyond_client().collect())
+        (changes.client_steps().collect(), changes.service_steps_then_resend().collect())
     };
-    if changes_service && !corrects(run, &made) {
+    if changes_service && !is_corrected_by(run, &made) {
         return None;
     }
 
-    let (needed, further) = by_need(run, &made);
+    let (needed, further) = split_by_need(run, &made);
     let sentences = |changes: Vec<FixChange>| changes.into_iter().map(|change| change.sentence(run)).collect();
     Some(RunFix {
         needed: sentences(needed),
         further: sentences(further),
-        condition: if changes_service { limit_of_client(run, &changes) } else { condition_of_recipe(&changes) },
+        condition: if changes_service { describe_client_limit(run, &changes) } else { describe_key_support(&changes) },
         later: sentences(later),
         changes_service,
-        spec: applied(run, &made),
+        spec: with_fix(run, &made),
     })
 }
 
-/// The client of [`Changes::for_check`], without the simulations that find the changes to the service.
+/// The same as `Changes::for_check(run).client_only()`, but it skips the simulations that find the service's changes.
 pub(crate) fn client_only(run: &RunSpec) -> RunSpec {
-    applied(run, &client::recipe_for_check(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
+    with_fix(run, &client::recipe_for_check(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
 }
 
 /// Whether a run failed, truthfully, only because the service insists on a key or takes none. That has a fix too.
@@ -81,29 +87,39 @@ pub fn fails_over_key(trace: &Trace) -> bool {
 
 /// Whether a task is left undone only because the service replays a stored error.
 pub fn fails_over_stored_error(trace: &Trace) -> bool {
-    let forgetful = trace.spec().with(|parts| parts.plain.contract.stores = StoredOutcomes::Successes);
+    let without_stored_errors = trace.spec().with(|parts| parts.plain.contract.stores = StoredOutcomes::Successes);
     let is_simulated = trace.observed().is_none();
-    is_simulated && trace.worst() != OutcomeKind::Right && is_at_worst(&forgetful, OutcomeKind::Right)
+    is_simulated
+        && trace.worst() != OutcomeKind::Right
+        && ends_no_worse_than(&without_stored_errors, OutcomeKind::Right)
 }
 
 /// Separates the changes without which the run stays wrong from the others.
-fn by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<FixChange>) {
+fn split_by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<FixChange>) {
     let (mut needed, mut further): (Vec<FixChange>, Vec<FixChange>) =
-        changes.iter().partition(|change| !corrects(run, &without(changes, **change)));
+        changes.iter().partition(|change| !is_corrected_by(run, &without(changes, **change)));
     // If either of two changes corrects the run, neither is missed when it alone is left out. So pick one.
     if needed.is_empty() && !further.is_empty() {
-        let is_enough = |change: &FixChange| corrects(run, &[*change]);
-        // If the client already sends one key on every attempt, adding a record is the most work, so prefer the others.
-        let is_small =
-            |change: &FixChange| *change != FixChange::Client(ClientChange::PinKey) || !client::has_keys(run);
-        let small = further.iter().position(|change| is_small(change) && is_enough(change));
-        let enough = small.or_else(|| further.iter().position(is_enough));
-        needed.push(further.remove(enough.unwrap_or(0)));
+        let index = best_single_change(run, &further).unwrap_or(0);
+        needed.push(further.remove(index));
     }
     (needed, further)
 }
 
-fn condition_of_recipe(changes: &Changes) -> &'static str {
+/// The index of a change that corrects the run on its own.
+fn best_single_change(run: &RunSpec, changes: &[FixChange]) -> Option<usize> {
+    let is_enough = |change: &FixChange| is_corrected_by(run, &[*change]);
+    // If the client already sends one key on every attempt, adding a record is the most work, so prefer another change.
+    if client::sends_stable_keys(run) {
+        let add_record = FixChange::Client(ClientChange::PinKey);
+        if let Some(index) = changes.iter().position(|change| *change != add_record && is_enough(change)) {
+            return Some(index);
+        }
+    }
+    changes.iter().position(is_enough)
+}
+
+fn describe_key_support(changes: &Changes) -> &'static str {
     match changes.reason_to_send_once() {
         Some(SendOnceReason::NoKeys) => "Without keys, no retry is safe.",
         Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry.",
@@ -112,11 +128,12 @@ fn condition_of_recipe(changes: &Changes) -> &'static str {
 }
 
 /// What the client could do without the changes to the service.
-fn limit_of_client(run: &RunSpec, changes: &Changes) -> &'static str {
-    let sending_once: Vec<FixChange> = client::sending_once(run).into_iter().map(FixChange::Client).collect();
-    if patience_is_enough(run, changes) {
+fn describe_client_limit(run: &RunSpec, changes: &Changes) -> &'static str {
+    let sending_once: Vec<FixChange> =
+        client::recipe_for_sending_once(run).into_iter().map(FixChange::Client).collect();
+    if longer_timeout_is_enough(run, changes) {
         "A longer timeout helps only until a request is slower still."
-    } else if corrects(run, &sending_once) {
+    } else if is_corrected_by(run, &sending_once) {
         "Until then, the client is safe only if it sends once."
     } else {
         "The client cannot fix this alone."
@@ -124,18 +141,22 @@ fn limit_of_client(run: &RunSpec, changes: &Changes) -> &'static str {
 }
 
 /// Whether the run would be right if the client waited longer, with or without the client's part of `changes`.
-fn patience_is_enough(run: &RunSpec, changes: &Changes) -> bool {
-    let Ok(duration) = run.simulate().map(|run| run.end().since(Time::ZERO)) else { return false };
-    let with_timeout = |spec: &RunSpec, timeout: SimDuration| {
-        spec.with(|parts| {
-            parts.plain.strategies_mut().for_each(|strategy| strategy.timeout = strategy.timeout.max(timeout));
-        })
-    };
-
+fn longer_timeout_is_enough(run: &RunSpec, changes: &Changes) -> bool {
+    let Ok(whole_run) = run.simulate().map(|trace| trace.end().since(Time::ZERO)) else { return false };
     let timeout = run.settings().strategy.timeout;
-    let timeouts = [timeout + timeout, duration].map(|timeout| timeout.min(SimDuration::MAX));
-    let mut patient = timeouts
-        .into_iter()
-        .flat_map(|timeout| [with_timeout(run, timeout), with_timeout(&changes.client_only(), timeout)]);
-    patient.any(|spec| is_at_worst(&spec, OutcomeKind::Right))
+
+    [timeout + timeout, whole_run].into_iter().any(|longer| {
+        let longer = longer.min(SimDuration::MAX);
+        is_right_with_timeout(run, longer) || is_right_with_timeout(&changes.client_only(), longer)
+    })
+}
+
+/// Whether the run is right if every agent waits at least `timeout` for a response.
+fn is_right_with_timeout(run: &RunSpec, timeout: SimDuration) -> bool {
+    let changed = run.with(|parts| {
+        for strategy in parts.plain.strategies_mut() {
+            strategy.timeout = strategy.timeout.max(timeout);
+        }
+    });
+    ends_no_worse_than(&changed, OutcomeKind::Right)
 }

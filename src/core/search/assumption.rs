@@ -118,7 +118,7 @@ impl Assumption {
     /// Whether it is needed only because the client has one key per operation, but does not save the first arguments.
     pub(super) fn is_for_lack_of_record(&self) -> bool {
         self.kind == AssumptionKind::SameArguments
-            && self.profiles.iter().any(|agent| *agent.source() == KeySource::PerIntent)
+            && self.profiles.iter().any(|agent| *agent.key_source() == KeySource::PerIntent)
     }
 
     pub(super) fn witnesses(&self) -> impl Iterator<Item = Witness> {
@@ -130,12 +130,17 @@ impl Assumption {
 pub fn wrongly_assumed<'a>(failed: impl IntoIterator<Item = &'a Assumption>) -> Vec<String> {
     let clauses: Vec<&str> = failed.into_iter().map(|assumption| assumption.clause.as_str()).collect();
     let Some((first, others)) = clauses.split_first() else { return Vec::new() };
-    // The clauses have commas of their own.
-    let others = others.split_last().map(|(last, earlier)| match earlier {
-        [] => format!("It also wrongly assumes that {last}."),
-        _ => format!("It also wrongly assumes that {}; and that {last}.", earlier.join("; that ")),
-    });
-    std::iter::once(format!("It wrongly assumes that {first}.")).chain(others).collect()
+
+    let mut sentences = vec![format!("It wrongly assumes that {first}.")];
+    match others {
+        [] => {}
+        [second] => sentences.push(format!("It also wrongly assumes that {second}.")),
+        // Semicolons separate the clauses, which have commas of their own.
+        [middle @ .., last] => {
+            sentences.push(format!("It also wrongly assumes that {}; and that {last}.", middle.join("; that ")));
+        }
+    }
+    sentences
 }
 
 /// The end of a claim that has these assumptions: `, if A, and if B`. It is empty if there are none.

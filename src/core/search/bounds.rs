@@ -1,4 +1,8 @@
 //! Search bounds: fault kinds, the number of calls and faults, and delays.
+//!
+//! A search simulates every *plan*, or choice of faults, within its [`Bounds`]. By default, a plan puts up to 3 faults
+//! on the first 4 calls, such as "call 1 loses its response, and call 2 is late". A *call* is a request for the effect,
+//! and a *lookup* only reads the ledger. [`Forbid`] says which outcomes make a plan a counterexample.
 
 #![expect(missing_docs, reason = "strum generates an undocumented `FaultKind::into_str`")]
 
@@ -129,8 +133,8 @@ impl FromStr for FaultKind {
 
 fn parse_name<T: Copy>(name: &str, all: impl AsRef<[T]>, name_of: fn(T) -> &'static str) -> Result<T, String> {
     let all = all.as_ref();
-    all.iter().copied().find(|one| name_of(*one) == name).ok_or_else(|| {
-        let names: Vec<&str> = all.iter().map(|one| name_of(*one)).collect();
+    all.iter().copied().find(|value| name_of(*value) == name).ok_or_else(|| {
+        let names: Vec<&str> = all.iter().map(|value| name_of(*value)).collect();
         format!("allowed: {}", names.join(", "))
     })
 }
@@ -145,7 +149,8 @@ pub enum Delays {
 }
 
 impl Delays {
-    /// The allowed delay to use in place of `wanted`. With 10 s and 2 min listed, 90 s and 5 min both become 2 min.
+    /// The shortest allowed delay that is at least `wanted`, or else the longest allowed delay. For example, if
+    /// 10 s and 2 min are listed, a wanted delay of 20 s becomes 2 min, and so does one of 5 min.
     pub(super) fn nearest(&self, wanted: SimDuration, spec: &RunSpec) -> SimDuration {
         match self {
             Self::Critical => wanted.min(delay_limit(spec).unwrap_or(SimDuration::MAX)),
@@ -157,13 +162,15 @@ impl Delays {
     }
 }
 
-/// The longest delay to try, if a person decides. Otherwise a message can arrive up to `horizon` after the last report.
-/// But a person's wait postpones that report, so a request could then outlast any wait, and no policy would pass.
+/// A fixed limit on delays, for a run in which a person decides an unknown outcome. `None` for any other run.
+///
+/// Normally, a message may arrive until `horizon` after the last report. But a person's wait postpones that report, so
+/// a request could outlast any wait, and no policy would pass. With a person, `horizon` limits the delay itself.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().has_person().then(|| spec.settings().horizon)
 }
 
-/// The limits of a search. A *plan* is one choice of faults, and a result says nothing about plans outside the limits.
+/// The limits of a search. Its result says nothing about plans outside them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bounds {
     /// Faults are injected into the first `calls` calls and lookups; 1 to [`Bounds::CALLS_MAX`].
@@ -199,13 +206,15 @@ impl Bounds {
     /// The largest search that runs without `--force`: less than a minute of work.
     pub const PLANS_MAX: u64 = 5_000_000;
 
-    /// An upper bound on the number of plans, given `instants` critical delays per late message. Saturates at
-    /// `u64::MAX`.
+    /// An upper bound on the number of plans for a run with this many `calls` and `lookups`. `instants` is the number
+    /// of delays that [`Delays::Critical`] tries for one late message. Saturates at `u64::MAX`.
     pub fn at_most(&self, calls: u32, lookups: u32, instants: u64) -> u64 {
         let delays = match &self.delays {
             Delays::Critical => instants,
             Delays::Listed(delays) => delays.len() as u64,
         };
+
+        // Count the ways in which one message can fail. A kind with a delay counts once for each delay.
         let mut ways_per_call: u64 = 0;
         let mut ways_per_lookup: u64 = 0;
         for kind in &self.kinds {
@@ -217,10 +226,12 @@ impl Bounds {
             }
         }
 
-        // Each message, and a copy of it, may begin an outage, and end it.
+        // An outage lasts from one arrival to the same or a later one. With a copy, each message arrives twice.
         let arrivals = 2 * u64::from(calls.saturating_add(lookups));
-        let outages = (arrivals * (arrivals + 1) / 2).saturating_mul(self.outages.len() as u64);
+        let outage_periods = arrivals * (arrivals + 1) / 2;
+        let outages = outage_periods.saturating_mul(self.outages.len() as u64);
 
+        // Split each number of faults between calls and lookups. Choose the messages that fail, and how each fails.
         let mut total: u64 = 0;
         for faults in 0..=self.faults {
             for on_calls in 0..=faults {
@@ -242,7 +253,7 @@ impl Bounds {
     /// The command-line names of the fault and outage kinds.
     pub fn names(&self) -> Vec<&'static str> {
         let kinds = self.kinds.iter().map(|kind| kind.name());
-        kinds.chain(self.outages.iter().map(|sees| outage_name(*sees))).collect()
+        kinds.chain(self.outages.iter().map(|outage| outage_name(*outage))).collect()
     }
 
     /// The complete bounds as text.
@@ -255,8 +266,10 @@ impl Bounds {
         let names = self.names();
         let delays = match &self.delays {
             Delays::Critical => {
-                let horizon = || format!("{} after the last report", scenario.horizon.human());
-                let longest = delay_limit.map_or_else(horizon, SimDuration::human);
+                let longest = match delay_limit {
+                    Some(limit) => limit.human(),
+                    None => format!("{} after the last report", scenario.horizon.human()),
+                };
                 format!("delays up to {longest}, wherever the order of events changes")
             }
             Delays::Listed(delays) => {

@@ -51,12 +51,16 @@ impl Backoff {
         if self.factor.get() == 1 && self.jitter == Jitter::None {
             return self.first.min(self.cap);
         }
-        let grown = u64::from(self.factor.get()).checked_pow(nth).and_then(|by| self.first.as_ms().checked_mul(by));
-        let whole = grown.map_or(self.cap, |ms| SimDuration::ms(ms).min(self.cap));
+
+        let growth = u64::from(self.factor.get()).checked_pow(nth);
+        let full_delay = match growth.and_then(|growth| self.first.as_ms().checked_mul(growth)) {
+            Some(ms) => SimDuration::ms(ms).min(self.cap),
+            None => self.cap,
+        };
         match self.jitter {
-            Jitter::None => whole,
-            Jitter::Full => choose(SimDuration::ZERO, whole),
-            Jitter::Equal => choose(SimDuration::ms(whole.as_ms() / 2), whole),
+            Jitter::None => full_delay,
+            Jitter::Full => choose(SimDuration::ZERO, full_delay),
+            Jitter::Equal => choose(SimDuration::ms(full_delay.as_ms() / 2), full_delay),
         }
     }
 

@@ -10,7 +10,7 @@ use crate::model::time::SimDuration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Habit {
     Attempts {
-        most: u32,
+        max_attempts: u32,
         timeout: SimDuration,
     },
     BacksOffBeforeVerifying(Backoff),
@@ -45,9 +45,10 @@ pub(crate) enum Habit {
     },
 }
 
-/// Something to which a strategy has a [`Reaction`].
+/// A way in which an attempt or a lookup can fail. A strategy has one [`Reaction`] to each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Setback {
+    /// The service refuses the key or the arguments. A refused connection is a `ConnectionError`.
     Refusal,
     Timeout,
     ServerError,
@@ -64,14 +65,14 @@ impl Strategy {
     }
 
     fn timing_habits(&self) -> Vec<Habit> {
-        let most = self.max_attempts.get();
-        let backoff = match (most, self.verify) {
+        let max_attempts = self.max_attempts.get();
+        let backoff = match (max_attempts, self.verify) {
             (1, Verify::None) => None,
             (1, _) => Some(Habit::BacksOffBeforeVerifying(self.backoff)),
             (_, Verify::None) => Some(Habit::BacksOffBetweenAttempts(self.backoff)),
             _ => Some(Habit::BacksOffAfterEachAttempt(self.backoff)),
         };
-        std::iter::once(Habit::Attempts { most, timeout: self.timeout }).chain(backoff).collect()
+        std::iter::once(Habit::Attempts { max_attempts, timeout: self.timeout }).chain(backoff).collect()
     }
 
     /// All habits except the number of attempts, the timeout and the backoff.
@@ -86,7 +87,7 @@ impl Strategy {
         habits
     }
 
-    /// The habits that a strategy can do without.
+    /// The habits that a description mentions only if the strategy differs from the default, such as having a cache.
     pub(crate) fn optional_habits(&self) -> Vec<Habit> {
         let reactions = [
             (Setback::Timeout, self.on_timeout),
@@ -96,8 +97,11 @@ impl Strategy {
             (Setback::Unavailable, self.on_unavailable),
             (Setback::InconclusiveLookup, self.on_unverified),
         ];
-        let endings = reactions.into_iter().filter(|(_, reaction)| *reaction != Reaction::Retry);
-        let mut habits: Vec<Habit> = endings.map(|(setback, reaction)| Habit::Reacts(setback, reaction)).collect();
+        let mut habits: Vec<Habit> = reactions
+            .into_iter()
+            .filter(|(_, reaction)| *reaction != Reaction::Retry)
+            .map(|(setback, reaction)| Habit::Reacts(setback, reaction))
+            .collect();
 
         if !self.verify_after.is_zero() {
             habits.push(Habit::VerifiesAfter(self.verify_after));
@@ -123,7 +127,8 @@ impl Strategy {
             }
         }
         if let Some(drift) = &self.drift {
-            // A drift changes the arguments of a retry. One without arguments only says that the key is hashed.
+            // `drift` lists the arguments that change in a retry. An empty list with `key_follows` is how a strategy
+            // states that its key is hashed from the arguments.
             habits.push(if drift.args.is_empty() && drift.key_follows {
                 Habit::KeyWouldFollowArguments
             } else {
@@ -144,30 +149,38 @@ impl Strategy {
 }
 
 impl Habit {
-    /// Its sentence for a harness with a record, which turns "failed" into unknown if an effect is possible.
+    /// Like [`Self::sentence`], for a pinned key. Its record turns "failed" into unknown if an effect is possible.
     pub(crate) fn sentence_with_record(self) -> String {
-        const CHECKED: &str = "failed if no attempt can have taken effect, and otherwise";
+        const FAILED_IF_CERTAIN: &str = "failed if no attempt can have taken effect, and otherwise";
         match self {
             Self::Reacts(setback, Reaction::Fail) => {
-                format!("{} ends the task as {CHECKED} as unknown.", setback.subject())
+                format!("{} ends the task as {FAILED_IF_CERTAIN} as unknown.", setback.subject())
             }
-            Self::OutOfAttempts(OnExhausted::Failed) => format!("Out of attempts, it reports {CHECKED} unknown."),
+            Self::OutOfAttempts(OnExhausted::Failed) => {
+                format!("Out of attempts, it reports {FAILED_IF_CERTAIN} unknown.")
+            }
             _ => self.sentence(),
         }
     }
 
     pub(crate) fn sentence(self) -> String {
         match self {
-            Self::Attempts { most: 1, timeout } => format!("1 attempt; it waits {} for a response.", timeout.human()),
-            Self::Attempts { most, timeout } => {
-                format!("At most {} attempts; each waits {} for a response.", thousands(most.into()), timeout.human())
+            Self::Attempts { max_attempts: 1, timeout } => {
+                format!("1 attempt; it waits {} for a response.", timeout.human())
+            }
+            Self::Attempts { max_attempts, timeout } => {
+                format!(
+                    "At most {} attempts; each waits {} for a response.",
+                    thousands(max_attempts.into()),
+                    timeout.human()
+                )
             }
             Self::BacksOffBeforeVerifying(backoff) => format!("Backoff before verifying: {}.", backoff.human()),
             Self::BacksOffBetweenAttempts(backoff) => format!("Backoff between attempts: {}.", backoff.human()),
             Self::BacksOffAfterEachAttempt(backoff) => format!("Backoff after each attempt: {}.", backoff.human()),
             Self::Key(key) => key.describe().to_owned(),
             Self::Verifies(verify) => verify.describe().to_owned(),
-            Self::Reacts(setback, reaction) => format!("{} {}.", setback.subject(), predicate(reaction)),
+            Self::Reacts(setback, reaction) => format!("{} {}.", setback.subject(), verb_phrase(reaction)),
             Self::OutOfAttempts(report) => format!("Out of attempts, it reports: {}.", status(report)),
             Self::VerifiesAfter(wait) => {
                 format!("It verifies no sooner than {} after an attempt starts.", wait.human())
@@ -220,7 +233,7 @@ impl Setback {
     }
 }
 
-const fn predicate(reaction: Reaction) -> &'static str {
+const fn verb_phrase(reaction: Reaction) -> &'static str {
     match reaction {
         Reaction::Retry => "is retried",
         Reaction::Fail => "ends the task as failed",

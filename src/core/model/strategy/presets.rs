@@ -12,12 +12,13 @@ use crate::model::by_name::{Preset, presets};
 
 struct Presets {
     strategies: Vec<Strategy>,
-    /// One for each strategy. A [`Strategy`] is public, and cannot gain the field.
+    /// The title of the strategy with the same index. A new field in [`Strategy`] would break the released API.
     titles: Vec<Option<String>>,
 }
 
 static PRESETS: LazyLock<Presets> = LazyLock::new(|| {
     let mut entries: Vec<Map<String, Value>> = presets(include_str!("../../assets/presets/strategies.json"));
+    // A `Strategy` rejects unknown fields, so the titles are removed before the entries are parsed as strategies.
     let titles = entries.iter_mut().map(take_title).collect();
     Presets { strategies: presets(&Value::from(entries).to_string()), titles }
 });

@@ -1,4 +1,6 @@
 //! The failures that trigger a transport-level retry.
+//!
+//! [`RetryOn`] is a bit set, in which bit `n` stands for variant `n` of [`RetryTrigger`].
 
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};

@@ -1,19 +1,21 @@
 //! The changes that `check`, `explore`, `advise` and the Why screen recommend for a scenario file.
 //!
-//! They follow from the file's client and service, so they are the same whichever run has failed. The commands use
-//! `Changes::for_check`, which has to pass the whole safety check and so may add two: a person waits longer, and no
-//! retry changes the amount. The changes come in the order in which they can be made:
+//! They follow from the file's client and service, so they are the same whichever run has failed. The changes come in
+//! the order in which they can be made:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change could be
 //!    right only by luck: a retry without a key corrects a lost request, but duplicates after a lost response.
 //! 2. The service loses each weakness through which that client could still cause a duplicate or a false report.
 //! 3. If the client had to send once, it may then resend.
+//!
+//! For example, with a service that ignores keys, the client sends once, then the service starts to honour keys, and
+//! only then does the client resend its pinned key.
 
 use serde_json::{Value, json};
 
 use super::client::{self, ClientChange};
 use super::service::{self, ServiceChange};
-use super::trial::{FixChange, applied, corrects, without};
+use super::trial::{FixChange, is_corrected_by, with_fix, without};
 use crate::model::number::counted;
 use crate::model::spec::file::short_strategy_json;
 use crate::model::spec::{Pin, RunSpec};
@@ -51,20 +53,27 @@ impl FixLine {
 }
 
 impl Changes {
+    /// The parts of the recipe that the client lacks, and the changes to the service that still matter after those.
     pub fn of(run: &RunSpec) -> Self {
         let mut changes =
-            Self { run: run.clone(), client: client::recipe(run), service: service::lacking(run).collect() };
+            Self { run: run.clone(), client: client::recipe(run), service: service::missing_guarantees(run).collect() };
         let client_only = changes.client_only();
         let all: Vec<FixChange> = changes.all().collect();
 
-        // `removes_a_risk` considers only limited delays. Also keep a change without which the file's own run fails.
-        let is_needed_here = |change| !corrects(run, &without(&all, FixChange::Service(change))) && corrects(run, &all);
-        changes.service.retain(|change| change.removes_a_risk(&client_only) || is_needed_here(*change));
+        changes.service.retain(|change| {
+            if change.removes_a_risk(&client_only) {
+                return true;
+            }
+            // `removes_a_risk` assumes limited delays, which the file's own fault may exceed. So also keep a change if
+            // that run is corrected with it, but not without it.
+            let all_others = without(&all, FixChange::Service(*change));
+            !is_corrected_by(run, &all_others) && is_corrected_by(run, &all)
+        });
         changes
     }
 
-    /// The changes after which the file passes the safety check. That tries the policy under many faults, so its
-    /// requests may be slower than the file's own.
+    /// The changes after which the file passes the safety check. The check tries many faults besides the file's own,
+    /// so this may add two changes to [`Self::of`]: a person waits longer, and no retry changes a material argument.
     pub fn for_check(file: &RunSpec) -> Self {
         Self { client: client::recipe_for_check(file), ..Self::of(file) }
     }
@@ -98,17 +107,17 @@ impl Changes {
 
     /// The file with the client's changes, against today's service.
     pub fn client_only(&self) -> RunSpec {
-        applied(&self.run, &self.of_client().collect::<Vec<_>>())
+        with_fix(&self.run, &self.client_steps().collect::<Vec<_>>())
     }
 
     /// The file with all changes.
     pub fn complete(&self) -> RunSpec {
-        applied(&self.run, &self.all().collect::<Vec<_>>())
+        with_fix(&self.run, &self.all().collect::<Vec<_>>())
     }
 
     /// Whether the client's changes are enough for a run of the file, which may have another fault or a crash.
     pub fn client_corrects(&self, failing: &RunSpec) -> bool {
-        corrects(failing, &self.of_client().collect::<Vec<_>>())
+        is_corrected_by(failing, &self.client_steps().collect::<Vec<_>>())
     }
 
     /// A heading, and what the client can change today.
@@ -117,23 +126,22 @@ impl Changes {
             return vec![FixLine::Remark("Your client already follows the recipe.".to_owned())];
         }
         if let [ClientChange::LetPersonWait(_)] = self.client[..] {
-            return self.lines("A person decides too early".to_owned(), self.of_client());
+            return self.lines("A person decides too early".to_owned(), self.client_steps());
         }
         let heading = match self.reason_to_send_once() {
             Some(SendOnceReason::NoKeys) => "Your service takes no keys, so send once".to_owned(),
             Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry, so send once".to_owned(),
             None => format!("Your client needs {}", counted(self.client.len(), "change")),
         };
-        self.lines(heading, self.of_client())
+        self.lines(heading, self.client_steps())
     }
 
-    /// A heading, what the service has to change, and what has to wait for that. Empty if the service can stay as it
-    /// is.
+    /// A heading, and the service's changes, after which the client may resend. Empty if the service needs none.
     pub fn service_lines(&self) -> Vec<FixLine> {
         if self.service.is_empty() {
             return Vec::new();
         }
-        self.lines("Only the service can remove the remaining risk".to_owned(), self.beyond_client())
+        self.lines("Only the service can remove the remaining risk".to_owned(), self.service_steps_then_resend())
     }
 
     fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<FixLine> {
@@ -146,7 +154,10 @@ impl Changes {
         if !self.run.settings().contract.stores_keys() {
             return Some(SendOnceReason::NoKeys);
         }
-        (lifetime::longest(&self.client_only()) == Some(SimDuration::ZERO)).then_some(SendOnceReason::ShortRetention)
+        match lifetime::longest(&self.client_only()) {
+            Some(SimDuration::ZERO) => Some(SendOnceReason::ShortRetention),
+            _ => None,
+        }
     }
 
     pub(crate) fn client(&self) -> &[ClientChange] {
@@ -157,31 +168,34 @@ impl Changes {
         &self.service
     }
 
-    pub(super) fn of_client(&self) -> impl Iterator<Item = FixChange> {
+    pub(super) fn client_steps(&self) -> impl Iterator<Item = FixChange> {
         self.client.iter().copied().map(FixChange::Client)
     }
 
-    /// The changes to the service, and then the one that has to wait for them.
-    pub(super) fn beyond_client(&self) -> impl Iterator<Item = FixChange> {
+    /// The changes to the service, and then the change that lets a client resend after them.
+    pub(super) fn service_steps_then_resend(&self) -> impl Iterator<Item = FixChange> {
         let service = self.service.iter().copied().map(FixChange::Service);
         service.chain(self.resend_after_service_changes())
     }
 
     /// The change that lets a client resend, if it has to send once only until the service has changed.
     fn resend_after_service_changes(&self) -> Option<FixChange> {
+        // A client without a reason to send once resends already.
         self.reason_to_send_once()?;
+
         let service = self.service.iter().copied().map(FixChange::Service);
-        let changed = applied(&self.run, &self.of_client().chain(service).collect::<Vec<_>>());
+        let changed = with_fix(&self.run, &self.client_steps().chain(service).collect::<Vec<_>>());
         // `longest` is `None` if keys never expire. The default lifetime then applies.
         let lifetime = lifetime::longest(&changed).unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
         if lifetime.is_zero() { None } else { Some(FixChange::Client(ClientChange::Resend(lifetime))) }
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = FixChange> {
-        self.of_client().chain(self.beyond_client())
+        self.client_steps().chain(self.service_steps_then_resend())
     }
 }
 
+/// Why a client cannot safely resend to its service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SendOnceReason {
     NoKeys,

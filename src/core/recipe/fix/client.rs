@@ -1,10 +1,11 @@
 //! The changes that bring a retry policy in line with the recipe. Each has one sentence and one effect.
 //!
-//! A pinned key is saved in a *record*, with the first arguments. Its *lifetime* is how long the harness resends it. A
-//! *material* argument, such as the amount, makes a retry another operation if it changes.
+//! [`recipe`] lists every change that could apply, makes each one in turn, and keeps those that altered the policy. For
+//! example, `DropLookAlike` is kept for `verify-then-retry`, but not for `naive-retry`, which has no lookup to drop.
 //!
-//! The lifetime ends a *margin* before the service forgets the key, so that the last resend has time to arrive. In a
-//! strategy, `transport` is an SDK that retries on its own, and `drift` lists the arguments that change in a retry.
+//! A pinned key's *lifetime* is how long the harness resends it. It ends a *margin* before the service forgets
+//! the key, so that the last resend has time to arrive. In a strategy, `transport` is an SDK that retries on its own,
+//! and `drift` lists the arguments that change in a retry. To *escalate* is to report unknown and ask a person.
 
 use serde_json::Value;
 
@@ -28,23 +29,25 @@ pub(crate) enum ClientChange {
     StateLifetime(SimDuration),
     /// Ends [`Self::SendOnce`] with this lifetime, once the service has changed.
     Resend(SimDuration),
-    /// Even a request without faults outlasts the timeout.
+    /// Raises the timeout to this, because even a request without faults outlasts the current one.
     RaiseTimeout(SimDuration),
     /// Stops a retry from changing a material argument. A record is not enough: if the first attempt cannot connect, it
     /// had no effect, so the record accepts a retry for another amount as a correction.
     KeepArguments,
-    /// The key is pinned already, but the model's words count as material.
+    /// Takes the model's own words, such as a description, out of the material arguments of a key that is pinned.
     StateMaterial,
     RepeatKeyInSdk,
     TurnOffSdk,
     DropArgumentCache,
-    /// A lookup that compares arguments can find another task's effect.
+    /// Removes a lookup that compares arguments, because it can find another task's effect.
     DropLookAlike,
     DropLookupByKey,
     /// Replaces a report that guesses the outcome of an unsettled attempt.
     StopGuessing(GuessCorrection),
     EscalateFailedLookup,
+    /// Reports "failed" instead of retrying, if the service refuses the key or the arguments.
     StopIfRefused,
+    /// Reports "failed" instead of "completed" after such a refusal.
     ReportRefusal,
     EscalateAtEnd,
     /// Makes a person wait this long, because they now read the ledger before the slowest request has taken effect.
@@ -53,15 +56,16 @@ pub(crate) enum ClientChange {
 
 /// The parts of the recipe that any agent lacks, for the service as it is.
 pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
-    let patience = needed_timeout(run).map(ClientChange::RaiseTimeout);
-    // The margin is at least one timeout, so it depends on the raised one.
-    let patient = with_changes(run, patience.as_slice());
+    let timeout_change = needed_timeout(run).map(ClientChange::RaiseTimeout);
+    // Raise the timeout before computing the lifetime, because the margin is at least one timeout.
+    let with_timeout = with_changes(run, timeout_change.as_slice());
 
-    let mut changes = match lifetime::longest(&patient) {
-        Some(SimDuration::ZERO) => sending_once(run),
-        longest => with_keys(&patient, longest),
+    let mut changes = match lifetime::longest(&with_timeout) {
+        Some(SimDuration::ZERO) => recipe_for_sending_once(run),
+        longest => recipe_for_resending(&with_timeout, longest),
     };
-    changes.extend(patience);
+    changes.extend(timeout_change);
+
     if run.person_waits().is_some() {
         let so_far = with_changes(run, &changes);
         changes.extend(person::needed_wait(&so_far).map(ClientChange::LetPersonWait));
@@ -73,7 +77,7 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
 /// changed retry may be the first to take effect, and a slower request may need a person to wait longer.
 pub(super) fn recipe_for_check(run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe(run);
-    changes.extend(lacking(run, vec![ClientChange::KeepArguments]));
+    changes.extend(without_no_ops(run, vec![ClientChange::KeepArguments]));
     let so_far = with_changes(run, &changes);
     if let Some(wait) = person::wait_for_check(&so_far) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
@@ -87,51 +91,55 @@ fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
     let processing = run.settings().contract.processing;
     let latency = run.settings().network.latency;
     let round_trip = processing + latency + latency;
-    let is_impatient = |strategy: &Strategy| {
-        strategy.timeout < round_trip || strategy.transport.as_ref().is_some_and(|sdk| sdk.timeout < round_trip)
-    };
+    // A file cannot state a timeout above `MAX`, so no timeout would help with a longer round trip.
+    if round_trip > SimDuration::MAX {
+        return None;
+    }
 
-    let timeout = LONG_TIMEOUT.max(processing + processing).max(round_trip);
-    // A file cannot state a timeout above `MAX`, so none would help with a longer round trip.
-    let is_needed = round_trip <= SimDuration::MAX && strategies(run).any(is_impatient);
-    is_needed.then(|| timeout.min(SimDuration::MAX))
+    let times_out = strategies(run).any(|strategy| {
+        strategy.timeout < round_trip || strategy.transport.as_ref().is_some_and(|sdk| sdk.timeout < round_trip)
+    });
+    if !times_out {
+        return None;
+    }
+    Some(LONG_TIMEOUT.max(processing + processing).max(round_trip).min(SimDuration::MAX))
 }
 
 /// The recipe for a service that keeps keys long enough for a resend. `lifetime` is `None` if they never expire.
-fn with_keys(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> {
+fn recipe_for_resending(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> {
     use ClientChange::{EscalateAtEnd, PinKey, RepeatKeyInSdk, StateLifetime, StateMaterial, StopIfRefused};
     let mut changes = vec![PinKey];
     changes.extend(lifetime.map(StateLifetime));
     changes.extend([StateMaterial, RepeatKeyInSdk]);
 
     let pinned = with_changes(run, &changes);
-    changes.extend(honest_reports(&pinned));
+    changes.extend(changes_for_honest_reports(&pinned));
     // Resending a refused request does no harm, so a client that has its key already may go on doing that.
-    if !has_keys(run) {
+    if !sends_stable_keys(run) {
         changes.push(StopIfRefused);
     }
     changes.push(EscalateAtEnd);
-    lacking(run, changes)
+    without_no_ops(run, changes)
 }
 
 /// The recipe for a service that takes no keys, or forgets them too soon.
-pub(super) fn sending_once(run: &RunSpec) -> Vec<ClientChange> {
-    let changes = [vec![ClientChange::SendOnce], beside_sending_once(run), vec![ClientChange::EscalateAtEnd]];
-    lacking(run, changes.concat())
+pub(super) fn recipe_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
+    let changes = [vec![ClientChange::SendOnce], safeguards_for_sending_once(run), vec![ClientChange::EscalateAtEnd]];
+    without_no_ops(run, changes.concat())
 }
 
 /// The changes without which a client that sends once could still repeat a request, or report falsely.
-fn beside_sending_once(run: &RunSpec) -> Vec<ClientChange> {
+fn safeguards_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{DropLookupByKey, EscalateFailedLookup, TurnOffSdk};
     let mut changes = vec![TurnOffSdk, DropLookupByKey];
     let pinned = run.with(|parts| ClientChange::SendOnce.apply(parts));
     // `EscalateFailedLookup` applies only to a lookup by key, which `DropLookupByKey` has removed.
-    changes.extend(honest_reports(&pinned).into_iter().filter(|change| *change != EscalateFailedLookup));
-    lacking(run, changes)
+    changes.extend(changes_for_honest_reports(&pinned).into_iter().filter(|change| *change != EscalateFailedLookup));
+    without_no_ops(run, changes)
 }
 
 /// The changes that remove every source of a false report, except the report after the last attempt.
-fn honest_reports(pinned: &RunSpec) -> Vec<ClientChange> {
+fn changes_for_honest_reports(pinned: &RunSpec) -> Vec<ClientChange> {
     let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookAlike];
     changes.extend(GuessCorrection::all_for(pinned).map(ClientChange::StopGuessing));
     changes.extend([ClientChange::EscalateFailedLookup, ClientChange::ReportRefusal]);
@@ -139,7 +147,7 @@ fn honest_reports(pinned: &RunSpec) -> Vec<ClientChange> {
 }
 
 /// Keeps the changes that alter the run, once those before them are made.
-fn lacking(run: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
+fn without_no_ops(run: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
     let mut so_far = run.clone();
     changes.retain(|change| {
         let next = so_far.with(|parts| change.apply(parts));
@@ -148,6 +156,15 @@ fn lacking(run: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
         alters_run
     });
     changes
+}
+
+/// A copy of the run with these changes, made in order.
+fn with_changes(run: &RunSpec, changes: &[ClientChange]) -> RunSpec {
+    run.with(|parts| {
+        for change in changes {
+            change.apply(parts);
+        }
+    })
 }
 
 fn strategies(run: &RunSpec) -> impl Iterator<Item = &Strategy> {
@@ -160,54 +177,33 @@ pub(crate) fn pins(run: &RunSpec) -> impl Iterator<Item = Option<&Pin>> {
 }
 
 /// Whether each agent sends the same key with every attempt, with or without a record.
-pub(crate) fn has_keys(run: &RunSpec) -> bool {
+pub(crate) fn sends_stable_keys(run: &RunSpec) -> bool {
     run.agents().all(|agent| matches!(run.key_of(agent), KeySource::PerIntent | KeySource::Pinned(_)))
 }
 
 impl ClientChange {
-    /// Leaves an agent as it is if it does not have the defect that this change corrects.
+    /// Makes this change for every agent that has the defect which it corrects. Other agents stay as they are.
     pub(crate) fn apply(self, parts: &mut Parts) {
         match self {
-            Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
+            Self::PinKey => pin_keys(parts),
+            Self::SendOnce => send_once(parts),
+            Self::StateLifetime(lifetime) => {
+                change_pins(parts, |pin| pin.key_lifetime = pin.key_lifetime.min(lifetime));
+            }
+            Self::Resend(lifetime) => change_pins(parts, |pin| {
+                if pin.sends_once() {
+                    pin.key_lifetime = lifetime;
+                }
+            }),
+            Self::StateMaterial => exclude_wording_from_material(parts),
             Self::KeepArguments => keep_arguments(parts),
-            _ => self.change_each_agent(parts),
+            Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
+            _ => parts.change_policies(|strategy, _key| self.apply_to_strategy(strategy)),
         }
     }
 
-    fn change_each_agent(self, parts: &mut Parts) {
-        let advised_pin = Pin::for_run(parts);
-        // The arguments that hold only the model's words, such as a description. An amount is never among them.
-        let mut wording = reworded_arguments(parts);
-        wording.retain(|name| !advised_pin.is_material(name));
-
-        parts.change_policies(|strategy, key| {
-            if matches!(self, Self::PinKey | Self::SendOnce) && key.pin().is_none() {
-                pin_key(strategy);
-                // The sentence of `SendOnce` already says to ask a person, so that is part of this change.
-                if self == Self::SendOnce {
-                    strategy.on_exhausted = OnExhausted::Escalate;
-                }
-                *key = KeySource::Pinned(advised_pin.clone());
-            }
-            match (self, key) {
-                (Self::SendOnce, KeySource::Pinned(pin)) => pin.key_lifetime = SimDuration::ZERO,
-                (Self::Resend(lifetime), KeySource::Pinned(pin)) if pin.sends_once() => pin.key_lifetime = lifetime,
-                (Self::StateLifetime(lifetime), KeySource::Pinned(pin)) => {
-                    pin.key_lifetime = pin.key_lifetime.min(lifetime);
-                }
-                (Self::StateMaterial, KeySource::Pinned(pin)) if wording.iter().any(|name| pin.is_material(name)) => {
-                    match &mut pin.material {
-                        Some(names) => names.retain(|name| !wording.contains(name)),
-                        // Without a list, every argument is material, including the model's words.
-                        None => pin.material.clone_from(&advised_pin.material),
-                    }
-                }
-                _ => self.change_retries(strategy),
-            }
-        });
-    }
-
-    fn change_retries(self, strategy: &mut Strategy) {
+    /// Makes a change that concerns only the fields of a strategy.
+    fn apply_to_strategy(self, strategy: &mut Strategy) {
         match self {
             Self::RepeatKeyInSdk => {
                 if let Some(transport) = &mut strategy.transport {
@@ -241,7 +237,7 @@ impl ClientChange {
     pub(crate) fn sentence(self, run: &RunSpec) -> String {
         let has_record = pins(run).all(|pin| pin.is_some());
         match self {
-            Self::PinKey if has_keys(run) => "Pin your key and the first arguments to the operation ID.",
+            Self::PinKey if sends_stable_keys(run) => "Pin your key and the first arguments to the operation ID.",
             Self::PinKey => recipe::SUMMARY,
             Self::SendOnce if has_record => "State the key lifetime: it is 0 s here, so the harness sends once.",
             Self::SendOnce => {
@@ -258,7 +254,7 @@ impl ClientChange {
             Self::Resend(lifetime) => {
                 return format!("Only after that, resend the pinned key for up to {}.", lifetime.human());
             }
-            Self::RaiseTimeout(timeout) => return raise_timeout(run, timeout),
+            Self::RaiseTimeout(timeout) => return raise_timeout_sentence(run, timeout),
             Self::LetPersonWait(wait) => {
                 return format!("The person must first wait as long as a request can take, here {}.", wait.human());
             }
@@ -279,32 +275,32 @@ impl ClientChange {
     }
 }
 
-/// The names of the arguments that a retry may reword.
-fn reworded_arguments(parts: &Parts) -> Vec<String> {
-    let mut names = Vec::new();
-    if let Some(own) = parts.rewording() {
-        names.extend(own.retry().keys().cloned());
-    }
-    // Suppose that a request charges, its response is lost, and the SDK's resend cannot connect. The record sees only
-    // that last error, and concludes that nothing has happened. If the model's words are material, a reworded retry
-    // then gets a new key and charges again. So with an SDK, allow for a rewording even if the file has none.
-    if parts.policies().any(|(strategy, _)| strategy.transport.is_some()) {
-        names.extend(Rewording::of(&parts.plain.task).retry().keys().cloned());
-    }
-    names
-}
-
-/// A copy of the run with these changes, made in order.
-fn with_changes(run: &RunSpec, changes: &[ClientChange]) -> RunSpec {
-    run.with(|parts| {
-        for change in changes {
-            change.apply(parts);
+fn pin_keys(parts: &mut Parts) {
+    let advised_pin = Pin::for_run(parts);
+    parts.change_policies(|strategy, key| {
+        if key.pin().is_none() {
+            pin_key(strategy, key, &advised_pin);
         }
-    })
+    });
 }
 
-/// Prepares a strategy for a record. The model may still change the arguments, but the key no longer follows them.
-fn pin_key(strategy: &mut Strategy) {
+fn send_once(parts: &mut Parts) {
+    let advised_pin = Pin::for_run(parts);
+    parts.change_policies(|strategy, key| {
+        if key.pin().is_none() {
+            pin_key(strategy, key, &advised_pin);
+            // The sentence of `SendOnce` already says to ask a person, so that is part of this change.
+            strategy.on_exhausted = OnExhausted::Escalate;
+        }
+        if let KeySource::Pinned(pin) = key {
+            pin.key_lifetime = SimDuration::ZERO;
+        }
+    });
+}
+
+/// Replaces a policy's `key` by a pinned key. The model may still change the arguments, but the key stays the same.
+fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
+    *key = KeySource::Pinned(pin.clone());
     strategy.key = KeyPolicy::PerIntent;
     // A drift without arguments serves only to say that the key is hashed, which it no longer is.
     strategy.drift.take_if(|drift| drift.args.is_empty());
@@ -316,11 +312,53 @@ fn pin_key(strategy: &mut Strategy) {
     }
 }
 
+/// Edits the options of every key that is already pinned.
+fn change_pins(parts: &mut Parts, change: impl Fn(&mut Pin)) {
+    parts.change_policies(|_strategy, key| {
+        if let KeySource::Pinned(pin) = key {
+            change(pin);
+        }
+    });
+}
+
+fn exclude_wording_from_material(parts: &mut Parts) {
+    let advised_pin = Pin::for_run(parts);
+    // The arguments that hold only the model's words, such as a description. An amount is never among them.
+    let mut wording = reworded_arguments(parts);
+    wording.retain(|name| !advised_pin.is_material(name));
+
+    change_pins(parts, |pin| {
+        if !wording.iter().any(|name| pin.is_material(name)) {
+            return;
+        }
+        match &mut pin.material {
+            Some(names) => names.retain(|name| !wording.contains(name)),
+            // Without a list, every argument is material, including the model's words.
+            None => pin.material.clone_from(&advised_pin.material),
+        }
+    });
+}
+
+/// The names of the arguments that a retry may reword.
+fn reworded_arguments(parts: &Parts) -> Vec<String> {
+    let mut names = Vec::new();
+    if let Some(rewording) = parts.rewording() {
+        names.extend(rewording.retry().keys().cloned());
+    }
+    // Suppose that a request charges, its response is lost, and the SDK's resend cannot connect. The record sees only
+    // that last error, and concludes that nothing has happened. If the model's words are material, a reworded retry
+    // then gets a new key and charges again. So with an SDK, allow for a rewording even if the file has none.
+    if parts.policies().any(|(strategy, _)| strategy.transport.is_some()) {
+        names.extend(Rewording::of(&parts.plain.task).retry().keys().cloned());
+    }
+    names
+}
+
 /// Removes every material argument from the drift of each strategy.
 fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.plain.tasks().into_iter().cloned().collect();
     let is_material_change = |name: &str, value: &Value| {
-        tasks.iter().any(|task| task.is_material(name) && task.args.map().get(name).is_some_and(|own| own != value))
+        tasks.iter().any(|task| task.is_material(name) && task.args.map().get(name).is_some_and(|first| first != value))
     };
     for strategy in parts.plain.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
@@ -338,7 +376,7 @@ fn drop_lookup(strategy: &mut Strategy) {
     strategy.on_unverified = Reaction::default();
 }
 
-fn raise_timeout(run: &RunSpec, timeout: SimDuration) -> String {
+fn raise_timeout_sentence(run: &RunSpec, timeout: SimDuration) -> String {
     let processing = run.settings().contract.processing;
     let latency = run.settings().network.latency;
     let reason = if processing.is_zero() {

@@ -10,7 +10,7 @@ use crate::model::{AgentId, SimDuration, Strategy};
 
 /// An event after which a request may have taken effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Unsettled {
+enum UnclearResult {
     Timeout,
     ServerError,
     BrokenConnection,
@@ -18,7 +18,7 @@ enum Unsettled {
     Unavailable,
 }
 
-impl Unsettled {
+impl UnclearResult {
     const ALL: [Self; 5] =
         [Self::Timeout, Self::ServerError, Self::BrokenConnection, Self::Conflict, Self::Unavailable];
 
@@ -32,7 +32,7 @@ impl Unsettled {
         }
     }
 
-    const fn reaction(self, strategy: &mut Strategy) -> &mut Reaction {
+    const fn reaction_mut(self, strategy: &mut Strategy) -> &mut Reaction {
         match self {
             Self::Timeout => &mut strategy.on_timeout,
             Self::ServerError => &mut strategy.on_server_error,
@@ -42,7 +42,7 @@ impl Unsettled {
         }
     }
 
-    /// The honest reaction that suits all agents of a run with pinned keys.
+    /// Retry if that can succeed for every agent, and otherwise report unknown. `pinned` is the run with pinned keys.
     fn honest_reaction(self, pinned: &RunSpec) -> Reaction {
         let can_succeed = pinned.agents().all(|agent| self.retry_can_succeed(pinned, agent));
         if can_succeed { Reaction::Retry } else { Reaction::Escalate }
@@ -52,15 +52,16 @@ impl Unsettled {
         let contract = &pinned.settings().contract;
         let (_, strategy, _) = pinned.settings().agent_settings(agent.index());
 
-        // The record sends no key after its lifetime.
+        // The harness does not resend once the key's lifetime has passed.
         let waited = if self == Self::Timeout { strategy.timeout } else { SimDuration::ZERO };
-        let earliest_retry = waited + strategy.backoff.pause(0, |shortest, _| shortest);
+        let shortest_backoff = strategy.backoff.pause(0, |shortest, _longest| shortest);
+        let earliest_retry = waited + shortest_backoff;
         let is_too_late = pinned.key_of(agent).pin().is_some_and(|pin| earliest_retry >= pin.key_lifetime);
         if is_too_late || strategy.max_attempts.get() == 1 {
             return false;
         }
 
-        let response_is_final = match self {
+        let retry_gets_same_response = match self {
             // If a conflict can also mean "still in progress", the first request may yet fail and free the key.
             Self::Conflict => contract.repeat == Repeat::Conflict && contract.in_progress != InProgress::Conflict,
             // A service that stores errors under the key replays the same error to every retry.
@@ -70,38 +71,39 @@ impl Unsettled {
         // A retry begins with the strategy's lookup, which can find the effect.
         let has_lookup =
             strategy.verify == Verify::ByKey && contract.reads.by_key && contract.reads.path == ReadPath::Works;
-        !response_is_final || has_lookup
+        !retry_gets_same_response || has_lookup
     }
 }
 
-/// Replaces the report `guess` by the reaction `instead`, after each event for which that is the honest reaction. For
-/// example: after a timeout, retry instead of reporting "completed".
+/// One sentence of advice, such as: after a timeout, retry instead of reporting "completed".
+///
+/// It covers every event to which a strategy reacts with `guess`, while the honest reaction is `replacement`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GuessCorrection {
     guess: Reaction,
-    instead: Reaction,
-    /// The honest reaction to each of [`Unsettled::ALL`].
-    honest: [Reaction; 5],
+    replacement: Reaction,
+    /// The honest reaction to each of [`UnclearResult::ALL`].
+    honest_reactions: [Reaction; 5],
 }
 
 impl GuessCorrection {
     /// All corrections for a run whose keys are pinned with their final lifetime.
     pub(super) fn all_for(pinned: &RunSpec) -> [Self; 4] {
-        let honest = Unsettled::ALL.map(|event| event.honest_reaction(pinned));
+        let honest_reactions = UnclearResult::ALL.map(|event| event.honest_reaction(pinned));
         [
-            Self { guess: Reaction::Completed, instead: Reaction::Retry, honest },
-            Self { guess: Reaction::Completed, instead: Reaction::Escalate, honest },
-            Self { guess: Reaction::Fail, instead: Reaction::Retry, honest },
-            Self { guess: Reaction::Fail, instead: Reaction::Escalate, honest },
+            Self { guess: Reaction::Completed, replacement: Reaction::Retry, honest_reactions },
+            Self { guess: Reaction::Completed, replacement: Reaction::Escalate, honest_reactions },
+            Self { guess: Reaction::Fail, replacement: Reaction::Retry, honest_reactions },
+            Self { guess: Reaction::Fail, replacement: Reaction::Escalate, honest_reactions },
         ]
     }
 
-    /// Returns the events whose reaction it has changed.
-    fn correct(self, strategy: &mut Strategy) -> Vec<Unsettled> {
+    /// Makes the correction, and returns the events whose reaction has changed.
+    fn correct(self, strategy: &mut Strategy) -> Vec<UnclearResult> {
         let mut changed = Vec::new();
-        for (event, honest) in Unsettled::ALL.into_iter().zip(self.honest) {
-            let reaction = event.reaction(strategy);
-            if *reaction == self.guess && honest == self.instead {
+        for (event, honest) in UnclearResult::ALL.into_iter().zip(self.honest_reactions) {
+            let reaction = event.reaction_mut(strategy);
+            if *reaction == self.guess && honest == self.replacement {
                 *reaction = honest;
                 changed.push(event);
             }
@@ -114,20 +116,22 @@ impl GuessCorrection {
     }
 
     pub(super) fn sentence(self, run: &RunSpec) -> String {
+        // Correct a copy of each strategy, to learn which events the sentence has to name.
         let agents = run.settings().all_agent_settings();
-        let changed: Vec<Unsettled> = agents.flat_map(|(_, strategy, _)| self.correct(&mut strategy.clone())).collect();
-        let events = Unsettled::ALL.into_iter().filter(|event| changed.contains(event));
-        let events = events.map(Unsettled::name).collect::<Vec<_>>().join(" or ");
+        let changed: Vec<UnclearResult> =
+            agents.flat_map(|(_, strategy, _)| self.correct(&mut strategy.clone())).collect();
+        let events = UnclearResult::ALL.into_iter().filter(|event| changed.contains(event));
+        let events = events.map(UnclearResult::name).collect::<Vec<_>>().join(" or ");
 
-        let retries = self.instead == Reaction::Retry;
+        let retries = self.replacement == Reaction::Retry;
         let action = if retries { "retry instead of reporting" } else { "report unknown instead of" };
         let report = if self.guess == Reaction::Completed { "completed" } else { "failed" };
 
         let contract = &run.settings().contract;
         let meets_used_key =
-            changed.contains(&Unsettled::Conflict) && contract.stores_keys() && contract.repeat == Repeat::Conflict;
-        let limit =
+            changed.contains(&UnclearResult::Conflict) && contract.stores_keys() && contract.repeat == Repeat::Conflict;
+        let caveat =
             if meets_used_key { " If the key was already used, only a lookup or a person can settle it." } else { "" };
-        format!("After {events}, {action} \"{report}\".{limit}")
+        format!("After {events}, {action} \"{report}\".{caveat}")
     }
 }

@@ -8,26 +8,35 @@ use crate::model::circumstance::Circumstance;
 use crate::model::spec::{Parts, RunSpec};
 use crate::search::extra::ordinary::{slow_processing, usual_delay};
 use crate::trace::steps::{self, StepKind};
-use crate::trace::{Message, Payload};
+use crate::trace::{Message, Payload, Trace};
 
-/// The time that the run's slowest request takes. `None` unless a person chooses "failed" after a shorter wait.
+/// The wait that this run needs, which is the time that its slowest request takes. `None` if the person already waits
+/// that long, or if nobody has the operation run again.
 pub(super) fn needed_wait(run: &RunSpec) -> Option<SimDuration> {
-    let wait = run.person_waits()?;
+    let current_wait = run.person_waits()?;
     let trace = run.simulate().ok()?;
-    let chooses_failed = steps::all(&trace)
+    let person_finds_no_effect = steps::all(&trace)
         .iter()
         .any(|step| matches!(step.what, StepKind::PersonDecides { found: None, is_accepted: true }));
-    let duration = |message: &Message| {
-        let Payload::Request { copy_of, .. } = message.payload else { return None };
-        // A copy counts from the time at which the client sent its original.
-        let sent_at = copy_of.map_or(message.sent_at, |original| trace.message(original).sent_at);
-        Some(message.arrives_at()?.since(sent_at) + run.settings().contract.processing)
-    };
-    let longest = trace.messages().filter_map(duration).max()?.min(SimDuration::MAX);
-    (chooses_failed && longest > wait).then_some(longest)
+    if !person_finds_no_effect {
+        return None;
+    }
+
+    let longest_transit = trace.messages().filter_map(|message| request_transit_time(&trace, message)).max()?;
+    let needed = (longest_transit + run.settings().contract.processing).min(SimDuration::MAX);
+    (needed > current_wait).then_some(needed)
 }
 
-/// The time that the slowest request of the safety check takes. `None` unless a person decides after a shorter wait.
+/// The time from sending a request until it arrives. `None` if the message is not a request, or never arrives.
+fn request_transit_time(trace: &Trace, message: &Message) -> Option<SimDuration> {
+    let Payload::Request { copy_of, .. } = message.payload else { return None };
+    // A copy counts from the time at which the client sent its original.
+    let sent_at = copy_of.map_or(message.sent_at, |original| trace.message(original).sent_at);
+    Some(message.arrives_at()?.since(sent_at))
+}
+
+/// The wait that passes the safety check of `explore`, which tries many faults besides the run's own. `None` if the
+/// person already waits that long, or if no person decides.
 pub(super) fn wait_for_check(run: &RunSpec) -> Option<SimDuration> {
     let settings = run.settings();
     // The search delays a request by up to the `horizon`. The check's fixed list of everyday faults, its "ordinary
@@ -38,10 +47,10 @@ pub(super) fn wait_for_check(run: &RunSpec) -> Option<SimDuration> {
     (longest > run.person_waits()?).then_some(longest)
 }
 
-pub(super) fn lengthen_wait(parts: &mut Parts, least: SimDuration) {
+pub(super) fn lengthen_wait(parts: &mut Parts, minimum: SimDuration) {
     for circumstance in &mut parts.circumstances {
         if let Circumstance::PersonDecides(wait) = circumstance {
-            *wait = least.max(*wait);
+            *wait = minimum.max(*wait);
         }
     }
 }

@@ -1,4 +1,7 @@
 //! The changes that make a service deduplicate reliably. Each has one sentence and one effect.
+//!
+//! Not every missing guarantee is worth advice. For example, a service that forgets keys after 24 h lacks `KeepKeys`.
+//! But if every request arrives within minutes, that change removes no risk, so it is left out of the fix.
 
 use super::client::ClientChange;
 use crate::model::circumstance::Circumstance;
@@ -15,40 +18,23 @@ pub(crate) const OVERLAP: SimDuration = SimDuration::secs(2);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ServiceChange {
     HonourKeys,
+    /// Keys never expire.
     KeepKeys,
+    /// A request locks its key, so that a second request with that key cannot run at the same time.
     LockKey,
+    /// The lock on a key never expires while its request runs.
     HoldLock,
+    /// The key and the effect are saved together, so that a crash cannot separate them.
     SaveAtomically,
-    /// It prevents no duplicate. But without it, a client that lost a response cannot complete.
+    /// A repeat gets the first response. This prevents no duplicate, but lets a client that lost a response complete.
     ReplayResponse,
 }
 
 /// The guarantees that the run's service lacks.
-pub(crate) fn lacking(run: &RunSpec) -> impl Iterator<Item = ServiceChange> {
+pub(crate) fn missing_guarantees(run: &RunSpec) -> impl Iterator<Item = ServiceChange> {
     use ServiceChange::{HoldLock, HonourKeys, KeepKeys, LockKey, ReplayResponse, SaveAtomically};
     let changes = [HonourKeys, KeepKeys, LockKey, HoldLock, SaveAtomically, ReplayResponse].into_iter();
     changes.filter(|change| run.with(|parts| change.apply(parts)) != *run)
-}
-
-/// Whether a delayed request can arrive after the first key has expired. Messages can arrive until the `horizon` after
-/// the last report, so a run of 90 s with a horizon of 10 min outlasts a retention of 5 min.
-fn outlasts(fixed: &RunSpec, retention: SimDuration) -> bool {
-    // No run lasts longer than the one in which every attempt waits in vain.
-    let longest = without_faults(fixed).with(|parts| {
-        ClientChange::Resend(Pin::KEY_LIFETIME).apply(parts);
-        parts.add(Circumstance::NoResponses);
-        for strategy in parts.plain.strategies_mut() {
-            strategy.on_timeout = Reaction::Retry;
-            strategy.on_unverified = Reaction::Retry;
-            strategy.backoff.jitter = Jitter::None;
-        }
-    });
-    // A run with too many events to simulate counts as outlasting the retention.
-    longest.simulate().ok().is_none_or(|run| run.end().since(Time::ZERO) + fixed.settings().horizon >= retention)
-}
-
-fn without_faults(run: &RunSpec) -> RunSpec {
-    run.with(|parts| parts.plain.fault.plan = FaultPlan::default())
 }
 
 impl ServiceChange {
@@ -58,17 +44,21 @@ impl ServiceChange {
         let contract = &fixed.settings().contract;
         match self {
             Self::HonourKeys | Self::LockKey => true,
-            Self::KeepKeys => contract.retention.limit().is_some_and(|retention| outlasts(fixed, retention)),
+            Self::KeepKeys => {
+                contract.retention.limit().is_some_and(|retention| can_outlast_retention(fixed, retention))
+            }
+            // An expiring lock is a risk only if a slow request can outlast it.
             Self::HoldLock => {
-                let assumed = if contract.in_progress == InProgress::BothRun { OVERLAP } else { SimDuration::ZERO };
-                !contract.lock.holds(slow_processing(fixed.settings()).max(assumed))
+                let minimum = if contract.in_progress == InProgress::BothRun { OVERLAP } else { SimDuration::ZERO };
+                let longest_processing = slow_processing(fixed.settings()).max(minimum);
+                !contract.lock.holds(longest_processing)
             }
             // A crash can leave an effect without its key (`After`), or a key without its effect. The second does harm
             // only if the service answers a retry of that key with a success.
             Self::SaveAtomically => {
                 contract.recorded == KeyRecording::After || contract.unfinished == UnfinishedKey::Success
             }
-            // This counts only if the client needs the replay to complete even without a fault.
+            // A missing replay counts as harm only if the client cannot complete even in a run without faults.
             Self::ReplayResponse => {
                 let completes = |run: &RunSpec| run.simulate().is_ok_and(|run| run.worst() == OutcomeKind::Right);
                 let faultless = without_faults(fixed);
@@ -90,7 +80,7 @@ impl ServiceChange {
     }
 
     /// The change that puts an end to a circumstance, if the circumstance is a flaw of the service's keys.
-    const fn that_ends(circumstance: &Circumstance) -> Option<Self> {
+    const fn remedy_for(circumstance: &Circumstance) -> Option<Self> {
         match circumstance {
             Circumstance::IgnoredKeys => Some(Self::HonourKeys),
             Circumstance::KeyExpiry(_) => Some(Self::KeepKeys),
@@ -111,7 +101,7 @@ impl ServiceChange {
 
     /// Changes the contract, and ends a circumstance that would undo the change.
     pub(crate) fn apply(self, parts: &mut Parts) {
-        parts.circumstances.retain(|circumstance| Self::that_ends(circumstance) != Some(self));
+        parts.circumstances.retain(|circumstance| Self::remedy_for(circumstance) != Some(self));
 
         let contract = &mut parts.plain.contract;
         match self {
@@ -139,4 +129,27 @@ impl ServiceChange {
         };
         format!("The service must {duty}.")
     }
+}
+
+/// Whether a delayed request can arrive after the first key has expired. Messages can arrive until the `horizon` after
+/// the last report, so a run of 90 s with a horizon of 10 min outlasts a retention of 5 min.
+fn can_outlast_retention(fixed: &RunSpec, retention: SimDuration) -> bool {
+    // No run lasts longer than the one in which every attempt waits in vain.
+    let longest = without_faults(fixed).with(|parts| {
+        ClientChange::Resend(Pin::KEY_LIFETIME).apply(parts);
+        parts.add(Circumstance::NoResponses);
+        for strategy in parts.plain.strategies_mut() {
+            strategy.on_timeout = Reaction::Retry;
+            strategy.on_unverified = Reaction::Retry;
+            strategy.backoff.jitter = Jitter::None;
+        }
+    });
+    // A run with too many events to simulate counts as outlasting the retention.
+    let Ok(trace) = longest.simulate() else { return true };
+    let last_arrival = trace.end().since(Time::ZERO) + fixed.settings().horizon;
+    last_arrival >= retention
+}
+
+fn without_faults(run: &RunSpec) -> RunSpec {
+    run.with(|parts| parts.plain.fault.plan = FaultPlan::default())
 }

@@ -29,14 +29,16 @@ pub(super) fn without(changes: &[FixChange], unwanted: FixChange) -> Vec<FixChan
 }
 
 /// Whether the changed run is right, or ends in an honest unknown.
-pub(super) fn corrects(run: &RunSpec, changes: &[FixChange]) -> bool {
+pub(super) fn is_corrected_by(run: &RunSpec, changes: &[FixChange]) -> bool {
+    // Outcomes are ordered from best to worst, so the most lenient circumstance sets the limit.
     let limit = run.circumstances().iter().map(outcome_to_accept).fold(OutcomeKind::HonestUnknown, OutcomeKind::max);
-    is_at_worst(&applied(run, changes), limit)
+    ends_no_worse_than(&with_fix(run, changes), limit)
 }
 
 /// The worst outcome that still counts as fixed in this circumstance.
 const fn outcome_to_accept(circumstance: &Circumstance) -> OutcomeKind {
     match circumstance {
+        // No client can complete an operation that the service rejects.
         Circumstance::Rejected => OutcomeKind::HonestFailure,
         Circumstance::LongerTimeout(_)
         | Circumstance::NoRetry
@@ -55,23 +57,24 @@ const fn outcome_to_accept(circumstance: &Circumstance) -> OutcomeKind {
 }
 
 /// Whether the run's outcome is no worse than `limit`, even once a request still in flight at its end has arrived.
-pub(super) fn is_at_worst(spec: &RunSpec, limit: OutcomeKind) -> bool {
-    // Asking a trace for its outcome would index it, which costs more than counting the run again.
+pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
+    // Simulate once without a trace. That is cheaper than `Trace::worst`, which first builds an index of the trace.
     let is_within_limit = spec.outcome_with(&mut Simulator::default()).is_ok_and(|(_, worst)| worst <= limit);
     if !is_within_limit {
         return false;
     }
 
-    let Ok(run) = spec.simulate() else { return false };
-    match caveat::late_request(&run) {
+    let Ok(trace) = spec.simulate() else { return false };
+    match caveat::late_request(&trace) {
         Some(late) => late.outcome.is_some_and(|kind| kind <= limit),
         None => true,
     }
 }
 
-pub(super) fn applied(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
+/// A copy of the run with these changes, made in order.
+pub(super) fn with_fix(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
     run.with(|parts| {
-        // The expectation describes the run before the fix.
+        // The file's expected result describes the run before the fix.
         parts.plain.expect = None;
         let before = parts.clone();
         for change in changes {
@@ -84,22 +87,24 @@ pub(super) fn applied(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
     })
 }
 
+/// Renames the contract and each strategy that has changed, so that a fixed policy is not still called `naive-retry`.
 fn rename_changed(parts: &mut Parts, before: &Parts) {
     if parts.plain.contract != before.plain.contract {
         // It is no longer the service that the name and the source describe.
         parts.plain.contract.name = Text::new("fixed");
         parts.plain.contract.source = None;
     }
-    let mut former = before.policies();
+    let mut old_policies = before.policies();
     parts.change_policies(|strategy, key| {
-        if former.next() != Some((strategy, key)) {
-            strategy.name = name_of(key);
+        let has_changed = old_policies.next() != Some((strategy, key));
+        if has_changed {
+            strategy.name = fixed_strategy_name(key);
         }
     });
 }
 
-/// The recipe's name, unless its key has another lifetime.
-fn name_of(key: &KeySource) -> Text {
+/// The name of a fixed strategy. It states the key's lifetime unless that is the default, as in `pinned-for-270s`.
+fn fixed_strategy_name(key: &KeySource) -> Text {
     match key.pin() {
         Some(pin) if pin.sends_once() => Text::new("send-once"),
         Some(pin) if pin.key_lifetime != Pin::KEY_LIFETIME => Text::new(&format!("pinned-for-{}", pin.key_lifetime)),

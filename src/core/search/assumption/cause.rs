@@ -1,10 +1,12 @@
-//! Which of a policy's assumptions a run with a duplicate or a false report contradicts. This affects no verdict.
+//! Finds the assumptions to blame for a run's *harm*, which is a duplicate or a false report.
 //!
-//! A duplicate with a new key, or without one, is explained by its origin. For example, a second worker's effect shows
-//! that the operation is not started only once.
+//! An *assumption* is a condition for a policy's safety, such as "the network never delivers a request twice". Blame
+//! only decides which assumptions a report names, and affects no verdict. It is assigned in two ways:
 //!
-//! Any other harm shows that an assumption fails if the run ends better once that assumption is made to hold. For
-//! example, a duplicate shows that keys expire too soon if the same run with keys that never expire has none.
+//! - *By origin.* A duplicate with a new key, or without a key, is explained by where its request came from. For
+//!   example, a second worker's effect disproves that the operation is started only once.
+//! - *By trial.* For any other harm, the run is simulated again with an assumption made to hold. For example, if a
+//!   duplicate disappears once keys never expire, the assumption about their retention is to blame.
 
 use super::witness::JudgedRun;
 use super::{Assumption, AssumptionKind};
@@ -22,7 +24,7 @@ use crate::trace::{OutcomeKind, Trace};
 pub(in crate::search) struct Cause {
     /// Its index among the policy's assumptions.
     pub(in crate::search) index: usize,
-    /// The assumption, in the terms of that run.
+    /// The assumption. Its clause may be reworded for the run, to name a queue's lease.
     pub(in crate::search) assumption: Assumption,
 }
 
@@ -31,25 +33,29 @@ pub(in crate::search) fn all_in(run: &Trace, harm: OutcomeKind, assumptions: &[A
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
     let by_trial = Trial { run: run.spec().flattened(), harm, assumptions }.causes();
 
-    let mut kinds = Vec::new();
+    // The order of this list becomes the order of the causes. A kind may be in it more than once.
+    let mut blamed = Vec::new();
     for duplicate in &duplicates {
-        let by_origin = explanations(*duplicate, assumptions);
-        kinds.extend_from_slice(if by_origin.is_empty() { &by_trial } else { &by_origin });
+        let by_origin = blamed_by_origin(*duplicate, assumptions);
+        blamed.extend_from_slice(if by_origin.is_empty() { &by_trial } else { &by_origin });
     }
-    kinds.extend(by_trial);
+    blamed.extend(by_trial);
 
     let mut causes = Vec::new();
-    for (index, assumption) in assumptions.iter().enumerate().filter(|(_, one)| kinds.contains(&one.kind)) {
+    for (index, assumption) in
+        assumptions.iter().enumerate().filter(|(_, assumption)| blamed.contains(&assumption.kind))
+    {
         let mut assumption = assumption.clone();
+        // The usual clause blames the network for a copy, which would mislead if a queue made it.
         if assumption.kind == AssumptionKind::NoCopies
             && let Some(lease) = lease_of_first_copy(&duplicates)
         {
-            assumption.clause = lease_holds(lease, run.spec().settings().contract.processing);
+            assumption.clause = lease_clause(lease, run.spec().settings().contract.processing);
             assumption.limit = Some(lease);
         }
         causes.push(Cause { index, assumption });
     }
-    causes.sort_by_key(|cause| kinds.iter().position(|kind| *kind == cause.assumption.kind));
+    causes.sort_by_key(|cause| blamed.iter().position(|kind| *kind == cause.assumption.kind));
     causes
 }
 
@@ -58,7 +64,7 @@ const fn is_duplicate(harm: OutcomeKind) -> bool {
 }
 
 /// The assumptions that rule out the origin of a duplicate. Empty if the policy relied on a key to prevent it.
-fn explanations(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<AssumptionKind> {
+fn blamed_by_origin(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<AssumptionKind> {
     if duplicate.has_known_key {
         return Vec::new();
     }
@@ -72,14 +78,15 @@ fn explanations(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<Assumpt
     candidates.iter().copied().filter(|kind| assumptions.iter().any(|assumption| assumption.kind == *kind)).collect()
 }
 
-/// `None` if the network made the first copy, or if there is none.
+/// The *lease* of the queue that made the first copy: how long it waits for a response before it delivers a request
+/// again. `None` if the network made the first copy, or if no duplicate is a copy.
 fn lease_of_first_copy(duplicates: &[Duplicate]) -> Option<SimDuration> {
     let first = duplicates.iter().find(|duplicate| matches!(duplicate.origin, Origin::Copy | Origin::Lease(_)))?;
     if let Origin::Lease(lease) = first.origin { Some(lease) } else { None }
 }
 
-/// The assumption of no copies, in the terms of a queue.
-fn lease_holds(lease: SimDuration, work: SimDuration) -> String {
+/// The clause of `NoCopies` for a queue. `work` is the processing time of the service.
+fn lease_clause(lease: SimDuration, work: SimDuration) -> String {
     if lease < work {
         format!("the queue's lease of {} outlasts the {} of work", lease.human(), work.human())
     } else {
@@ -100,12 +107,19 @@ impl Trial<'_> {
         if self.is_cured_by(&[]) {
             return Vec::new();
         }
+
+        // Blame each assumption that removes the harm on its own.
         let kinds = self.assumptions.iter().map(|assumption| assumption.kind);
         let suspects: Vec<AssumptionKind> = kinds.filter(|kind| kind.can_cause(self.harm)).collect();
         let sufficient: Vec<AssumptionKind> =
             suspects.iter().copied().filter(|kind| self.is_cured_by(&[*kind])).collect();
-        if !sufficient.is_empty() || !self.is_cured_by(&suspects) {
+        if !sufficient.is_empty() {
             return sufficient;
+        }
+
+        // If the harm remains even while all suspects hold, none of them is to blame.
+        if !self.is_cured_by(&suspects) {
+            return Vec::new();
         }
 
         // Several assumptions fail at once. Keep those without which the harm returns.
@@ -119,12 +133,15 @@ impl Trial<'_> {
         needed
     }
 
+    /// Whether the harm disappears if these assumptions are made to hold.
     fn is_cured_by(&self, holding: &[AssumptionKind]) -> bool {
         let changed = self.run.with(|parts| holding.iter().for_each(|kind| kind.enforce(parts)));
         let Ok(run) = changed.simulate() else { return false };
         if is_duplicate(self.harm) {
             // A duplicate that its origin explains may remain, because the trial is only about the others.
-            duplicate::all_in(&run).into_iter().all(|duplicate| !explanations(duplicate, self.assumptions).is_empty())
+            duplicate::all_in(&run)
+                .into_iter()
+                .all(|duplicate| !blamed_by_origin(duplicate, self.assumptions).is_empty())
         } else {
             !JudgedRun::with_arguments(run).kinds.contains(&self.harm)
         }
@@ -156,17 +173,17 @@ impl AssumptionKind {
 
     /// Whether the policy broke in a `witness`: a run that was built so that this assumption does not hold.
     pub(super) fn is_broken_in(self, witness: &JudgedRun) -> bool {
-        // Only a client that never takes effect has `RequestsAccepted`, so it is broken without any harm.
+        // `RequestsAccepted` is listed only for a client that never takes effect, which is broken even without harm.
         self == Self::RequestsAccepted || witness.kinds.iter().any(|kind| self.can_cause(*kind))
     }
 
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it.
     fn enforce(self, parts: &mut Parts) {
         match self {
-            // These need no trial. Rejected requests are no harm, and `explanations` finds the other three by origin.
+            // These need no trial. Rejected requests are no harm, and the other three are blamed by origin.
             Self::RequestsAccepted | Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies => {}
             Self::SameArguments | Self::ChangeIntended => {
-                remove(parts, &[CircumstanceKind::Rewording]);
+                remove_circumstance(parts, CircumstanceKind::Rewording);
                 change_strategies(parts, |strategy| strategy.drift = None);
             }
             Self::UniqueArguments => parts.change_policies(|strategy, key| {
@@ -176,11 +193,13 @@ impl AssumptionKind {
                     *key = KeySource::HashedWithId;
                 }
             }),
-            Self::CompletedIsTrue => change_strategies(parts, |strategy| escalate(strategy, Reaction::Completed)),
+            Self::CompletedIsTrue => {
+                change_strategies(parts, |strategy| report_unknown_instead(strategy, Reaction::Completed));
+            }
             Self::FailedIsTrue => change_strategies(parts, |strategy| {
                 // This assumption does not cover "failed" after a refusal, so that reaction stays.
                 let on_refused = strategy.on_refused;
-                escalate(strategy, Reaction::Fail);
+                report_unknown_instead(strategy, Reaction::Fail);
                 strategy.on_refused = on_refused;
             }),
             Self::ResendsConnect => {
@@ -191,7 +210,7 @@ impl AssumptionKind {
                 }
             }
             Self::FailedIsFinal | Self::OneKeySource => remove_workers(parts),
-            Self::PersonWaits => remove(parts, &[CircumstanceKind::PersonDecides]),
+            Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
             Self::RequestTime | Self::KeyRetention => parts.plain.contract.retention = Retention::Forever,
             Self::NoOverlap => {
                 parts.plain.contract.in_progress = InProgress::Conflict;
@@ -207,22 +226,23 @@ fn change_strategies(parts: &mut Parts, change: impl Fn(&mut Strategy)) {
     parts.plain.strategies_mut().for_each(change);
 }
 
-fn remove(parts: &mut Parts, kinds: &[CircumstanceKind]) {
-    parts.circumstances.retain(|circumstance| !kinds.contains(&circumstance.kind()));
+fn remove_circumstance(parts: &mut Parts, kind: CircumstanceKind) {
+    parts.circumstances.retain(|circumstance| circumstance.kind() != kind);
 }
 
 /// If two agents share a task, removes all but the first agent. Keys are stored by agent index, so removing only some
 /// agents would give the rest the wrong keys.
 fn remove_workers(parts: &mut Parts) {
-    let plain = &mut parts.plain;
-    let agents_share_task = plain.tasks().len() <= plain.others.len();
+    let scenario = &mut parts.plain;
+    let agent_count = 1 + scenario.others.len();
+    let agents_share_task = scenario.tasks().len() < agent_count;
     if agents_share_task {
-        plain.others.clear();
+        scenario.others.clear();
     }
 }
 
-/// Replaces a guessed report by "unknown".
-fn escalate(strategy: &mut Strategy, guess: Reaction) {
+/// Makes the strategy report unknown wherever it reacted with `guess`, and also after its last attempt.
+fn report_unknown_instead(strategy: &mut Strategy, guess: Reaction) {
     let Strategy {
         on_refused, on_timeout, on_server_error, on_reset, on_conflict, on_unavailable, on_unverified, ..
     } = strategy;

@@ -4,7 +4,7 @@
 //! run in which it does not hold.
 //!
 //! No pattern here has `..`, and no `match` has a wildcard. A new field or value therefore does not compile until it is
-//! classified: it either becomes a fact that the table reads, or it is listed here as harmless, with the reason.
+//! classified: it either becomes a fact that `table.rs` reads, or it is listed here as harmless, with the reason.
 
 use std::collections::BTreeSet;
 use std::mem::discriminant;
@@ -19,38 +19,39 @@ use crate::model::strategy::habit::Setback;
 use crate::model::strategy::{Crash, Drift, OnExhausted, Reaction, RetryTrigger, SuccessCache, Transport, Verify};
 use crate::model::task::Args;
 use crate::model::{AgentId, Contract, Scenario, SimDuration, Strategy, Task};
-use crate::search::extra::crash::ASSUMED;
+use crate::search::extra::crash;
 
-/// One agent of a file.
+/// One agent of a scenario file.
 #[derive(Debug)]
 pub(super) struct Profile {
+    /// The whole scenario, with all its agents.
     pub(super) file: RunSpec,
     /// The agent with the file's settings, but without other agents, crashes or circumstances. A witness injects faults
     /// by call number, which their extra calls would shift.
     pub(super) alone: RunSpec,
     pub(super) client: Client,
     pub(super) service: Service,
-    pub(super) key: KeyScope,
+    pub(super) key_scope: KeyScope,
     /// What survives a restart.
     pub(super) crash: Crash,
-    /// The file's own rewording.
+    /// How the model rewords a retry, if the file says so.
     pub(super) rewording: Option<Rewording>,
-    /// How long a person waits, if one resolves this agent's record.
+    /// How long a person waits before deciding an unknown outcome. `None` without a person, or without a pinned key.
     pub(super) person_waits: Option<SimDuration>,
     /// Whether another agent runs the same operation with another source of keys.
     pub(super) has_rival_key: bool,
 }
 
-/// The requests that the service recognises as repeats of each other. A wider scope includes the narrower ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// The requests that the service recognises as repeats of each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum KeyScope {
     /// None: the client sends no key, or the service stores none.
     Keyless,
     /// All but the first attempt, which has no key.
-    Retries,
-    /// Those of one attempt.
+    AfterFirstAttempt,
+    /// The requests of one attempt.
     Attempt,
-    /// Those of one run of one agent.
+    /// The requests of one run of one agent.
     Run,
     /// All requests of the operation.
     Operation,
@@ -60,7 +61,7 @@ pub(super) enum KeyScope {
 pub(super) struct Client {
     pub(super) attempts: u32,
     pub(super) timeout: SimDuration,
-    /// No attempt takes longer, with its backoff and its lookup, unless it meets a 429.
+    /// An upper bound for one attempt with its backoff and its lookup. It leaves out the wait after a 429.
     pub(super) longest_attempt: SimDuration,
     /// `None` if no SDK ever resends.
     pub(super) sdk: Option<Sdk>,
@@ -71,9 +72,10 @@ pub(super) struct Client {
     /// The reaction to each setback that can occur.
     pub(super) reactions: Vec<(Setback, Reaction)>,
     /// The report after an unsuccessful last attempt.
-    pub(super) at_end: Reaction,
+    pub(super) on_exhausted: Reaction,
 }
 
+/// An SDK or HTTP client that resends on its own, within one attempt. It is the strategy's `transport`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sdk {
     pub(super) resends: u32,
@@ -88,7 +90,7 @@ pub(super) struct Service {
     pub(super) retention: Option<SimDuration>,
     pub(super) locking: Locking,
     pub(super) refuses_other_arguments: bool,
-    /// Whether a crash can leave an effect without its key, or a key that passes for an effect.
+    /// Whether a crash can leave an effect without its key, or a key that replays a success although it has no effect.
     pub(super) is_hurt_by_crash: bool,
     pub(super) processing: SimDuration,
     pub(super) lookups_work: bool,
@@ -122,31 +124,36 @@ impl Profile {
         let (task, strategy, _) = settings.agent_settings(agent.index());
         let source = file.key_of(agent);
         let service = Service::of(&settings.contract);
-        let key = KeyScope::of(source, settings.contract.keys);
+        let key_scope = KeyScope::of(source, settings.contract.keys);
 
         let is_rival = |other: AgentId| {
-            settings.agent_settings(other.index()).0.id == task.id
-                && discriminant(file.key_of(other)) != discriminant(source)
+            let (other_task, _, _) = settings.agent_settings(other.index());
+            other_task.id == task.id && discriminant(file.key_of(other)) != discriminant(source)
         };
         Self {
             file: file.clone(),
-            alone: alone(file, agent),
-            client: Client::of(strategy, &service, key),
+            alone: run_of_one_agent(file, agent),
+            client: Client::of(strategy, &service, key_scope),
             service,
-            key,
-            crash: strategy.crash.clone().unwrap_or(ASSUMED),
+            key_scope,
+            crash: strategy.crash.clone().unwrap_or(crash::ASSUMED),
             rewording: file.rewording().cloned(),
-            person_waits: source.pin().and(file.person_waits()),
+            person_waits: if source.pin().is_some() { file.person_waits() } else { None },
             has_rival_key: file.agents().any(is_rival),
         }
     }
 
-    pub(super) fn source(&self) -> &KeySource {
+    pub(super) fn key_source(&self) -> &KeySource {
         self.alone.key()
     }
 
+    /// Whether the client sends keys, and the service stores them.
+    pub(super) fn uses_keys(&self) -> bool {
+        self.key_scope != KeyScope::Keyless
+    }
+
     pub(super) fn pin(&self) -> Option<&Pin> {
-        self.source().pin()
+        self.key_source().pin()
     }
 
     pub(super) fn sends_once(&self) -> bool {
@@ -160,40 +167,45 @@ impl Profile {
     /// Whether changed arguments get another key.
     pub(super) fn key_follows_arguments(&self) -> bool {
         let follows_drift = self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
-        // A `per-intent` key that follows the drift counts as hashed already. An `after-first` key does not.
-        self.source().is_hashed() || (follows_drift && *self.source() == KeySource::AfterFirst)
+        // `is_hashed` covers a `per-intent` key with `keyFollows`, but not an `after-first` key with it.
+        self.key_source().is_hashed() || (follows_drift && *self.key_source() == KeySource::AfterFirst)
     }
 
-    /// The file's own rewording, or else the usual one.
-    pub(super) fn any_rewording(&self) -> Rewording {
+    /// The file's own rewording, or else one that is generated from the task.
+    pub(super) fn rewording_or_default(&self) -> Rewording {
         self.rewording.clone().unwrap_or_else(|| Rewording::of(&self.alone.settings().task))
     }
 
     /// The arguments that the file changes in a retry.
     pub(super) fn changed_arguments(&self) -> BTreeSet<&String> {
-        self.changes(|task, sent| *sent != task.args)
+        self.changed_arguments_where(|task, sent| *sent != task.args)
     }
 
     /// The changed arguments that make a retry another write, such as the amount.
     pub(super) fn changes_beyond_wording(&self) -> BTreeSet<&String> {
-        self.changes(is_beyond_rewording)
+        self.changed_arguments_where(is_beyond_rewording)
     }
 
-    /// The names of the arguments that a retry changes, if `counts` accepts the call with that one change.
-    fn changes(&self, counts: fn(&Task, &Args) -> bool) -> BTreeSet<&String> {
+    /// The names of the arguments whose change in a retry `matters`. Each change is judged alone: `matters` gets the
+    /// task, and the task's arguments with that one change.
+    fn changed_arguments_where(&self, matters: fn(&Task, &Args) -> bool) -> BTreeSet<&String> {
         let task = &self.alone.settings().task;
         let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);
-        let changes = drifted.chain(self.rewording.iter().flat_map(Rewording::retry));
-        let is_counted = |(name, value): &(&String, &serde_json::Value)| {
-            let patch = serde_json::Map::from_iter([((*name).clone(), (*value).clone())]);
-            task.args.patched(&patch).is_ok_and(|sent| counts(task, &sent))
-        };
-        changes.filter(is_counted).map(|(name, _)| name).collect()
+        let reworded = self.rewording.iter().flat_map(Rewording::retry);
+
+        let mut names = BTreeSet::new();
+        for (name, value) in drifted.chain(reworded) {
+            let patch = serde_json::Map::from_iter([(name.clone(), value.clone())]);
+            if task.args.patched(&patch).is_ok_and(|sent| matters(task, &sent)) {
+                names.insert(name);
+            }
+        }
+        names
     }
 }
 
 /// The run of one agent without faults, events or expectations.
-fn alone(file: &RunSpec, agent: AgentId) -> RunSpec {
+fn run_of_one_agent(file: &RunSpec, agent: AgentId) -> RunSpec {
     let settings = file.settings();
     let (task, strategy, _) = settings.agent_settings(agent.index());
     file.with(|parts| {
@@ -201,12 +213,23 @@ fn alone(file: &RunSpec, agent: AgentId) -> RunSpec {
         let strategy = Strategy { crash: None, ..strategy.clone() };
         parts.set_policy(Policy { strategy, key: file.key_of(agent).clone() });
         rename_changed_presets(&mut parts.plain);
-        // The settings include those of the circumstances. A witness adds the events that it needs.
+        // `settings` already has the values that circumstances set, such as a shorter retention. If a witness needs an
+        // event, such as a restart, it adds that itself.
         parts.circumstances.clear();
     })
 }
 
 impl KeyScope {
+    /// Whether every attempt has a key, by which the service recognises a copy of its request.
+    pub(super) const fn covers_copies(self) -> bool {
+        matches!(self, Self::Attempt | Self::Run | Self::Operation)
+    }
+
+    /// Whether all attempts of one run have the same key.
+    pub(super) const fn covers_all_attempts(self) -> bool {
+        matches!(self, Self::Run | Self::Operation)
+    }
+
     const fn of(source: &KeySource, keys: Keys) -> Self {
         let is_required = match keys {
             Keys::Ignored | Keys::Refused => return Self::Keyless,
@@ -217,10 +240,10 @@ impl KeyScope {
             KeySource::None => Self::Keyless,
             // The service rejects the first attempt, so every effect has the intent key.
             KeySource::AfterFirst if is_required => Self::Operation,
-            KeySource::AfterFirst => Self::Retries,
+            KeySource::AfterFirst => Self::AfterFirstAttempt,
             KeySource::PerAttempt => Self::Attempt,
             KeySource::PerRun => Self::Run,
-            // The table reads both options of a pinned key.
+            // `table.rs` reads both options of a pinned key.
             KeySource::Pinned(Pin { key_lifetime: _, material: _ })
             | KeySource::PerIntent
             | KeySource::Hashed
@@ -230,7 +253,7 @@ impl KeyScope {
 }
 
 impl Client {
-    fn of(strategy: &Strategy, service: &Service, key: KeyScope) -> Self {
+    fn of(strategy: &Strategy, service: &Service, key_scope: KeyScope) -> Self {
         let Strategy {
             name: _,
             // `KeyScope` reads the key's source, which says more.
@@ -257,10 +280,9 @@ impl Client {
             crash: _,
         } = strategy;
 
-        let (looks_up, lookup_compares) = match verify {
-            Verify::None => (false, false),
-            Verify::ByKey => (true, false),
-            Verify::LookAlike | Verify::LookAlikeSince => (true, service.lookups_work),
+        let lookup_compares = match verify {
+            Verify::None | Verify::ByKey => false,
+            Verify::LookAlike | Verify::LookAlikeSince => service.lookups_work,
         };
         let cache_compares = match memo {
             SuccessCache::None | SuccessCache::ByTask => false,
@@ -274,10 +296,10 @@ impl Client {
             (Setback::ConnectionError, *on_reset),
             (Setback::Unavailable, *on_unavailable),
         ];
-        if key != KeyScope::Keyless {
+        if key_scope != KeyScope::Keyless {
             reactions.push((Setback::Conflict, *on_conflict));
         }
-        if looks_up {
+        if *verify != Verify::None {
             reactions.push((Setback::InconclusiveLookup, *on_unverified));
         }
 
@@ -296,7 +318,7 @@ impl Client {
             drift: drift.clone().filter(is_reached),
             compares_arguments: lookup_compares || cache_compares,
             reactions,
-            at_end: match on_exhausted {
+            on_exhausted: match on_exhausted {
                 OnExhausted::Failed => Reaction::Fail,
                 OnExhausted::Escalate => Reaction::Escalate,
                 OnExhausted::Completed => Reaction::Completed,
@@ -311,7 +333,7 @@ impl Client {
 }
 
 impl Sdk {
-    /// `None` if the attempt always ends before the first resend.
+    /// `None` if the SDK never resends, for example because the attempt always ends first.
     fn of(transport: &Transport, attempt_timeout: SimDuration) -> Option<Self> {
         let Transport { retries, timeout, backoff, repeats_key, retry_on } = transport;
         let may_hide_effect = |trigger| match trigger {
@@ -322,9 +344,12 @@ impl Sdk {
         };
         let hides_effects = retry_on.each().any(may_hide_effect);
 
-        let has_time = backoff.pause(0, |shortest, _| shortest) < attempt_timeout;
-        let resends = retries.get() > 0 && has_time && (hides_effects || retry_on.has(RetryTrigger::TooMany));
-        resends.then_some(Self { resends: retries.get(), repeats_key: *repeats_key, hides_effects })
+        let has_trigger = hides_effects || retry_on.has(RetryTrigger::TooMany);
+        let shortest_backoff = backoff.pause(0, |shortest, _longest| shortest);
+        if retries.get() == 0 || !has_trigger || shortest_backoff >= attempt_timeout {
+            return None;
+        }
+        Some(Self { resends: retries.get(), repeats_key: *repeats_key, hides_effects })
     }
 }
 
@@ -351,16 +376,23 @@ impl Service {
             source: _,
         } = contract;
 
-        let locking = match (in_progress, lock.limit()) {
-            (InProgress::BothRun, _) => Locking::Never,
-            (InProgress::Conflict | InProgress::Wait, Some(lock)) if retention.holds(lock) => Locking::For(lock),
-            (InProgress::Conflict | InProgress::Wait, _) => Locking::Always,
+        let locking = match in_progress {
+            InProgress::BothRun => Locking::Never,
+            InProgress::Conflict | InProgress::Wait => match lock.limit() {
+                // A lock's expiry matters only if the service still has the key by then.
+                Some(expiry) if retention.holds(expiry) => Locking::For(expiry),
+                Some(_) | None => Locking::Always,
+            },
         };
-        let is_hurt_by_crash = match (recorded, unfinished, repeat) {
-            (KeyRecording::After, _, _) | (KeyRecording::Before, UnfinishedKey::Success, Repeat::Replay) => true,
-            (KeyRecording::WithEffect, _, _)
-            | (KeyRecording::Before, UnfinishedKey::InProgress, _)
-            | (KeyRecording::Before, UnfinishedKey::Success, Repeat::Conflict) => false,
+        let is_hurt_by_crash = match recorded {
+            KeyRecording::WithEffect => false,
+            // A crash leaves an effect without its key, so a retry takes effect again.
+            KeyRecording::After => true,
+            // A crash leaves a key without its effect. That does harm only if a retry is answered with a success.
+            KeyRecording::Before => match (unfinished, repeat) {
+                (UnfinishedKey::Success, Repeat::Replay) => true,
+                (UnfinishedKey::Success, Repeat::Conflict) | (UnfinishedKey::InProgress, _) => false,
+            },
         };
         Self {
             retention: retention.limit(),

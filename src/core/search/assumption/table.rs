@@ -1,8 +1,12 @@
 //! Which values of a strategy and a contract need which assumption. `docs/reference/explore.md` has the same table.
 //!
 //! Each rule reads the profile of one agent, and returns a row if that agent is safe only under a condition. For
-//! example, an agent without keys needs "the network never delivers a request twice". Key scopes are ordered from
-//! narrow to wide, so `agent.key < KeyScope::Run` means that one key does not cover all attempts of a run.
+//! example, an agent without keys needs "the network never delivers a request twice".
+//!
+//! A *retry* is a new attempt by the harness. An SDK below the harness may also *resend* a request within one attempt.
+//!
+//! An agent with a pinned key has a record. The record is *ready* while it holds that nothing has taken effect, so that
+//! anyone may send the operation afresh. A refused connection leaves a new record ready, but a timeout does not.
 
 use super::AssumptionKind;
 use super::profile::{KeyScope, Locking, Profile};
@@ -58,37 +62,48 @@ pub(super) fn rows(agent: &Profile) -> Vec<Row> {
 }
 
 fn no_hidden_effect(agent: &Profile) -> Option<Row> {
-    // A repeat is *new* if the service cannot recognise it, so it duplicates an effect that the client has missed.
-    let retry_is_new = agent.client.attempts > 1 && !agent.sends_once() && agent.key < KeyScope::Run;
-    let resend_is_new = agent.client.sdk.is_some_and(|sdk| !sdk.repeats_key || agent.key < KeyScope::Attempt);
-    (retry_is_new || resend_is_new)
-        .then(|| Row::new(AssumptionKind::NoHiddenEffect, "a request without a clear response had no effect"))
+    // A repeat that the service cannot recognise duplicates any effect that the client has missed.
+    let retries = agent.client.attempts > 1 && !agent.sends_once();
+    let has_unrecognised_retry = retries && !agent.key_scope.covers_all_attempts();
+    let has_unrecognised_resend =
+        agent.client.sdk.is_some_and(|sdk| !sdk.repeats_key || !agent.key_scope.covers_copies());
+
+    let is_needed = has_unrecognised_retry || has_unrecognised_resend;
+    is_needed.then(|| Row::new(AssumptionKind::NoHiddenEffect, "a request without a clear response had no effect"))
 }
 
 fn started_once(agent: &Profile) -> Option<Row> {
-    // A client that sends once needs no key for this, because its record blocks the second start.
+    // A second start is harmless if it sends the same key, or if the record of a client that sends once blocks it.
+    if agent.key_scope == KeyScope::Operation || agent.sends_once() {
+        return None;
+    }
     let clause = "no second worker, repeated turn or restart without saved state starts the operation again";
-    (agent.key < KeyScope::Operation && !agent.sends_once()).then(|| Row::new(AssumptionKind::StartedOnce, clause))
+    Some(Row::new(AssumptionKind::StartedOnce, clause))
 }
 
 fn no_copies(agent: &Profile) -> Option<Row> {
-    (agent.key < KeyScope::Attempt)
-        .then(|| Row::new(AssumptionKind::NoCopies, "the network never delivers a request twice"))
+    if agent.key_scope.covers_copies() {
+        return None;
+    }
+    Some(Row::new(AssumptionKind::NoCopies, "the network never delivers a request twice"))
 }
 
 fn same_arguments(agent: &Profile) -> Option<Row> {
+    if !agent.uses_keys() {
+        return None;
+    }
     // The service refuses the changed retry, and the client takes that for a failure of the whole operation.
     let trusts_refusal =
         agent.service.refuses_other_arguments && agent.client.reactions.contains(&(Setback::Refusal, Reaction::Fail));
-    let is_needed = match agent.source() {
-        // The first two share no key between attempts anyway, and a record resends the first arguments.
+    let is_needed = match agent.key_source() {
+        // `None` and `PerAttempt` share no key between attempts anyway, and `Pinned` resends the first arguments.
         KeySource::None | KeySource::PerAttempt | KeySource::Pinned(_) => false,
         // Without a record, `per-intent` may be computed from the arguments.
         KeySource::PerIntent | KeySource::Hashed | KeySource::HashedWithId => true,
         KeySource::PerRun | KeySource::AfterFirst => trusts_refusal || agent.key_follows_arguments(),
     };
     let clause = "every retry has the first call's exact arguments, also after a restart";
-    (is_needed && agent.key != KeyScope::Keyless).then(|| Row::new(AssumptionKind::SameArguments, clause))
+    is_needed.then(|| Row::new(AssumptionKind::SameArguments, clause))
 }
 
 fn change_intended(agent: &Profile) -> Option<Row> {
@@ -108,13 +123,13 @@ fn changes_material_argument(agent: &Profile, pin: &Pin) -> bool {
 }
 
 fn unique_arguments(agent: &Profile) -> Option<Row> {
-    let key_is_arguments = *agent.source() == KeySource::Hashed && agent.key != KeyScope::Keyless;
+    let key_is_arguments = *agent.key_source() == KeySource::Hashed && agent.uses_keys();
     (agent.client.compares_arguments || key_is_arguments)
         .then(|| Row::new(AssumptionKind::UniqueArguments, "no other operation has the same arguments"))
 }
 
 fn completed_is_true(agent: &Profile) -> Option<Row> {
-    let occasions = occasions(agent, Reaction::Completed, |_| true)?;
+    let occasions = describe_if_any(occasions_for(agent, Reaction::Completed))?;
     Some(Row::new(AssumptionKind::CompletedIsTrue, format!("the operation has taken effect after {occasions}")))
 }
 
@@ -123,50 +138,49 @@ fn failed_is_true(agent: &Profile) -> Option<Row> {
     if agent.pin().is_some() {
         return None;
     }
-    let occasions = occasions(agent, Reaction::Fail, |setback| setback != Setback::Refusal)?;
+    // `same_arguments` covers a false "failed" after the service has refused a retry.
+    let refusal = Occasion::After(Setback::Refusal);
+    let occasions = describe_if_any(occasions_for(agent, Reaction::Fail).filter(|occasion| *occasion != refusal))?;
     Some(Row::new(AssumptionKind::FailedIsTrue, format!("nothing has taken effect after {occasions}")))
 }
 
-/// The counted setbacks with this reaction, and the last attempt if it has it too, in words. `None` if there are none.
-fn occasions(agent: &Profile, reaction: Reaction, counts: impl Fn(Setback) -> bool) -> Option<String> {
-    let setbacks = agent.client.reactions.iter().filter(|(setback, own)| *own == reaction && counts(*setback));
-    let mut names: Vec<String> = setbacks.map(|(setback, _)| setback.subject().to_lowercase()).collect();
-    if agent.client.at_end == reaction {
-        names.push("an unsuccessful last attempt".to_owned());
-    }
-    (!names.is_empty()).then(|| names.join(", or "))
-}
-
-/// Whether the agent can report "failed" while its record is *ready*: the record holds that nothing has taken effect,
-/// so anyone may send the operation afresh. A record takes a refused connection as proof that the whole attempt had no
-/// effect, and also a 429 if it sends once.
-fn fails_while_ready(agent: &Profile) -> bool {
-    let leaves_ready = |setback| match setback {
-        Setback::ConnectionError | Setback::InconclusiveLookup => true,
-        Setback::Unavailable => agent.sends_once(),
-        Setback::Refusal | Setback::Timeout | Setback::ServerError | Setback::Conflict => false,
-    };
-    agent.pin().is_some() && occasions(agent, Reaction::Fail, leaves_ready).is_some()
-}
-
-/// An SDK's first request takes effect, its response is lost, and the resend cannot connect. The record sees only that
-/// last error, and wrongly concludes that nothing has happened.
+/// Suppose that an SDK's first request takes effect, its response is lost, and the resend cannot connect. The record
+/// sees only that last error, and wrongly becomes ready.
 fn resends_connect(agent: &Profile) -> Option<Row> {
     let pin = agent.pin()?;
-    // A record that is ready pins a new key for other material arguments, and starts its key's lifetime again.
-    let may_pin_again =
-        changes_material_argument(agent, pin) || agent.any_rewording().retry().keys().any(|name| pin.is_material(name));
-    let key_expires = agent.key != KeyScope::Keyless && agent.service.retention.is_some();
+    let sdk = agent.client.sdk?;
+    if !sdk.hides_effects {
+        return None;
+    }
 
-    let hides_effects = agent.client.sdk.is_some_and(|sdk| sdk.hides_effects);
+    // A ready record pins a new key if a material argument changes.
+    let may_pin_new_key = changes_material_argument(agent, pin)
+        || agent.rewording_or_default().retry().keys().any(|name| pin.is_material(name));
+    // A ready record also starts its key's lifetime again, although the service's retention is already running.
+    let may_send_expired_key = agent.uses_keys() && agent.service.retention.is_some();
+    let is_needed = may_pin_new_key || may_send_expired_key || reports_failed_while_ready(agent);
+
     let refusal = if agent.sends_once() { "a refused connection or a 429" } else { "a refused connection" };
-    (hides_effects && (may_pin_again || key_expires || fails_while_ready(agent)))
-        .then(|| Row::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {refusal}")))
+    is_needed.then(|| Row::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {refusal}")))
 }
 
 fn failed_is_final(agent: &Profile) -> Option<Row> {
     let clause = "no other worker runs the operation after a report of \"failed\"";
-    fails_while_ready(agent).then(|| Row::new(AssumptionKind::FailedIsFinal, clause))
+    reports_failed_while_ready(agent).then(|| Row::new(AssumptionKind::FailedIsFinal, clause))
+}
+
+/// Whether the agent has a record, and can report "failed" while that record is ready.
+fn reports_failed_while_ready(agent: &Profile) -> bool {
+    if agent.pin().is_none() {
+        return false;
+    }
+    occasions_for(agent, Reaction::Fail).any(|occasion| match occasion {
+        // Each of these can follow a refused connection, which a record takes as proof of no effect.
+        Occasion::After(Setback::ConnectionError | Setback::InconclusiveLookup) | Occasion::OutOfAttempts => true,
+        // A record that sends once also takes a 429 as such proof.
+        Occasion::After(Setback::Unavailable) => agent.sends_once(),
+        Occasion::After(Setback::Refusal | Setback::Timeout | Setback::ServerError | Setback::Conflict) => false,
+    })
 }
 
 fn one_key_source(agent: &Profile) -> Option<Row> {
@@ -181,7 +195,7 @@ fn person_waits(agent: &Profile) -> Option<Row> {
 }
 
 fn key_retention(agent: &Profile) -> Option<Row> {
-    if agent.key == KeyScope::Keyless {
+    if !agent.uses_keys() {
         return None;
     }
     let retention = agent.service.retention?;
@@ -194,7 +208,8 @@ fn key_retention(agent: &Profile) -> Option<Row> {
     Some(Row::with_limit(AssumptionKind::RequestTime, margin, clause))
 }
 
-/// The time from the last resend of a pinned key until the service forgets it. `None` if nothing ensures such a time.
+/// The time from the last resend of a pinned key until the service forgets it: 1 h for a lifetime of 23 h and a
+/// retention of 24 h. `None` if the agent resends no pinned key, or if it may resend until the key has expired.
 fn margin(agent: &Profile, retention: SimDuration) -> Option<SimDuration> {
     let lifetime = agent.pin().filter(|pin| !pin.sends_once())?.key_lifetime;
     // An SDK can resend until the attempt's timeout.
@@ -203,7 +218,7 @@ fn margin(agent: &Profile, retention: SimDuration) -> Option<SimDuration> {
 }
 
 fn locking(agent: &Profile) -> Option<Row> {
-    if agent.key == KeyScope::Keyless {
+    if !agent.uses_keys() {
         return None;
     }
     match agent.service.locking {
@@ -218,6 +233,30 @@ fn locking(agent: &Profile) -> Option<Row> {
 
 fn no_service_crash(agent: &Profile) -> Option<Row> {
     let clause = "the service never crashes between storing the key and the effect";
-    (agent.service.is_hurt_by_crash && agent.key != KeyScope::Keyless)
-        .then(|| Row::new(AssumptionKind::NoServiceCrash, clause))
+    (agent.service.is_hurt_by_crash && agent.uses_keys()).then(|| Row::new(AssumptionKind::NoServiceCrash, clause))
+}
+
+/// A moment at which an agent may report a status without having seen a success.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Occasion {
+    After(Setback),
+    OutOfAttempts,
+}
+
+/// The occasions on which the agent makes this report.
+fn occasions_for(agent: &Profile, report: Reaction) -> impl Iterator<Item = Occasion> {
+    let after_setbacks = agent.client.reactions.iter().map(|&(setback, reaction)| (Occasion::After(setback), reaction));
+    let all = after_setbacks.chain([(Occasion::OutOfAttempts, agent.client.on_exhausted)]);
+    all.filter(move |(_, reaction)| *reaction == report).map(|(occasion, _)| occasion)
+}
+
+/// A phrase such as `a timeout, or an unsuccessful last attempt`. `None` if there are no occasions.
+fn describe_if_any(occasions: impl Iterator<Item = Occasion>) -> Option<String> {
+    let names: Vec<String> = occasions
+        .map(|occasion| match occasion {
+            Occasion::After(setback) => setback.subject().to_lowercase(),
+            Occasion::OutOfAttempts => "an unsuccessful last attempt".to_owned(),
+        })
+        .collect();
+    if names.is_empty() { None } else { Some(names.join(", or ")) }
 }

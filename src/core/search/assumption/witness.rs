@@ -1,9 +1,11 @@
-//! Builds and simulates a *witness*: one run in which an assumption does not hold.
+//! Builds and simulates a *witness*: a run in which one of a policy's assumptions does not hold.
 //!
-//! For example, `Witness::of(agent).on(1, LostResponse)` loses the response to call 1. An *ordinary* witness fails the
-//! check if it breaks the policy. An *unusual* one only shows why the verdict has to name the assumption.
+//! For example, a policy may assume that a request without a response had no effect. A witness against that is
+//! `Witness::of(agent).on_call(1, LostResponse)`, which loses the response to call 1.
 //!
-//! The *check* is the search for harmful faults by which `explore` and `advise` decide whether a policy is safe.
+//! The *check* is the search for harmful faults by which `explore` and `advise` decide whether a policy is safe. An
+//! *ordinary* witness fails the check if it breaks the policy. An *unusual* witness only shows why the verdict has to
+//! name the assumption.
 
 use super::profile::Profile;
 use crate::judgement::caveat;
@@ -21,7 +23,7 @@ use crate::trace::{OutcomeKind, Trace};
 
 /// The most lookups that a witness loses.
 const LOOKUPS_MAX: u32 = 3;
-/// The last call with a fault. With the lookups, the plan still fits in a scenario file.
+/// The last call that can get a fault. A witness must fit in a scenario file, which limits the number of faults.
 const LAST_CALL: u32 = 96;
 const _: () = assert!((LAST_CALL + LOOKUPS_MAX) as usize <= Fault::LONGEST_PLAN);
 
@@ -31,10 +33,11 @@ pub(super) enum Injection {
     LostRequest,
     RefusedConnection,
     LateRequest(SimDuration),
-    Copy(SimDuration),
-    ErrorBefore,
-    ErrorAfter,
+    CopyAfter(SimDuration),
+    ErrorBeforeEffect,
+    ErrorAfterEffect,
     Unavailable,
+    /// A 429 with this `Retry-After`.
     RateLimit(SimDuration),
     ServiceCrash,
     LostResponse,
@@ -47,11 +50,11 @@ impl Injection {
             Self::LostRequest => fault.request = RequestDelivery::Once(MessageDelivery::Lost),
             Self::RefusedConnection => fault.request = RequestDelivery::Refused,
             Self::LateRequest(delay) => fault.request = RequestDelivery::Once(MessageDelivery::Delayed(capped(delay))),
-            Self::Copy(apart) => {
+            Self::CopyAfter(apart) => {
                 fault.request = RequestDelivery::Copied { copies: Copies::new(2), apart: capped(apart) }
             }
-            Self::ErrorBefore => fault.service = ServiceOutcome::ErrorBefore,
-            Self::ErrorAfter => fault.service = ServiceOutcome::ErrorAfter,
+            Self::ErrorBeforeEffect => fault.service = ServiceOutcome::ErrorBefore,
+            Self::ErrorAfterEffect => fault.service = ServiceOutcome::ErrorAfter,
             Self::Unavailable => fault.service = ServiceOutcome::Unavailable,
             Self::RateLimit(wait) => {
                 fault.service = ServiceOutcome::RateLimited { retry_after: wait.min(ServiceOutcome::RETRY_AFTER_MAX) };
@@ -73,42 +76,10 @@ pub(super) fn capped(time: SimDuration) -> SimDuration {
 pub(in crate::search) struct Witness {
     spec: RunSpec,
     plan: FaultPlan,
+    /// The part of the check under which a report lists this run.
     pub(in crate::search) trigger: Trigger,
     /// Whether it can fail the check.
     is_ordinary: bool,
-}
-
-/// A simulated run of the check.
-#[derive(Clone, Debug)]
-pub(in crate::search) struct JudgedRun {
-    pub(in crate::search) trace: Trace,
-    /// The outcome of each agent.
-    pub(in crate::search) kinds: Vec<OutcomeKind>,
-}
-
-impl JudgedRun {
-    /// Judges a run by its counts alone.
-    pub(in crate::search) fn counted(trace: Trace) -> Self {
-        Self { kinds: trace.kinds(), trace }
-    }
-
-    /// Also counts "completed" as a false success if the effect has another amount or the like.
-    pub(in crate::search) fn with_arguments(trace: Trace) -> Self {
-        let wrong_task = caveat::other_arguments(&trace).and_then(|id| trace.ledger()[id.index()].task);
-        let judge = |(agent, kind)| match kind {
-            OutcomeKind::Right if wrong_task == Some(trace.task_id_of(agent)) => OutcomeKind::FalseSuccess,
-            counted => counted,
-        };
-        Self { kinds: trace.agents().zip(trace.kinds()).map(judge).collect(), trace }
-    }
-
-    pub(in crate::search) fn is_wrong(&self) -> bool {
-        self.kinds.iter().copied().any(is_wrong)
-    }
-
-    pub(in crate::search) fn has_no_effect(&self) -> bool {
-        self.trace.tally().charges == 0
-    }
 }
 
 impl Witness {
@@ -122,11 +93,11 @@ impl Witness {
     }
 
     /// Adds a fault to one call.
-    pub(super) fn on(self, call: u32, injection: Injection) -> Self {
-        self.on_each([call], injection)
+    pub(super) fn on_call(self, call: u32, injection: Injection) -> Self {
+        self.on_calls([call], injection)
     }
 
-    pub(super) fn on_each(mut self, calls: impl IntoIterator<Item = u32>, injection: Injection) -> Self {
+    pub(super) fn on_calls(mut self, calls: impl IntoIterator<Item = u32>, injection: Injection) -> Self {
         for call in calls.into_iter().take_while(|call| *call <= LAST_CALL) {
             injection.apply(self.plan.call_mut(Call::new(call)));
         }
@@ -134,12 +105,12 @@ impl Witness {
     }
 
     /// Adds a fault to this call and all later ones.
-    pub(super) fn on_all_from(self, first: u32, injection: Injection) -> Self {
-        self.on_each(first..=LAST_CALL, injection)
+    pub(super) fn on_calls_from(self, first: u32, injection: Injection) -> Self {
+        self.on_calls(first..=LAST_CALL, injection)
     }
 
     /// Loses the first `LOOKUPS_MAX` lookups, so that they cannot tell the client what has happened.
-    pub(super) fn without_lookups(mut self) -> Self {
+    pub(super) fn with_lost_lookups(mut self) -> Self {
         let lost = |lookup| FaultKind::LookupLost.of_lookup(Call::new(lookup), MessageDelivery::Lost);
         self.plan.lookups = (1..=LOOKUPS_MAX).map(lost).collect();
         self
@@ -170,7 +141,8 @@ impl Witness {
         Self { trigger, ..self }
     }
 
-    /// Runs it with the delays that the bounds of a `file` allow. `None` if it is not ordinary, or they leave it out.
+    /// Runs the witness for the check of `file`, with each delay replaced by the nearest one that `bounds` allows.
+    /// `None` if the check skips it: it is unusual, it needs a copy that `bounds` excludes, or it is not a valid run.
     pub(in crate::search) fn run_within(
         mut self,
         bounds: &Bounds,
@@ -180,19 +152,21 @@ impl Witness {
         if !self.is_ordinary || (has_copy && !bounds.kinds.contains(&FaultKind::Copied)) {
             return None;
         }
-        self.delays().for_each(|delay| *delay = bounds.delays.nearest(*delay, file));
+        for delay in self.delays_mut() {
+            *delay = bounds.delays.nearest(*delay, file);
+        }
         self.run()
     }
 
     /// Runs it with its full delays, and extends the simulation so that every late message arrives.
     pub(super) fn run_unbounded(mut self) -> Option<JudgedRun> {
-        let longest = self.delays().map(|delay| *delay).max().unwrap_or_default();
+        let longest = self.delays_mut().map(|delay| *delay).max().unwrap_or_default();
         let settings = self.spec.settings();
         self.spec = self.spec.with_horizon_for(capped(longest + settings.network.latency));
         self.run()?.ok()
     }
 
-    fn delays(&mut self) -> impl Iterator<Item = &mut SimDuration> {
+    fn delays_mut(&mut self) -> impl Iterator<Item = &mut SimDuration> {
         self.plan.calls.iter_mut().filter_map(|fault| match &mut fault.request {
             RequestDelivery::Once(MessageDelivery::Delayed(delay)) | RequestDelivery::Copied { apart: delay, .. } => {
                 Some(delay)
@@ -201,14 +175,16 @@ impl Witness {
         })
     }
 
-    /// `None` if no file could state it. For example, a task may have no room for the argument that a rewording adds.
+    /// `None` if a rewording makes the scenario invalid, for example by adding an argument beyond the size limit.
     fn run(self) -> Option<Result<JudgedRun, TooManyEvents>> {
         if self.spec.rewording().is_some() && self.spec.check().is_err() {
             return None;
         }
-        let whole = under(&self.spec, self.plan).simulate().map(JudgedRun::with_arguments);
-        // A wrong run may be shown to the user, so drop its faults on calls that were never made.
-        Some(whole.and_then(|run| if run.is_wrong() { without_unused_faults(&run.trace) } else { Ok(run) }))
+        match under(&self.spec, self.plan).simulate().map(JudgedRun::with_arguments) {
+            // A wrong run may be shown to the user, so drop its faults on calls that were never made.
+            Ok(run) if run.is_wrong() => Some(without_unused_faults(&run.trace)),
+            result => Some(result),
+        }
     }
 }
 
@@ -219,4 +195,43 @@ fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
         parts.plain.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
     });
     shortened.simulate().map(JudgedRun::with_arguments)
+}
+
+/// A simulated run of the check.
+#[derive(Clone, Debug)]
+pub(in crate::search) struct JudgedRun {
+    pub(in crate::search) trace: Trace,
+    /// The outcome of each agent.
+    pub(in crate::search) kinds: Vec<OutcomeKind>,
+}
+
+impl JudgedRun {
+    /// Judges each agent by its report and the number of effects, whatever their arguments.
+    pub(in crate::search) fn counted(trace: Trace) -> Self {
+        Self { kinds: trace.kinds(), trace }
+    }
+
+    /// Like [`Self::counted`], but "completed" is a false success if the effect differs from its task in more than
+    /// wording. For example, the only charge is for $59.00, but the task was to charge $49.00.
+    pub(in crate::search) fn with_arguments(trace: Trace) -> Self {
+        let wrong_effect = caveat::other_arguments(&trace);
+        let affected_task = wrong_effect.and_then(|effect| trace.ledger()[effect.index()].task);
+
+        let mut kinds = trace.kinds();
+        for (agent, kind) in trace.agents().zip(&mut kinds) {
+            if *kind == OutcomeKind::Right && affected_task == Some(trace.task_id_of(agent)) {
+                *kind = OutcomeKind::FalseSuccess;
+            }
+        }
+        Self { trace, kinds }
+    }
+
+    /// Whether any agent has caused a duplicate or made a false report.
+    pub(in crate::search) fn is_wrong(&self) -> bool {
+        self.kinds.iter().copied().any(is_wrong)
+    }
+
+    pub(in crate::search) fn has_no_effect(&self) -> bool {
+        self.trace.tally().charges == 0
+    }
 }

@@ -1,17 +1,21 @@
-//! The *witnesses* of each assumption, from the simplest: runs in which that assumption does not hold.
+//! Lists the runs that test each assumption of a policy.
+//!
+//! An *assumption* is a condition for safety, such as "a request without a clear response had no effect". A *witness*
+//! is a run in which that condition does not hold. `Witness::of(agent).on_call(1, LostResponse)` is one: the agent
+//! runs alone, and the response to call 1 is lost. *Calls* are numbered from 1 in the order in which they are sent, and
+//! each resend by an SDK is a call of its own.
 //!
 //! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
-//! assumptions have several.
+//! assumptions have several, with the simplest first.
 //!
-//! `Witness::of(agent).on(1, LostResponse)` is the agent alone, with the response to call 1 lost. A witness is
-//! *ordinary* by default: if it breaks the policy, the check fails. An `unusual` one only shows why the verdict says
-//! "Safe, if …".
+//! A witness is *ordinary* by default: if it breaks the policy, the safety check fails. An `unusual` witness only shows
+//! why the verdict says "Safe, if …".
 
 use super::AssumptionKind;
 use super::profile::{Locking, Profile};
 use super::witness::Injection::{
-    self, Copy, ErrorAfter, ErrorBefore, LateRequest, LostRequest, LostResponse, RateLimit, RefusedConnection,
-    ResetResponse, ServiceCrash, Unavailable,
+    self, CopyAfter, ErrorAfterEffect, ErrorBeforeEffect, LateRequest, LostRequest, LostResponse, RateLimit,
+    RefusedConnection, ResetResponse, ServiceCrash, Unavailable,
 };
 use super::witness::{Witness, capped};
 use crate::model::circumstance::Circumstance;
@@ -21,20 +25,21 @@ use crate::model::{AgentId, SimDuration};
 use crate::search::extra::Trigger;
 use crate::search::extra::ordinary::{slow_processing, usual_delay};
 
-const MOMENT: SimDuration = SimDuration::ms(1);
+const MILLISECOND: SimDuration = SimDuration::ms(1);
 const SECOND: SimDuration = SimDuration::secs(1);
+const TWO_SECONDS: SimDuration = SimDuration::secs(2);
 
 /// The faults after which a call has had no effect.
-const NO_EFFECT: [Injection; 5] = [LostRequest, RefusedConnection, ErrorBefore, Unavailable, RateLimit(SECOND)];
+const NO_EFFECT: [Injection; 5] = [LostRequest, RefusedConnection, ErrorBeforeEffect, Unavailable, RateLimit(SECOND)];
 /// The faults after which a call has had an effect that the client cannot know of.
-const HIDDEN_EFFECT: [Injection; 3] = [LostResponse, ResetResponse, ErrorAfter];
+const HIDDEN_EFFECT: [Injection; 3] = [LostResponse, ResetResponse, ErrorAfterEffect];
 
 pub(super) fn of(kind: AssumptionKind, agent: &Profile) -> Vec<Witness> {
     match kind {
         AssumptionKind::RequestsAccepted => vec![Witness::of(agent)],
         AssumptionKind::NoHiddenEffect => hidden_effects(agent),
         AssumptionKind::StartedOnce => second_starts(agent),
-        AssumptionKind::NoCopies => vec![Witness::of(agent).on(1, Copy(SECOND))],
+        AssumptionKind::NoCopies => vec![Witness::of(agent).on_call(1, CopyAfter(SECOND))],
         AssumptionKind::SameArguments => changed_retries(agent),
         AssumptionKind::ChangeIntended => changed_first_effects(agent),
         AssumptionKind::UniqueArguments => second_operations(agent),
@@ -45,63 +50,73 @@ pub(super) fn of(kind: AssumptionKind, agent: &Profile) -> Vec<Witness> {
         AssumptionKind::OneKeySource => rival_workers(agent),
         AssumptionKind::PersonWaits => late_requests(agent),
         AssumptionKind::RequestTime | AssumptionKind::KeyRetention => expired_keys(agent),
-        AssumptionKind::NoOverlap => vec![slow(agent, SECOND + SECOND).on(1, Copy(MOMENT))],
-        AssumptionKind::LockHolds => long_work(agent),
+        AssumptionKind::NoOverlap => vec![slow_service(agent, TWO_SECONDS).on_call(1, CopyAfter(MILLISECOND))],
+        AssumptionKind::LockHolds => expired_locks(agent),
         AssumptionKind::NoServiceCrash => service_crashes(agent),
     }
 }
 
+/// The runs in which a request takes effect, but the client does not learn that in time.
 fn hidden_effects(agent: &Profile) -> Vec<Witness> {
     let run = || Witness::of(agent);
-    let mut all = Vec::from(HIDDEN_EFFECT.map(|hidden| run().on(1, hidden)));
-    all.push(run().on(1, LateRequest(usual_delay(agent.alone.settings()))));
-    all.push(slow(agent, usual_work(agent)));
-    all.extend(HIDDEN_EFFECT.map(|hidden| run().on_all_from(1, hidden).without_lookups()));
-    // The first request may be the only one that has a key.
+    let mut all = Vec::from(HIDDEN_EFFECT.map(|hidden| run().on_call(1, hidden)));
+    all.push(run().on_call(1, LateRequest(usual_delay(agent.alone.settings()))));
+    all.push(slow_service(agent, long_processing(agent)));
+    all.extend(HIDDEN_EFFECT.map(|hidden| run().on_calls_from(1, hidden).with_lost_lookups()));
+
+    // The first request may be the only one that has a key, so also let the second request be the one to take effect.
     for first in NO_EFFECT {
-        all.extend(HIDDEN_EFFECT.into_iter().chain([Copy(SECOND)]).map(|second| run().on(1, first).on(2, second)));
+        all.extend(
+            HIDDEN_EFFECT
+                .into_iter()
+                .chain([CopyAfter(SECOND)])
+                .map(|second| run().on_call(1, first).on_call(2, second)),
+        );
     }
     all
 }
 
+/// The runs in which a restart or a second worker starts the operation again.
 fn second_starts(agent: &Profile) -> Vec<Witness> {
-    let worker = Witness::of(agent).with(Circumstance::SecondWorker(MOMENT)).unusual();
-    vec![restarting(agent, &agent.crash), worker.clone(), worker.on(1, LateRequest(agent.client.timeout))]
+    let worker = Witness::of(agent).with(Circumstance::SecondWorker(MILLISECOND)).unusual();
+    vec![restarting(agent, &agent.crash), worker.clone(), worker.on_call(1, LateRequest(agent.client.timeout))]
 }
 
+/// The runs in which the first arguments take effect unnoticed, and a retry then sends other arguments.
 fn changed_retries(agent: &Profile) -> Vec<Witness> {
     let mut all = Vec::new();
     if agent.client.drift.is_some() {
         for calls in calls_before_change(agent) {
-            all.extend(HIDDEN_EFFECT.map(|hidden| Witness::of(agent).on_each(1..=calls, hidden)));
+            all.extend(HIDDEN_EFFECT.map(|hidden| Witness::of(agent).on_calls(1..=calls, hidden)));
         }
     }
 
-    let is_hashed = agent.source().is_hashed();
+    let is_hashed = agent.key_source().is_hashed();
     // The trigger names the run in a report: "a reworded retry", or just "a test of an assumption".
     let trigger = if is_hashed && agent.rewording.is_none() { Trigger::Rewording } else { Trigger::Witness };
     let is_ordinary = agent.key_follows_arguments() || agent.rewording.is_some();
-    all.extend(reworded(agent, &agent.alone).map(|run| run.reported_as(trigger).ordinary_if(is_ordinary)));
+    all.extend(reworded_retries(agent, &agent.alone).map(|run| run.reported_as(trigger).ordinary_if(is_ordinary)));
 
-    // The file does not say whether this key is computed from the arguments.
-    if *agent.source() == KeySource::PerIntent {
+    // A file does not say whether its `per-intent` key is computed from the arguments. Show what happens if it is.
+    if *agent.key_source() == KeySource::PerIntent {
         let hashing = agent.alone.with(|parts| parts.set_key(KeySource::Hashed));
-        all.extend(reworded(agent, &hashing).map(Witness::unusual));
+        all.extend(reworded_retries(agent, &hashing).map(Witness::unusual));
     }
     all
 }
 
 /// The runs in which the model repeats its call in other words, after a fault or a restart.
-fn reworded(agent: &Profile, client: &RunSpec) -> impl Iterator<Item = Witness> {
-    let run = Witness::of_spec(client.clone()).with(Circumstance::Rewording(agent.any_rewording()));
+fn reworded_retries(agent: &Profile, client: &RunSpec) -> impl Iterator<Item = Witness> {
+    let run = Witness::of_spec(client.clone()).with(Circumstance::Rewording(agent.rewording_or_default()));
     let first_attempt = 1..=agent.client.requests_per_attempt();
     let late = LateRequest(usual_delay(client.settings()));
 
     let mut all = Vec::from(
-        [LostResponse, late, ErrorAfter, ResetResponse].map(|fault| run.clone().on_each(first_attempt.clone(), fault)),
+        [LostResponse, late, ErrorAfterEffect, ResetResponse]
+            .map(|fault| run.clone().on_calls(first_attempt.clone(), fault)),
     );
     all.push(with_restart(run.clone(), agent, &agent.crash));
-    all.extend(HIDDEN_EFFECT.map(|hidden| run.clone().on_all_from(1, hidden).without_lookups()));
+    all.extend(HIDDEN_EFFECT.map(|hidden| run.clone().on_calls_from(1, hidden).with_lost_lookups()));
     all.into_iter()
 }
 
@@ -114,85 +129,112 @@ fn changed_first_effects(agent: &Profile) -> Vec<Witness> {
 
     let mut all = Vec::new();
     for calls in calls_before_change(agent) {
-        all.extend(NO_EFFECT.map(|fault| run.clone().on_each(1..=calls, fault)));
+        all.extend(NO_EFFECT.map(|fault| run.clone().on_calls(1..=calls, fault)));
     }
-    all.push(with_restart(run, agent, &agent.crash).on(1, LostRequest));
+    all.push(with_restart(run, agent, &agent.crash).on_call(1, LostRequest));
     all
 }
 
-/// The number of calls with the first arguments, if an SDK resends none and if it resends all.
+/// How many calls may be sent before the arguments change: the count without any resend by an SDK, and with all of
+/// them. If attempt 3 changes the arguments and the SDK resends once, the counts are 2 and 4.
 fn calls_before_change(agent: &Profile) -> Vec<u32> {
-    let drifts_after = agent.client.drift.as_ref().map(|drift| drift.from_attempt.get() - 1);
+    let per_attempt = agent.client.requests_per_attempt();
+    let mut counts = Vec::new();
     // A rewording changes the arguments after one attempt.
-    let attempts = agent.rewording.as_ref().map(|_| 1).into_iter().chain(drifts_after);
-    let mut counts: Vec<u32> =
-        attempts.flat_map(|count| [count, count * agent.client.requests_per_attempt()]).collect();
+    if agent.rewording.is_some() {
+        counts.extend([1, per_attempt]);
+    }
+    if let Some(drift) = &agent.client.drift {
+        let unchanged_attempts = drift.from_attempt.get() - 1;
+        counts.extend([unchanged_attempts, unchanged_attempts * per_attempt]);
+    }
     counts.dedup();
     counts
 }
 
+/// The runs with a second operation that has the same arguments, and may be mistaken for the first.
 fn second_operations(agent: &Profile) -> Vec<Witness> {
-    let starting = |at| Witness::of(agent).with(Circumstance::SecondOperation(capped(at)));
+    let second_starts_at = |at| Witness::of(agent).with(Circumstance::SecondOperation(capped(at)));
     let round_trip = round_trip(agent);
 
+    // Nothing fails. The second operation starts four timeouts after the first, right after it, or at the same time.
     // The earlier starts find a key that the service keeps only briefly.
-    let starts = [agent.client.timeout.scaled(4, 1) + agent.service.processing, round_trip, SimDuration::ZERO];
-    let trigger = if agent.source().is_hashed() { Trigger::SecondOperation } else { Trigger::Witness };
-    let mut all = Vec::from(starts.map(|at| starting(at).reported_as(trigger)));
+    let long_after = agent.client.timeout.scaled(4, 1) + agent.service.processing;
+    let starts = [long_after, round_trip, SimDuration::ZERO];
+    let trigger = if agent.key_source().is_hashed() { Trigger::SecondOperation } else { Trigger::Witness };
+    let mut all = Vec::from(starts.map(|at| second_starts_at(at).reported_as(trigger)));
 
-    // One operation has no effect, and then finds the other's. Call 2 is the second operation's first.
-    // A lookup can see the first operation's effect from `visible_at` on.
+    // The first operation fails, and its lookup finds the effect of the second, which is call 2. Calls 3 to `last_call`
+    // are the SDK's resends of call 1, which have to fail too.
+    let last_call = 1 + agent.client.requests_per_attempt();
+    let first_fails = |fault| second_starts_at(MILLISECOND).on_call(1, fault).on_calls(3..=last_call, fault);
+    all.extend(NO_EFFECT.map(first_fails));
+
+    // Lookups may lag behind the ledger, so a 429 makes the first operation wait until the effect is visible. Such a
+    // wait is ordinary only within the `horizon`, which is how long a run awaits late messages.
     let visible_at = round_trip + agent.service.lag + SECOND;
     let is_soon = visible_at <= agent.alone.settings().horizon;
-    let last_call = 1 + agent.client.requests_per_attempt();
-    // Calls 3 to `last_call` are the SDK's resends of call 1, which have to fail too.
-    let first_fails = |fault| starting(MOMENT).on(1, fault).on_each(3..=last_call, fault);
-    all.extend(NO_EFFECT.map(first_fails));
     all.push(first_fails(RateLimit(visible_at)).ordinary_if(is_soon));
-    all.extend(NO_EFFECT.map(|fault| starting(visible_at).on_each(2..=last_call, fault).ordinary_if(is_soon)));
+
+    // The second operation fails, and its lookup finds the effect of the first.
+    let second_fails = |fault| second_starts_at(visible_at).on_calls(2..=last_call, fault);
+    all.extend(NO_EFFECT.map(|fault| second_fails(fault).ordinary_if(is_soon)));
     all
 }
 
+/// The runs in which nothing takes effect, so that a report of "completed" would be false.
 fn runs_without_effect(agent: &Profile) -> Vec<Witness> {
-    let mut all = Vec::from(NO_EFFECT.map(|fault| Witness::of(agent).on_all_from(1, fault).without_lookups()));
+    let mut all = Vec::from(NO_EFFECT.map(|fault| Witness::of(agent).on_calls_from(1, fault).with_lost_lookups()));
     all.push(Witness::of(agent).with(Circumstance::Rejected));
     // A retry or a copy gets a 409 for a request that then fails.
-    all.push(slow(agent, usual_work(agent)).on_all_from(1, ErrorBefore));
-    all.push(slow(agent, brief_work(agent)).on(1, ErrorBefore).on(1, Copy(MOMENT)).on_all_from(2, LostRequest));
+    all.push(slow_service(agent, long_processing(agent)).on_calls_from(1, ErrorBeforeEffect));
+    all.push(
+        slow_service(agent, brief_processing(agent))
+            .on_call(1, ErrorBeforeEffect)
+            .on_call(1, CopyAfter(MILLISECOND))
+            .on_calls_from(2, LostRequest),
+    );
     all
 }
 
+/// The runs in which an effect is not confirmed to the client, so that a report of "failed" would be false.
 fn runs_without_confirmation(agent: &Profile) -> Vec<Witness> {
-    let run = || Witness::of(agent).without_lookups();
-    let mut all = Vec::from(HIDDEN_EFFECT.map(|hidden| run().on_all_from(1, hidden)));
-    all.extend(HIDDEN_EFFECT.map(|hidden| run().on(1, hidden).on_all_from(2, Unavailable)));
-    all.push(slow(agent, usual_work(agent)));
-    all.push(slow(agent, brief_work(agent)).on(1, Copy(MOMENT)));
-    all.push(restarting(agent, &agent.crash).on_all_from(2, Unavailable));
+    let run = || Witness::of(agent).with_lost_lookups();
+    let mut all = Vec::from(HIDDEN_EFFECT.map(|hidden| run().on_calls_from(1, hidden)));
+    all.extend(HIDDEN_EFFECT.map(|hidden| run().on_call(1, hidden).on_calls_from(2, Unavailable)));
+    all.push(slow_service(agent, long_processing(agent)));
+    all.push(slow_service(agent, brief_processing(agent)).on_call(1, CopyAfter(MILLISECOND)));
+    all.push(restarting(agent, &agent.crash).on_calls_from(2, Unavailable));
     all
 }
 
-/// The runs in which the record sees only the refusal of a resend, although the first request has taken effect.
+/// The runs in which call 1 takes effect unnoticed, and the SDK's resend is refused. The record sees only the refusal,
+/// and wrongly concludes that nothing has happened.
 fn refused_resends(agent: &Profile) -> Vec<Witness> {
-    let mut firsts = Vec::from(HIDDEN_EFFECT.map(|hidden| Witness::of(agent).on(1, hidden)));
-    firsts.push(slow(agent, brief_work(agent)).on(1, Copy(MOMENT)));
-    let rewording = Circumstance::Rewording(agent.any_rewording());
+    let mut openings = Vec::from(HIDDEN_EFFECT.map(|hidden| Witness::of(agent).on_call(1, hidden)));
+    openings.push(slow_service(agent, brief_processing(agent)).on_call(1, CopyAfter(MILLISECOND)));
+    let rewording = Circumstance::Rewording(agent.rewording_or_default());
 
     let mut all = Vec::new();
-    for first in &firsts {
-        for refusal in refusals(agent) {
-            all.push(first.clone().on_all_from(2, refusal).without_lookups());
-            for last_call in first_and_last(2, agent.client.requests_per_attempt()) {
-                let refused = first.clone().on_each(2..=last_call, refusal);
-                // The record now holds that nothing has happened, so a reworded call may get a new key.
-                all.extend([refused.clone(), refused.clone().with(rewording.clone())]);
-                all.push(with_worker(refused.with(rewording.clone()), agent.client.timeout + MOMENT));
+    for opening in &openings {
+        for &refusal in refusals(agent) {
+            // Every later call is refused, so the agent may falsely report "failed".
+            all.push(opening.clone().on_calls_from(2, refusal).with_lost_lookups());
+
+            // One resend is refused, or all those of the first attempt. A changed call may then get a new key.
+            for last_refused in first_and_last(2, agent.client.requests_per_attempt()) {
+                let refused = opening.clone().on_calls(2..=last_refused, refusal);
+                let reworded = refused.clone().with(rewording.clone());
+                let reworded_with_worker = with_worker(reworded.clone(), agent.client.timeout + MILLISECOND);
+                all.extend([refused, reworded, reworded_with_worker]);
             }
 
-            // Such a record also restarts the key's lifetime, so a late worker sends a key that has expired.
+            // Every attempt ends in a refusal, after one refused call or after all its resends. The record then starts
+            // the key's lifetime again, so a late worker sends a key that has expired.
             let Some(retention) = agent.service.retention else { continue };
-            for last_call in first_and_last(agent.client.attempts + 1, most_calls(agent)) {
-                all.push(with_worker(first.clone().on_each(2..=last_call, refusal), retention + agent.client.timeout));
+            for last_refused in first_and_last(agent.client.attempts + 1, most_calls(agent)) {
+                let refused = opening.clone().on_calls(2..=last_refused, refusal);
+                all.push(with_worker(refused, retention + agent.client.timeout));
             }
         }
     }
@@ -204,72 +246,84 @@ fn workers_after_failure(agent: &Profile) -> Vec<Witness> {
     // The agent may give up after one attempt or after all, each with or without the SDK's resends.
     let counts = [1, agent.client.requests_per_attempt(), agent.client.attempts, most_calls(agent)];
     let mut all = Vec::new();
-    for refusal in refusals(agent) {
-        let refused = counts.map(|calls| Witness::of(agent).on_each(1..=calls, refusal).without_lookups());
+    for &refusal in refusals(agent) {
+        let refused = counts.map(|calls| Witness::of(agent).on_calls(1..=calls, refusal).with_lost_lookups());
         all.extend(refused.map(|run| with_worker(run, longest_run(agent))));
     }
     all
 }
 
 /// The responses that a record takes as proof of no effect.
-fn refusals(agent: &Profile) -> impl Iterator<Item = Injection> {
-    std::iter::once(RefusedConnection).chain(agent.sends_once().then_some(RateLimit(SECOND)))
+fn refusals(agent: &Profile) -> &'static [Injection] {
+    if agent.sends_once() { &[RefusedConnection, RateLimit(SECOND)] } else { &[RefusedConnection] }
 }
 
 /// The runs with all of the file's agents, two of which make different keys for one operation.
 fn rival_workers(agent: &Profile) -> Vec<Witness> {
     let file = Witness::of_spec(agent.file.clone());
-    vec![file.clone(), file.on(1, LostResponse)]
+    vec![file.clone(), file.on_call(1, LostResponse)]
 }
 
+/// The runs in which every request is late, so that a person may read the ledger before any has arrived.
 fn late_requests(agent: &Profile) -> Vec<Witness> {
     let Some(wait) = agent.person_waits else { return Vec::new() };
-    let late = |delay| Witness::of(agent).with(Circumstance::PersonDecides(wait)).on_all_from(1, LateRequest(delay));
-    // The first is just late enough to arrive after the person's decision. The check runs only the second, and cuts its
-    // delay to the longest that the search allows.
-    let beyond_wait = longest_run(agent) + wait + SECOND;
-    vec![late(beyond_wait).unusual(), late(SimDuration::MAX).reported_as(Trigger::LateRequests)]
+    let late_by =
+        |delay| Witness::of(agent).with(Circumstance::PersonDecides(wait)).on_calls_from(1, LateRequest(delay));
+    let just_after_decision = longest_run(agent) + wait + SECOND;
+    vec![
+        late_by(just_after_decision).unusual(),
+        // The check cuts this delay to the longest that its search allows.
+        late_by(SimDuration::MAX).reported_as(Trigger::LateRequests),
+    ]
 }
 
+/// The runs in which a request arrives after the service has forgotten its key. The service keeps a key for its
+/// *retention*, and the harness resends a pinned key for its *lifetime*.
 fn expired_keys(agent: &Profile) -> Vec<Witness> {
     let Some(retention) = agent.service.retention else { return Vec::new() };
-    let restart_after = |down: SimDuration| restarting(agent, &Crash { resume_after: down, ..agent.crash.clone() });
+    let down_for = |downtime| restarting(agent, &Crash { resume_after: downtime, ..agent.crash.clone() });
     let crash_time = crash_time(agent);
-    let lifetime = agent.pin().map(|pin| pin.key_lifetime);
+    let lifetime_exceeds_retention = agent.pin().is_some_and(|pin| pin.key_lifetime > retention);
+    let mut all = Vec::new();
 
     // The agent resends an expired key after a restart. Being down for exactly the retention reads best in a report.
     // Restarting just as the key expires also catches a lifetime that is only slightly longer than the retention.
-    let is_too_long = lifetime.is_some_and(|lifetime| lifetime > retention);
-    let late_restart = |down| restart_after(down).reported_as(Trigger::LateRestart(AgentId::default()));
-    let mut all =
-        Vec::from([retention, minus(retention, crash_time)].map(|down| late_restart(down).ordinary_if(is_too_long)));
+    for downtime in [retention, saturating_sub(retention, crash_time)] {
+        let restart = down_for(downtime).reported_as(Trigger::LateRestart(AgentId::default()));
+        all.push(restart.ordinary_if(lifetime_exceeds_retention));
+    }
 
     // A copy arrives after the key has expired, unless the search's limit on delays is shorter than that.
-    all.push(Witness::of(agent).on(1, Copy(retention + agent.service.processing)));
+    all.push(Witness::of(agent).on_call(1, CopyAfter(retention + agent.service.processing)));
 
-    // The last resend that the record allows is slow.
-    if let Some(lifetime) = lifetime.filter(|lifetime| !lifetime.is_zero() && !is_too_long) {
-        let margin = minus(retention, lifetime);
-        let restart = restart_after(minus(lifetime, crash_time + SECOND + SECOND));
-        let delay = margin + agent.latency() + SECOND + SECOND;
-        all.push(restart.on(2, LateRequest(delay)).ordinary_if(margin < agent.client.timeout));
+    // The agent restarts 2 s before the lifetime ends, and its resend is so slow that the key expires on the way. With
+    // a lifetime of 23 h and a retention of 24 h, the resend takes just over the margin of 1 h.
+    if let Some(pin) = agent.pin()
+        && !pin.sends_once()
+        && !lifetime_exceeds_retention
+    {
+        let margin = saturating_sub(retention, pin.key_lifetime);
+        let restart = down_for(saturating_sub(pin.key_lifetime, crash_time + TWO_SECONDS));
+        let delay = margin + agent.latency() + TWO_SECONDS;
+        all.push(restart.on_call(2, LateRequest(delay)).ordinary_if(margin < agent.client.timeout));
     }
     all
 }
 
 /// The run in which a copy arrives as the lock on its key expires, while the original is still being processed.
-fn long_work(agent: &Profile) -> Vec<Witness> {
+fn expired_locks(agent: &Profile) -> Vec<Witness> {
     let Locking::For(lock) = agent.service.locking else { return Vec::new() };
-    vec![slow(agent, lock + SECOND).on(1, Copy(lock)).ordinary_if(usual_work(agent) > lock)]
+    vec![slow_service(agent, lock + SECOND).on_call(1, CopyAfter(lock)).ordinary_if(long_processing(agent) > lock)]
 }
 
+/// The runs in which the service crashes during call 1. A retry, a copy, a restart or a worker then repeats the call.
 fn service_crashes(agent: &Profile) -> Vec<Witness> {
-    let crash = || Witness::of(agent).on(1, ServiceCrash);
+    let crash = || Witness::of(agent).on_call(1, ServiceCrash);
     vec![
         crash().reported_as(Trigger::ServiceCrash),
-        crash().on(1, Copy(agent.service.processing + SECOND)),
+        crash().on_call(1, CopyAfter(agent.service.processing + SECOND)),
         with_restart(crash(), agent, &agent.crash),
-        with_worker(crash(), round_trip(agent) + MOMENT),
+        with_worker(crash(), round_trip(agent) + MILLISECOND),
     ]
 }
 
@@ -278,18 +332,18 @@ fn restarting(agent: &Profile, crash: &Crash) -> Witness {
     with_restart(Witness::of(agent), agent, crash)
 }
 
-/// Uses everything of `crash` but its time.
+/// Adds a crash of the agent at [`crash_time`]. `crash` says how long the agent is down, and what survives.
 fn with_restart(run: Witness, agent: &Profile, crash: &Crash) -> Witness {
-    // A pinned key is in a database, and a derived one is computed again.
-    let key = if *agent.source() == KeySource::PerRun { crash.key } else { Survival::Kept };
+    // Only a `per-run` key can be lost. A pinned key is in a database, and a derived key is computed again.
+    let key = if *agent.key_source() == KeySource::PerRun { crash.key } else { Survival::Kept };
     let run = run.with_crash(Crash { at: crash_time(agent), key, ..crash.clone() });
-    // Without latency, there is no moment between the effect and its response.
-    if agent.latency().is_zero() { run.on(1, LostResponse) } else { run }
+    // Without latency, the response could arrive before the crash, so it has to be lost.
+    if agent.latency().is_zero() { run.on_call(1, LostResponse) } else { run }
 }
 
 /// When the first request arrives, or just before its attempt times out.
 fn crash_time(agent: &Profile) -> SimDuration {
-    agent.latency().min(minus(agent.client.timeout, MOMENT)).max(MOMENT)
+    agent.latency().min(saturating_sub(agent.client.timeout, MILLISECOND)).max(MILLISECOND)
 }
 
 /// Adds a second worker on the same operation. Not every system has one, so this witness never fails the check.
@@ -297,25 +351,25 @@ fn with_worker(run: Witness, starts_at: SimDuration) -> Witness {
     run.with(Circumstance::SecondWorker(capped(starts_at))).unusual()
 }
 
-fn slow(agent: &Profile, work: SimDuration) -> Witness {
-    Witness::of(agent).with(Circumstance::SlowService(capped(work)))
+fn slow_service(agent: &Profile, processing: SimDuration) -> Witness {
+    Witness::of(agent).with(Circumstance::SlowService(capped(processing)))
 }
 
-/// The work of the ordinary slow service, which outlasts an attempt unless the contract rules that out.
-fn usual_work(agent: &Profile) -> SimDuration {
+/// The processing time of an ordinary slow service, which outlasts an attempt unless the contract rules that out.
+fn long_processing(agent: &Profile) -> SimDuration {
     slow_processing(agent.alone.settings())
 }
 
-/// Work that a copy can overlap, but that ends within an attempt.
-fn brief_work(agent: &Profile) -> SimDuration {
-    agent.client.timeout.scaled(1, 2).min(usual_work(agent))
+/// A processing time during which a copy can arrive, but which ends within an attempt.
+fn brief_processing(agent: &Profile) -> SimDuration {
+    agent.client.timeout.scaled(1, 2).min(long_processing(agent))
 }
 
 fn round_trip(agent: &Profile) -> SimDuration {
     agent.latency() + agent.service.processing + agent.latency()
 }
 
-/// No run takes longer, unless it has a restart or a 429.
+/// An upper bound for the duration of a run without a restart or a 429.
 fn longest_run(agent: &Profile) -> SimDuration {
     SimDuration::ms(agent.client.longest_attempt.as_ms() * u64::from(agent.client.attempts))
 }
@@ -324,10 +378,11 @@ fn most_calls(agent: &Profile) -> u32 {
     agent.client.attempts * agent.client.requests_per_attempt()
 }
 
+/// The two ends of a range, or only `first` if `last` is not above it.
 fn first_and_last(first: u32, last: u32) -> impl Iterator<Item = u32> {
     std::iter::once(first).chain((last > first).then_some(last))
 }
 
-const fn minus(time: SimDuration, less: SimDuration) -> SimDuration {
+const fn saturating_sub(time: SimDuration, less: SimDuration) -> SimDuration {
     SimDuration::ms(time.as_ms().saturating_sub(less.as_ms()))
 }

@@ -1,0 +1,125 @@
+//! Invents the operation that follows a task, for runs and lessons that need a second operation.
+//!
+//! The next operation has the next ID. Arguments often repeat the ID, so they may have to change with it. After
+//! `ship:order-5521` comes `ship:order-5522`, and its arguments change like this:
+//!
+//! | Argument | Relation to the ID | `next_operation` | `next_operation_with_mentions` |
+//! |---|---|---|---|
+//! | `5521` | It *is* the ID's last part. | `5522` | `5522` |
+//! | `"/orders/5521/ship"` | It *mentions* that part. | Unchanged | `"/orders/5522/ship"` |
+//! | `"express"` | None | Unchanged | Unchanged |
+
+use std::ops::Range;
+
+use serde_json::Value;
+
+use super::{Name, Task};
+
+/// The shortest last part of an ID that counts, in bytes. A shorter value, such as a quantity, could match by chance.
+const LAST_PART_MIN: usize = 3;
+
+impl Task {
+    /// The operation after this one. It has the next ID, also in each argument that is the ID or its last part.
+    pub(crate) fn next_operation(&self) -> Self {
+        // The successor may be too long for a name.
+        let id = Name::new(&successor(&self.id)).or_else(|_| Name::new("next-operation")).expect("a short name");
+
+        // An amount of 4900 is not the ID, even in the operation `invoice-4900`.
+        let arguments = self.args.map().iter().filter(|(name, _)| *name != "amountCents");
+        let changes = arguments.filter_map(|(name, value)| Some((name.clone(), self.with_next_id(value)?))).collect();
+        let args = self.args.patched(&changes).unwrap_or_else(|_| self.args.clone());
+        Self { id, args, ..self.clone() }
+    }
+
+    /// Like [`Self::next_operation`], but a text that only mentions the ID changes too.
+    ///
+    /// Finding a mention is a guess, which is good enough for a lesson. A safety check must not guess, because two
+    /// operations with equal arguments are the harder case.
+    pub(crate) fn next_operation_with_mentions(&self) -> Self {
+        let next = self.next_operation();
+        let mut changes = next.args.map().clone();
+        for value in changes.values_mut() {
+            self.advance_mentions(value);
+        }
+        changes.retain(|name, value| next.args.map()[name] != *value);
+        Self { args: next.args.patched(&changes).unwrap_or(next.args), ..next }
+    }
+
+    /// Whether this task repeats the call of `first` under another ID. An ID within the arguments may have advanced.
+    pub(crate) fn is_second_operation_of(&self, first: &Self) -> bool {
+        let has_same_arguments = self.args == first.args
+            || self.args == first.next_operation().args
+            || self.args == first.next_operation_with_mentions().args;
+        self.id != first.id && self.tool == first.tool && has_same_arguments
+    }
+
+    /// A copy of `value` with the next ID in place of this task's ID, at any depth. `None` if nothing changes.
+    fn with_next_id(&self, value: &Value) -> Option<Value> {
+        let next_or_same = |inner: &Value| self.with_next_id(inner).unwrap_or_else(|| inner.clone());
+        let next: Value = match value {
+            Value::String(text) if self.is_id_or_last_part(text) => successor(text).into(),
+            Value::Number(number) if self.is_id_or_last_part(&number.to_string()) => {
+                number.as_u64()?.checked_add(1)?.into()
+            }
+            Value::Array(items) => items.iter().map(next_or_same).collect(),
+            Value::Object(fields) => fields.iter().map(|(name, field)| (name.clone(), next_or_same(field))).collect(),
+            _ => return None,
+        };
+        if next == *value { None } else { Some(next) }
+    }
+
+    /// Replaces one mention of the ID by its successor, in each string within `value`.
+    fn advance_mentions(&self, value: &mut Value) {
+        match value {
+            Value::String(text) => {
+                if let Some(mention) = self.mention_in(text) {
+                    let next = successor(&text[mention.clone()]);
+                    text.replace_range(mention, &next);
+                }
+            }
+            Value::Array(items) => items.iter_mut().for_each(|item| self.advance_mentions(item)),
+            Value::Object(fields) => fields.values_mut().for_each(|field| self.advance_mentions(field)),
+            Value::Null | Value::Bool(_) | Value::Number(_) => {}
+        }
+    }
+
+    /// The byte range at which `text` has the ID or its last part as a whole word. The longest part is tried first.
+    fn mention_in(&self, text: &str) -> Option<Range<usize>> {
+        let suffixes = self.id.char_indices().map(|(start, _)| &self.id[start..]);
+        for part in suffixes.filter(|suffix| self.is_id_or_last_part(suffix)) {
+            // A part without a digit, such as `renewal`, could be an ordinary word of the text.
+            if !part.contains(|c: char| c.is_ascii_digit()) {
+                continue;
+            }
+            for (start, _) in text.match_indices(part) {
+                let end = start + part.len();
+                let is_inside_word =
+                    text[..start].ends_with(char::is_alphanumeric) || text[end..].starts_with(char::is_alphanumeric);
+                // `next_operation` has already turned `q3-report` into `q3-report-2`, which must not advance again.
+                if !is_inside_word && text != successor(part) {
+                    return Some(start..end);
+                }
+            }
+        }
+        None
+    }
+
+    /// For the ID `ship:order-5521`, this accepts the ID itself, `order-5521` and `5521`, but not `521`.
+    fn is_id_or_last_part(&self, text: &str) -> bool {
+        let Some(prefix) = self.id.strip_suffix(text) else { return false };
+        if prefix.is_empty() {
+            return true;
+        }
+        text.len() >= LAST_PART_MIN && !prefix.ends_with(char::is_alphanumeric)
+    }
+}
+
+/// The name after this one: `invoice-008` after `invoice-007`, and `renewal-2` after `renewal`.
+pub(crate) fn successor(name: &str) -> String {
+    let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
+    let digits = &name[stem.len()..];
+    match digits.parse::<u64>() {
+        Ok(number) => format!("{stem}{next:0width$}", next = u128::from(number) + 1, width = digits.len()),
+        Err(_) => format!("{name}-2"),
+    }
+}
