@@ -73,11 +73,14 @@ static VOCABULARY: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
         "arrows.rs",
         "calls.rs",
         "effect.rs",
+        "effect/values.rs",
         "effect_bars.rs",
         "harness.rs",
         "ledger.rs",
+        "ledger/words.rs",
         "messages.rs",
         "model.rs",
+        "model/arguments.rs",
         "timers.rs",
     ];
     for file in own.into_iter().chain(["../../../core/trace/names.rs"]) {
