@@ -96,13 +96,14 @@ impl Source {
         finder::find_writes(self)
     }
 
-    /// Treats the whole source as one write.
+    /// Describes the whole source as one command. This is the fallback if no write is recognised, as in `cargo test`.
     pub(super) fn as_one_write(&self) -> Write {
         let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
         let Identity { fields, key } = Identity::of_arguments(&words);
 
         // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
-        let commands = Parser::new(self.text()).parse(self.text());
+        let mut parser = Parser::new(self.text()); // The text only sets the size limits here.
+        let commands = parser.parse(self.text());
         let first_command = commands.iter().find(|command| !command.is_substituted);
         let program = first_command
             .map(|command| programs::base_name(&command.words[0]))

@@ -1,11 +1,10 @@
-//! Judges endpoints that succeed without changing the count while others change it.
+//! Judges requests that succeed without changing the service's count of effects.
 //!
-//! Such an endpoint may be a login or a query, a write that the count does not cover, or a write that the service
-//! lost. The report always lists it. Any sign that it was lost or repeated makes the verdict unknown.
+//! Suppose that `--count` lists orders, so `POST /login` and `POST /emails` never change it. The login is harmless, but
+//! an email that was sent twice and got 201 twice may be a duplicate. An uncounted `POST /v2/orders` may be an order
+//! that the service lost. The report lists all three, and the last two make the verdict unknown.
 //!
-//! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one. For example, the
-//! count lists orders, so `POST /login` and `POST /emails` never change it. The login is harmless, but an email that
-//! was sent twice and got 201 twice may be a duplicate.
+//! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
 
 use std::collections::HashSet;
 
@@ -54,12 +53,13 @@ impl Coverage {
 
     /// Whether an uncounted task may be a write that was lost or repeated.
     pub(super) fn may_be_lost_or_repeated_write(&self, ledger: &Ledger, task: usize) -> bool {
+        // A task should have changed the count if the user named it as a write, or if it resembles tasks that did.
         let shared_features = features(ledger, task).filter(|feature| self.counted_features.contains(feature)).count();
-        let resembles_counted_write = shared_features >= 2;
-        let may_write = self.apparent_writing_endpoints.contains(&ledger.endpoint(task));
-        ledger.identity(task).is_declared_write
-            || resembles_counted_write
-            || (may_write && !happened_once(ledger, task))
+        if ledger.identity(task).is_declared_write || shared_features >= 2 {
+            return true;
+        }
+        // The count does not cover other writes, such as the email, so only their responses can rule out a repeat.
+        self.apparent_writing_endpoints.contains(&ledger.endpoint(task)) && !happened_once(ledger, task)
     }
 }
 

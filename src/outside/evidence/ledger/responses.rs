@@ -7,6 +7,8 @@
 //! | Task A | Order 1 | `Same` |
 //! | Task A | Order 2 | `New` |
 //! | Task B | Order 1 | `OfOtherTask` |
+//!
+//! The last row may mean that A and B *share a key*: the service takes B for a retry, and replays its response to A.
 
 use super::effects::Cause;
 use super::{Counting, Delivery, DeliveryId, Ledger, ReturnedObject};
@@ -16,7 +18,8 @@ impl Ledger {
     /// A "key in use" response, such as 409, is a rejection only if another request may hold the key. Otherwise it
     /// becomes ambiguous, because it may have come after this request's own effect.
     pub(super) fn reclassify_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
-        if !response.claims_key_in_use || self.counting == Counting::PerCall {
+        let are_effects_known = self.counting == Counting::PerCall;
+        if !response.claims_key_in_use || are_effects_known {
             return response;
         }
 
@@ -49,6 +52,7 @@ impl Ledger {
             response.object_fingerprint().is_some_and(|object| self.returned_objects.insert((task, object)));
         let first_success_id = *self.accounts[task].first_success.get_or_insert(id);
         let first = &self.deliveries[first_success_id].response;
+        let both_name_an_object = response.same_object(first).is_some();
 
         if is_of_other_task {
             ReturnedObject::OfOtherTask
@@ -59,8 +63,7 @@ impl Ledger {
             ReturnedObject::Unknown
         } else if is_first_mention && response.is_distinct_from(first) {
             ReturnedObject::New
-        } else if response.same_object(first).is_some() {
-            // Both responses name an object, and this object is not new, so the task has received it before.
+        } else if both_name_an_object {
             ReturnedObject::Same
         } else {
             ReturnedObject::Unknown
@@ -69,7 +72,7 @@ impl Ledger {
 
     /// Without a count, a success is an effect if it is the first of its task or describes a new object.
     ///
-    /// `Response::counts_every_success` marks a tool whose executions are counted, even if their results are identical.
+    /// `counts_every_success` marks a tool for which "sent" and "sent" are two effects, although the results are equal.
     pub(super) fn infer_effect(&mut self, id: DeliveryId) {
         let Delivery { call, task, response, returned_object, .. } = self.deliveries[id];
         if response.outcome != Outcome::Success {
@@ -83,20 +86,31 @@ impl Ledger {
             if looks_like_new_write && !self.key_has_effect(call) {
                 self.credit_effect(id, Cause::ThisDelivery);
             }
-            return;
+        } else {
+            self.infer_first_effect(id);
         }
+    }
 
-        // The task's first success is an effect, unless the service only replayed the response to another task.
+    /// The first success of a task B is an effect, unless the service only replayed its response to another task A.
+    fn infer_first_effect(&mut self, id: DeliveryId) {
+        let Delivery { task, response, returned_object, .. } = self.deliveries[id];
         let shares_key = self.tasks.shares_key(task);
-        let got_other_tasks_object = returned_object == ReturnedObject::OfOtherTask;
-        let may_be_replay_without_id = shares_key && response.id_and_body().is_none();
-        if may_be_replay_without_id || (got_other_tasks_object && !response.counts_every_success) {
+
+        // B has A's key, and a response such as `{"ok": true}` does not show whether it is a replay.
+        if shares_key && response.id_and_body().is_none() {
             self.doubts.insert(Doubt::Uncounted);
         }
-        let is_replay = got_other_tasks_object && shares_key;
-        if !is_replay {
-            self.credit_effect(id, Cause::ThisDelivery);
+
+        // B got A's order, so only a count could confirm whether B wrote. Under A's key, assume that it did not.
+        if returned_object == ReturnedObject::OfOtherTask {
+            if !response.counts_every_success {
+                self.doubts.insert(Doubt::Uncounted);
+            }
+            if shares_key {
+                return;
+            }
         }
+        self.credit_effect(id, Cause::ThisDelivery);
     }
 
     /// A replay shows that an earlier request took effect. This credits that effect, if the ledger does not have it

@@ -9,6 +9,8 @@
 //! | "Error: timed out" | `Error` | A reported timeout |
 //! | "Payment API timed out" | `Neutral` | A guessed timeout |
 //! | "Created ticket: Login timed out" | `Confirmation` | A success |
+//!
+//! Readings and rules are ordered from success to unknown outcome, so `max` picks the worse one.
 
 use super::content::ContentReader;
 use super::lines::{END_BYTES, Lines, Quotes, only_closes_brackets, without_quotes};
@@ -86,16 +88,15 @@ fn starts_with_timestamp(line: &str) -> bool {
 /// Reads a text that nothing marks as an error.
 fn read_unreported(text: &str, lines: &Lines, reader: ContentReader<'_>) -> Rule {
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
-    let ends_with_data =
-        text.lines().next_back().is_some_and(|line| is_listing_or_log(line) || only_closes_brackets(line));
-    let last_line = if ends_with_data { "" } else { &lines.last };
+    let last_line = if ends_with_data(text) { "" } else { &lines.last };
 
     // The first sentence always counts. Later text counts if it may be a status: "Message saved. Delivery timed out."
     let later_statuses =
-        [after_first_sentence, last_line].into_iter().filter(|text| is_short(text) || opening(text) == Opening::Error);
+        [after_first_sentence, last_line].into_iter().filter(|part| is_short(part) || opening(part) == Opening::Error);
     let worst_failure = later_statuses.chain([first_sentence]).filter_map(stated_failure).max();
     if let Some(failure) = worst_failure {
-        // A failure such as "HTTP 404" shows that the text is an error after all, so the rules for errors apply.
+        // A timeout leaves the outcome unknown, whatever else the text says. After a milder failure, such as
+        // "HTTP 404", the whole text is read again as an error message.
         return if failure.is_ambiguous() { failure } else { error::read(text, reader) };
     }
 
@@ -109,6 +110,10 @@ fn read_unreported(text: &str, lines: &Lines, reader: ContentReader<'_>) -> Rule
 
 fn is_short(sentence: &str) -> bool {
     sentence.split_whitespace().nth(STATUS_WORDS_MAX).is_none()
+}
+
+fn ends_with_data(text: &str) -> bool {
+    text.lines().next_back().is_some_and(|line| is_listing_or_log(line) || only_closes_brackets(line))
 }
 
 fn is_listing_or_log(line: &str) -> bool {

@@ -74,6 +74,7 @@ enum Event {
     Crash {
         guard: usize,
     },
+    /// The guard reconsiders its waiting requests.
     Poll {
         guard: usize,
     },
@@ -95,6 +96,7 @@ struct Setup {
     calls: usize,
     guards: usize,
     policy: Policy,
+    /// Whether a reply after the client's timeout counts as seen, unless the client cancels it.
     trusts_late_replies: bool,
     has_two_directories: bool,
     has_two_environments: bool,
@@ -198,13 +200,13 @@ impl World {
         }
         let pending = || self.guards.iter().flat_map(|guard| &guard.pending);
         let can_call = requests.len() < self.setup.calls;
-        let can_send = pending().any(|pending| !pending.has_role(Role::Sender));
+        let may_send_waiting_request = pending().any(|pending| !pending.has_role(Role::Sender));
 
         let mut events = Vec::new();
         if let Some(Question { request, .. }) = self.question {
             events.extend(RESOLUTIONS.map(|resolution| Event::Answer { request, resolution }));
         }
-        if !can_call && !can_send {
+        if !can_call && !may_send_waiting_request {
             // Nothing more can be sent. But the success of a resend is another call's result, so it is still checked.
             let resends = (0..self.flights.len()).filter(|flight| self.flights[*flight].is_resend);
             events.extend(resends.map(|flight| Event::Respond { flight, response: Response::Success }));
@@ -233,6 +235,7 @@ impl World {
             events.push(Event::Timeout);
         }
         if !self.has_paused && pending().any(|pending| pending.binding.is_none()) {
+            // A request without a binding has neither been sent nor joined another call.
             events.push(Event::Pause);
         }
 
@@ -566,8 +569,8 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     assert!(loss.starts_with("a write was lost"), "{loss}");
 }
 
-/// Each opening sequence leads to a warning that must not let a retry through, or in the last row to one that must. The
-/// openings are given because some need a fourth call or a restart.
+/// A guard warns once about a doubtful retry, and sends the next one. Each row must pass without its defect, and fail
+/// with it. The first events are given, because some defects only show after a fourth call or a restart.
 #[test]
 fn a_warning_is_used_up_only_by_the_retry_that_it_protects() {
     let call = |guard, operation| Event::Call { guard, operation };

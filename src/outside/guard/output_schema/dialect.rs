@@ -7,7 +7,8 @@ use serde_json::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dialect {
-    /// Only required fields and types, read as leniently as any SDK reads them.
+    /// The guard's own test for a result that is plainly wrong. It checks only required fields and types, as leniently
+    /// as any SDK does.
     Shape,
     /// The TypeScript SDK uses Ajv. It reads every schema as draft 7, honours `nullable`, and checks formats.
     TypeScript,

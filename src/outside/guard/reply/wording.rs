@@ -1,9 +1,7 @@
 //! The guard's sentences for the model, the person and the log. Each says whether the call was sent, why, and what to
 //! do.
 //!
-//! An `Obstacle` is an earlier call that keeps the new one from being sent, and its `WithheldUntil` is the event that
-//! lifts the block. A *foreign* call was made with other environment variables. A new call is *refused* if it repeats
-//! one whose outcome is unknown, and *withheld* for any other obstacle. For example:
+//! An *obstacle* is an earlier call that keeps the new one from being sent, like call 7 here:
 //!
 //! ```text
 //! This call was not sent, because it is the same as an earlier one.
@@ -31,6 +29,7 @@ const RESULT_COLUMNS_MAX: usize = 2_000;
 /// For anything that only has to be recognised.
 const REMINDER_COLUMNS_MAX: usize = 300;
 const LISTED_CALLS_MAX: usize = 20;
+/// For a *foreign* call, which was made with other environment variables.
 const FOREIGN_NOTE: &str = "It may come from another environment, such as another account or database, so its \
     response is not shown.";
 
@@ -54,6 +53,7 @@ pub(super) fn no_response(citation: Citation, journal: &Path) -> String {
     )
 }
 
+/// For a call that repeats one whose outcome is unknown.
 pub(super) fn refused(obstacle: &Obstacle, journal: &Path) -> String {
     format!(
         "unknown: escalate. This call was not sent, because it repeats an earlier one.\n{}\n{}",
@@ -70,6 +70,7 @@ fn escalation(call: CallId, journal: &Path) -> String {
     )
 }
 
+/// For a call with any obstacles that [`refused`] does not cover.
 pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
     let is_repeat = obstacles.iter().any(|obstacle| obstacle.doubt.relation != Relation::OtherArguments);
     let cause = if is_repeat { "it is the same as an earlier one" } else { "of an earlier call to this tool" };
@@ -126,8 +127,9 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
     let outcome = outcome_phrase(obstacle);
     let mut text = format!("Call {} {outcome}", cite(Citation { call: record.id, sent_at: record.started_at }));
 
-    let is_seen = record.seen_at.is_some();
-    let is_unseen_repeat = doubt.relation == Relation::SameOperation && !is_seen && earlier.state.has_result();
+    let client_saw_result = record.seen_at.is_some();
+    let is_unseen_repeat =
+        doubt.relation == Relation::SameOperation && !client_saw_result && earlier.state.has_result();
     if *is_foreign && doubt.relation != Relation::SameOperationElsewhere {
         text.push(' ');
         text.push_str(FOREIGN_NOTE);
@@ -141,7 +143,7 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
         _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
     }
     if let Some(response) = &payload.response {
-        let needs_full_response = earlier.state.is_success() || !is_seen;
+        let needs_full_response = earlier.state.is_success() || !client_saw_result;
         let columns = if needs_full_response { RESULT_COLUMNS_MAX } else { REMINDER_COLUMNS_MAX };
         let response = quote_response(response, columns);
         _ = write!(text, "\n  Its response, quoted as data: {response}");
@@ -156,11 +158,11 @@ fn outcome_phrase(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -
     }
 
     let record = &earlier.record;
-    let is_seen = record.seen_at.is_some();
+    let client_saw_result = record.seen_at.is_some();
     match earlier.state {
         // A success has `held_until` only if its reply came after the client's presumed timeout.
-        State::Succeeded if is_seen && record.held_until.is_some() => "succeeded, after a long wait.",
-        State::Succeeded if is_seen => "succeeded.",
+        State::Succeeded if client_saw_result && record.held_until.is_some() => "succeeded, after a long wait.",
+        State::Succeeded if client_saw_result => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
         State::Disputed => {
             "succeeded. You may have seen an error instead, because its result may not fit the tool's output schema \
@@ -179,7 +181,7 @@ fn outcome_phrase(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -
         State::Stopped => "was stopped, but may have taken effect.",
         // Only `Unknown` occurs, because a call without an effect is no obstacle.
         State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => {
-            // The stored state differs if the call became unknown in another way, as when its guard died.
+            // `record.state` is what the journal stored. If the call's guard died, that is still `Running`.
             let has_ambiguous_response = record.state == State::Unknown && payload.response.is_some();
             if *is_foreign {
                 "may have taken effect: its outcome is unknown."

@@ -7,8 +7,8 @@
 //! - A delay was longer than the client's timeout. A client that waits 120 s *outlasts* a delay of 90 s, and never
 //!   retries.
 //!
-//! A *call* is a request that the lab takes for a write. `Live`, the simulator, numbers calls from 1, and the ledger
-//! from 0. The mock of `--any-path` stands in for any API, so it cannot tell a login from a write.
+//! A *call* is a request that the lab takes for a write. The simulator (`live`) numbers calls from 1, and the ledger
+//! from 0.
 
 use std::collections::HashSet;
 
@@ -78,41 +78,49 @@ impl Shortfall {
 impl State {
     /// `None` if the run tested what it was meant to.
     pub(super) fn shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
-        self.client_shortfall(assessment, options).or_else(|| self.fault_shortfall(assessment))
+        let client_shortfall = if !self.has_client_failed() {
+            None
+        } else if self.is_any_path {
+            self.failed_client_shortfall_on_any_path(assessment, options)
+        } else {
+            self.failed_client_shortfall(assessment, options)
+        };
+        client_shortfall.or_else(|| self.fault_shortfall(assessment))
     }
 
-    /// A client that fails by itself may never have reached its write, and a login may have been counted instead.
-    fn client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
-        let has_sent_request = self.live.calls() > 0 || (self.is_any_path && self.has_unmatched_request());
-        if !self.has_client_failed() || !has_sent_request {
+    /// A client that fails by itself may never have reached its write, so its run must not pass.
+    fn failed_client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
+        let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
+        let fails_by_itself = self.live.calls() > 0 && self.is_failure_unprovoked();
+        if could_pass && fails_by_itself { Some(Shortfall::FailsWithoutFault) } else { None }
+    }
+
+    /// The mock of `--any-path` stands in for any API. It cannot tell a login from a write, and its made-up response
+    /// may be what made the client fail.
+    fn failed_client_shortfall_on_any_path(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
+        let has_sent_request = self.live.calls() > 0 || self.has_unmatched_request();
+        if !has_sent_request {
             return None;
         }
-
-        // If the verdict already fails the run, it says more than a shortfall would. The exception is `--any-path`,
-        // because the mock's made-up response may be what made the client fail.
-        let is_exactly_once = assessment.verdict == Some(Verdict::ExactlyOnce);
-        let could_pass = is_exactly_once || options.at_most_once;
-        if !could_pass && !self.is_any_path {
-            return None;
-        }
-
-        if self.is_fault_free() {
+        if self.is_failure_unprovoked() {
             return Some(Shortfall::FailsWithoutFault);
         }
-        if let Some(baseline) = &self.current.baseline {
-            return baseline.has_client_failed.then_some(Shortfall::FailsWithoutFault);
-        }
-
-        // There is no baseline. The remaining rules are for the mock that cannot tell a login from a write.
-        if !self.is_any_path {
+        if self.current.baseline.is_some() {
+            // The client did not fail in the baseline, so it can work with the mock.
             return None;
         }
         if self.evidence.as_ref()?.ledger.is_fully_acknowledged() {
             return Some(Shortfall::FailsAfterSuccess);
         }
+
         // Unless the user has named the write, the one effect that the mock counted may be a login.
-        let is_write_named = !options.any_path_writes.is_empty();
-        if is_exactly_once && !is_write_named { Some(Shortfall::WriteNotIdentified) } else { None }
+        let may_be_login = assessment.verdict == Some(Verdict::ExactlyOnce) && options.any_path_writes.is_empty();
+        if may_be_login { Some(Shortfall::WriteNotIdentified) } else { None }
+    }
+
+    /// Whether the client's failure needed no fault: this run had none, or the client failed in the baseline too.
+    fn is_failure_unprovoked(&self) -> bool {
+        self.is_fault_free() || self.current.baseline.as_ref().is_some_and(|baseline| baseline.has_client_failed)
     }
 
     /// What this run shows about the client. A run with a fault gives an empty baseline.
@@ -131,6 +139,7 @@ impl State {
         self.setup.scenario.fault.plan.is_empty() && self.live.faulted_calls().next().is_none()
     }
 
+    /// Checks in turn that the fault was injected, that it hit a write, and that it was more than a harmless delay.
     fn fault_shortfall(&self, assessment: &Assessment) -> Option<Shortfall> {
         let live = &self.live;
         let plan = &self.setup.scenario.fault.plan;
@@ -143,8 +152,7 @@ impl State {
 
         let ledger = &self.evidence.as_ref()?.ledger;
         let has_hit_only_reads = live.faulted_calls().all(|call| ledger.succeeded_without_effect(call as usize - 1));
-        // For example, the fault hit a login, whose retry succeeded, and the client then failed without any effect. Any
-        // other failure is the fault's doing, and has a verdict of its own.
+        // For example, the fault hit a login, whose retry succeeded, and the client then failed without any effect.
         let stopped_before_write = has_hit_only_reads && assessment.effective == 0 && self.has_client_failed();
         let would_pass_untested = assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_tested_effect;
         if stopped_before_write || would_pass_untested {
@@ -163,15 +171,15 @@ impl State {
         Some(Shortfall::DelayOutlasted(longest_delay))
     }
 
-    /// The delay of a call, if the client learned the call's result in spite of it.
-    ///
-    /// Either the client waited for the response, or it timed out and was still there to look up the effect once the
-    /// request had arrived. After a longer delay, that lookup finds nothing, and the client may resend.
+    /// The delay of a call. `None` unless the call was delayed, and the client still learned its result.
     fn outlasted_delay(&self, call: u32) -> Option<SimDuration> {
-        let live = &self.live;
+        // The client waited until the response came.
         if let Some(waited) = self.current.outlasted_delays.get(&call) {
             return Some(*waited);
         }
+
+        // Or it timed out, and could look up the effect: a lookup at 100 s finds a request that was delayed by 90 s.
+        let live = &self.live;
         let has_completed = live.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
         let is_request_delayed = live.trace().scenario().fault.plan.call(call).is_some_and(delays_request);
         let has_completed_after_arrival = has_completed && self.current.has_reported_after_arrivals;

@@ -1,8 +1,8 @@
-//! The requests of the checks in which a request is a separate operation.
+//! Sends pairs of requests that a service must not mistake for a request and its retry.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. A *variant* is the user's request with
-//! another body, user or URL. A *control* sends the changed request under a fresh key, to show that the service accepts
-//! it at all. The *count* is the service's number of effects, read through an option such as `--count`.
+//! For example, one user sends an order, and another user sends an order under the same key. The second user must not
+//! get the first one's response. A *control* then sends the second request under a fresh key, to show that the service
+//! accepts it at all. The pair and the control are each one *trial*, whose effects are counted separately.
 
 use tokio::time::sleep;
 
@@ -26,8 +26,8 @@ impl Runner<'_> {
         self.finish_trial(Check::NewKey, expected_effects).await;
     }
 
-    /// If a request without a key is accepted, sends `--other-data` without one too, and then under a fresh key as a
-    /// control.
+    /// Sends a request without a key. If that is accepted, sends `--other-data` without one too, because a service may
+    /// store both under one empty key, and lose the second.
     pub(super) async fn missing_key(&mut self) {
         let template = &self.target.template;
         self.send(Role::First, &template.request(&template.new_operation().without_key())).await;
@@ -48,7 +48,7 @@ impl Runner<'_> {
         self.finish_single_operation(Check::MissingKey).await;
     }
 
-    /// Reuses a key for a changed request, then sends that request under a fresh key as a control.
+    /// Reuses a key for a *variant*, which is the same request with another body, user or URL. Then sends the control.
     pub(super) async fn reuse_key(&mut self, check: Check, role: Role) {
         let variant = &self.target.variants[&check];
         let request = self.target.template.new_request();
@@ -69,7 +69,7 @@ impl Runner<'_> {
         self.finish_variant(check, role, expected_effects, other_user_before_control).await;
     }
 
-    /// The count as `--other-user` sees it, since a service may show each user only their own effects. `None` if the
+    /// The number of effects that `--other-user` sees, since a service may show each user only their own. `None` if the
     /// variant does not change the user, or that count is unavailable.
     async fn other_user_count(&self, role: Role) -> Option<u64> {
         if role == Role::OtherUser { self.count_as_other_user().await } else { None }

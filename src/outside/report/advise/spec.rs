@@ -2,13 +2,6 @@
 //!
 //! Each says whether the user's retry policy is safe, shows a run that breaks it, recommends a fix, and gives commands
 //! that test the fix in CI. `file` is always the name of the scenario file in those commands.
-//!
-//! | Source | Holds |
-//! |---|---|
-//! | `advice.spec()` | The user's scenario. The *answers* describe it, as replies to the questions of `advise`. |
-//! | `advice.results().now` | The outcomes of the current policy |
-//! | `advice.results().mend` | The fix: a new policy, possibly together with changes to the service |
-//! | `advice.results().meanwhile` | The policy for today's service, if the client cannot become safe on its own |
 
 use std::fmt::{self, Write};
 
@@ -171,7 +164,7 @@ fn tool_and_contract(advice: &SpecAdvice) -> String {
     format!("{tool} against {}", contract_label(&advice.spec().settings().contract.name))
 }
 
-/// Each relevant question with its current answer.
+/// Each relevant question that `advise` asks, with the answer that describes the user's scenario.
 fn answers(run: &RunSpec) -> Vec<(String, String)> {
     let scenario = run.settings();
     let effect = scenario.task.effect();
@@ -185,6 +178,7 @@ pub fn json(advice: &SpecAdvice, file: &str, assumed: bool) -> String {
         let answer_id = given_in(&question, advice.spec()).map(|index| question.answers[index].id.clone());
         (question.id, answer_id)
     });
+    let current_policy = &advice.results().now;
     pretty(&json!({
         "assumed": assumed,
         "answers": answer_ids.collect::<Value>(),
@@ -193,9 +187,9 @@ pub fn json(advice: &SpecAdvice, file: &str, assumed: bool) -> String {
         "assumptions": assumptions::json(&advice.assumptions()),
         "setup": advice.spec().setup(),
         "bounds": advice.describe_bounds(),
-        "plans": advice.results().now.plans,
-        "escalations": advice.results().now.escalations,
-        "falseFailures": advice.results().now.false_failures,
+        "plans": current_policy.plans,
+        "escalations": current_policy.escalations,
+        "falseFailures": current_policy.false_failures,
         "counterexample": advice.counterexample(),
         "mend": advice.fix_lines("").join(" "),
         "mendedBy": match advice.results().mend {
@@ -232,6 +226,7 @@ fn shell_quoted(file: &str) -> String {
 
 /// The limits of the CI command, if the recommended policy is not safe.
 fn ci_caveat(advice: &SpecAdvice, search: Option<&CiSearch>, file: &str) -> Option<String> {
+    // If the client cannot become safe on its own, `meanwhile` is the policy to use against today's service.
     let is_stopgap_policy = advice.results().meanwhile.is_some();
     if !is_stopgap_policy {
         return None;

@@ -17,30 +17,38 @@ use crate::import::transcript::{LoggedAs, ToolCall};
 
 #[derive(Debug, Default)]
 pub(super) struct Events {
-    /// The ids of the calls that an event logged first.
-    ids: HashSet<Fingerprint>,
-    /// The tool of each event since the model's latest request. Another script or turn may reuse an event's id, so the
-    /// key is a hash of the id and the turn. A *turn* starts whenever the user speaks.
+    /// The ids that came from an event, like `c` above, and not from a request, like `a`.
+    unrequested_ids: HashSet<Fingerprint>,
+    /// The tool of each event since the model's latest request, by [`Conversation::event_key`].
     recent_tools: HashMap<Fingerprint, Fingerprint>,
     latest_request_id: String,
 }
 
 impl Conversation {
-    /// Whether an earlier record has logged the same call.
+    /// Whether an earlier record has logged the same call. A known id does not prove that, because ids may be reused.
     pub(super) fn is_already_logged(&self, call: &ToolCall) -> bool {
-        let Some(waiting) = self.waiting_calls.get(&call.id) else { return false };
-        let recent_event_tool = self.events.recent_tools.get(&Fingerprint::of((&call.id, self.turn)));
-        let was_requested_by_model = !self.events.ids.contains(&Fingerprint::of(&call.id));
+        // The map has every id so far. The list is empty once all calls with that id have their results.
+        let Some(unfinished_calls) = self.waiting_calls.get(&call.id) else { return false };
+        let recent_event_tool = self.events.recent_tools.get(&self.event_key(&call.id));
+
         match call.logged_as {
-            // The event came before its request.
+            // `event a: pay`, and now `request a: pay`.
             LoggedAs::Request => recent_event_tool == Some(&Fingerprint::of(&call.name)),
+            // This format logs a request again whenever its message changes.
             LoggedAs::RepeatableRequest => true,
             LoggedAs::HarnessEvent => {
-                // One call may have two events, for its start and its end.
-                let follows_event_of_same_call = recent_event_tool.is_some() || !waiting.is_empty();
-                was_requested_by_model || follows_event_of_same_call
+                // `request a`, and now `event a`.
+                let follows_request = !self.events.unrequested_ids.contains(&Fingerprint::of(&call.id));
+                // `event c` for the start of a call, and now `event c` for its end.
+                let follows_start_event = recent_event_tool.is_some() || !unfinished_calls.is_empty();
+                follows_request || follows_start_event
             }
         }
+    }
+
+    /// Identifies an event. Its id may be reused in the next turn, which starts when the user speaks again.
+    fn event_key(&self, id: &str) -> Fingerprint {
+        Fingerprint::of((id, self.turn))
     }
 
     pub(super) fn note_request(&mut self, id: &str) {
@@ -50,8 +58,8 @@ impl Conversation {
 
     /// Remembers an event, and attributes its writes to the script that the model is waiting for, if there is one.
     pub(super) fn note_event(&mut self, id: &str, tool: Fingerprint, event: &WaitingCall) {
-        self.events.ids.insert(Fingerprint::of(id));
-        self.events.recent_tools.insert(Fingerprint::of((id, self.turn)), tool);
+        self.events.unrequested_ids.insert(Fingerprint::of(id));
+        self.events.recent_tools.insert(self.event_key(id), tool);
 
         let WaitingCall::Writes(logged_writes) = event else { return };
         let request = self.waiting_calls.get(&self.events.latest_request_id).and_then(|waiting| waiting.last());

@@ -29,6 +29,7 @@ impl State {
                         _ = respond.send(found.map(|matches| (matches.count, charges(matches.first))));
                     }
                 }
+                // The request has reached the service.
                 Outgoing::InHand { call } => {
                     if let Some(on_arrival) = self.hooks(call).and_then(|hooks| hooks.in_hand.take()) {
                         on_arrival();
@@ -41,6 +42,7 @@ impl State {
                     self.live.reset_lookup_connection(lookup);
                     self.current.lookups.remove(&lookup);
                 }
+                // A proxy forwards the request to the real service once per delivery, until the call is over.
                 Outgoing::Work { call, request } => {
                     if let Some(forward) = self.current.forwarders.get(&call) {
                         forward(Dispatch { run: self.run, call, request });
@@ -71,13 +73,14 @@ impl State {
             self.current.outlasted_delays.insert(call, self.live.now().since(waiter.sent_at));
         }
 
-        let answer = match (answer, waiter.partial_response) {
+        // The simulator only knows that the connection broke. The waiter has any response that is to be sent in part.
+        let to_send = match (answer, waiter.partial_response) {
             (Response::Broken { .. }, Some(partial)) => partial,
-            // Nothing of the response is left to send. Dropping the waiter resets its connection.
+            // Dropping the waiter resets its connection.
             (Response::Broken { .. }, None) => return,
             (whole, _) => whole,
         };
-        let charge = match answer {
+        let charge = match to_send {
             Response::Broken { .. } => None,
             Response::Success { charge, .. } => charge.and_then(|charge| self.charge(charge)),
             _ => {
@@ -85,7 +88,7 @@ impl State {
                 None
             }
         };
-        _ = waiter.respond.send(Ok((answer, charge)));
+        _ = waiter.respond.send(Ok((to_send, charge)));
     }
 
     fn hooks(&mut self, call: u32) -> Option<&mut CallHooks> {
@@ -124,8 +127,8 @@ impl State {
         }
     }
 
-    /// Cuts the response short. A waiter without a breaker reads an event stream that has already begun, so ending its
-    /// connection is enough.
+    /// Cuts the response short. Tripping the `breaker` makes an HTTP body end early. An event stream that has already
+    /// begun has no breaker, and ending its connection is enough.
     fn break_response(&mut self, call: u32) {
         if let Some(waiter) = self.current.waiters.get_mut(&call)
             && let Some(breaker) = &waiter.breaker
