@@ -9,6 +9,8 @@
 //! That corrects this run.                                               and remarks
 //! `retryscope starter` writes tested code for this recipe. …            the footer
 //! ```
+//!
+//! The [`Outline`] chooses the report's length later. `shortened(cut, lines)` only offers it a shorter form of a part.
 
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::{Changes, FixLine};

@@ -3,17 +3,12 @@
 //! For example, a client intends to order a book and a lamp, and the service counts two effects. But the book was
 //! ordered twice, and the request for the lamp had no effect.
 //!
-//! A write without an effect is not always lost. A reworded retry looks like a task of its own, and has no effect if
-//! the service deduplicates it. So there are three questions:
+//! A write without an effect is not always lost. Suppose that "book" *fails*: its client never receives a success.
+//! The retry "one book" looks like a task of its own, and has no effect if the service deduplicates it. Most rules
+//! here tell such a retry from the lost lamp, by what it shares with a failed task (a [`Link`]).
 //!
-//! 1. May any task have taken effect twice?
-//! 2. If so, which writes had no effect, and do not look like an attempt at another task? These seem lost.
-//! 3. Does weaker evidence suggest that all of those are retries? If so, the verdict is unknown instead of missing.
-//!
-//! A *delivery* is one arrival of a request at the service. A task has *failed* if its client never received a success,
-//! and is otherwise *acknowledged*. A task's *name* is the value of the field that `--key` selects, such as an order
-//! number. A *rerun* is a request that differs from another only as it would if a job ran again, such as in its key or
-//! a timestamp.
+//! Tasks are numbered in order. A task's *name* is the value that `--key` selects, such as an order number, and its
+//! *deliveries* are its arrivals at the service. A *rerun* is the same request with, say, a new key or timestamp.
 
 use std::collections::HashSet;
 
@@ -36,6 +31,7 @@ impl Judge<'_> {
             return MatchingTotal::HidesLostTask;
         }
 
+        // The main rule: one task may have taken effect twice, and another write had no effect.
         let may_have_duplicate = self.may_have_duplicate();
         if may_have_duplicate {
             let lost = self.seemingly_lost_tasks();
@@ -43,12 +39,12 @@ impl Judge<'_> {
                 return MatchingTotal::HidesLostTask;
             }
             if !lost.is_empty() {
-                // The client may have sent identical tasks and a reworded retry. Or it may have duplicated one task,
-                // and lost another by reusing a key.
+                // The client may have meant to order two books, and the write without an effect may be a retry.
                 return MatchingTotal::Doubtful(Doubt::IdenticalTasks);
             }
         }
 
+        // No task seems lost. Weaker signs of a loss can only make the total doubtful.
         if self.may_hide_other_callers_loss() {
             return MatchingTotal::Doubtful(Doubt::IdenticalTasks);
         }
@@ -61,8 +57,8 @@ impl Judge<'_> {
         MatchingTotal::Trusted
     }
 
-    /// Whether the ledger guessed that a task took effect although the service always rejected it, while another task
-    /// got through twice. The effect is then more likely that other task's duplicate.
+    /// For example, the book got through twice and the lamp was always rejected, but the ledger has guessed that one
+    /// effect is the lamp's. That effect is more likely a second book.
     fn has_repeat_credited_to_rejected_task(&self) -> bool {
         let accounts = &self.ledger.accounts;
         let has_repeat = (0..accounts.len()).any(|task| self.count_unrejected_deliveries(task) > 1);
@@ -95,7 +91,7 @@ impl Judge<'_> {
             return false;
         }
 
-        // Two tasks with an effect may be a request and its retry, unless all retries are accounted for.
+        // Two tasks with an effect may be a request and its retry, unless the service deduplicated every retry.
         let are_retries_deduplicated = self.failed_tasks_with_effect().next().is_some()
             && self.failed_tasks_with_effect().all(|task| self.has_deduplicated_retry(task));
         !are_retries_deduplicated || self.has_rerun_with_effect()
@@ -122,47 +118,43 @@ impl Judge<'_> {
         self.ledger.task_indices().any(|task| deliveries_with_effect(task) > 1)
     }
 
-    /// The tasks that had no effect, and do not look like an attempt at another task.
+    /// The writes without an effect that seem to be neither a repeat nor a rewording of another task.
     fn seemingly_lost_tasks(&self) -> Vec<usize> {
+        let mut lost = self.unmatched_writes_without_effect();
+
         // If two requests with an effect are nearly identical, the client does not reword its retries.
-        let repeats_verbatim =
-            self.has_rerun_with_effect() || self.has_call_that_wrote_twice() || self.took_effect_on_two_routes();
-        let has_resent_task = self.failed_tasks_with_effect().any(|task| {
+        if self.has_rerun_with_effect() || self.has_call_that_wrote_twice() || self.took_effect_on_two_routes() {
+            return lost;
+        }
+
+        // If the client has resent a failed task almost unchanged, only a reused key still suggests a rewording.
+        let resends_almost_unchanged = self.failed_tasks_with_effect().any(|task| {
             self.links.later_task_took_effect(task, Link::SameCallerAndPayload)
                 || self.links.later_task_took_effect(task, Link::SameExceptUuids)
         });
         let has_constant_key = self.has_constant_key();
-        let has_replay_across_tasks =
-            self.ledger.deliveries.iter().any(|delivery| delivery.returned_object == ReturnedObject::OfOtherTask);
-
-        let mut lost = Vec::new();
-        for task in self.writes_without_effect() {
-            if self.effect_may_be_credited_elsewhere(task) || self.looks_like_attempt_at_other_task(task) {
-                continue;
-            }
-
-            // The payload of a failed task suggests a retry. But a deduplicated retry would have received the id of the
-            // first attempt's object, and not an id of its own.
-            let has_own_object = !has_replay_across_tasks && self.succeeded_with_id(task);
-            if !has_own_object && self.links.failed_task_took_effect(task, Link::SameCallerAndPayload) {
-                continue;
-            }
-
-            // If the client has resent another task almost unchanged, only a reused key still suggests a rewording.
-            let rules_out_rewording =
-                repeats_verbatim || (has_resent_task && !self.ledger.tasks.reuses_earlier_key(task));
-            if rules_out_rewording || !self.may_be_reworded_attempt(task, has_constant_key) {
-                lost.push(task);
-            }
-        }
+        lost.retain(|&task| {
+            let rules_out_rewording = resends_almost_unchanged && !self.ledger.tasks.reuses_earlier_key(task);
+            rules_out_rewording || !self.may_be_reworded_attempt(task, has_constant_key)
+        });
         lost
     }
 
-    /// Whether several tasks of one caller took effect under the same key.
-    fn has_constant_key(&self) -> bool {
-        let identities = self.tasks_with_effect().map(|task| self.ledger.identity(task));
-        let mut seen = HashSet::new();
-        identities.filter_map(|identity| Link::SameCallerAndKey.fingerprint(identity)).any(|key| !seen.insert(key))
+    /// The writes without an effect that cannot be matched with the effect of another task.
+    fn unmatched_writes_without_effect(&self) -> Vec<usize> {
+        let has_replay_across_tasks =
+            self.ledger.deliveries.iter().any(|delivery| delivery.returned_object == ReturnedObject::OfOtherTask);
+
+        let unmatched = self.writes_without_effect().filter(|&task| {
+            if self.effect_may_be_credited_elsewhere(task) || self.looks_like_attempt_at_other_task(task) {
+                return false;
+            }
+            // A write with the payload of a failed task is taken for its retry, unless it got an id of its own. If the
+            // failed task created order 1, a deduplicated retry would get order 1, and not order 2.
+            let has_own_id = !has_replay_across_tasks && self.succeeded_with_id(task);
+            has_own_id || !self.links.failed_task_took_effect(task, Link::SameCallerAndPayload)
+        });
+        unmatched.collect()
     }
 
     /// Whether a task's effect may have been credited to another, because it overlapped with one or was queued.
@@ -171,6 +163,26 @@ impl Judge<'_> {
             (delivery.overlaps_other_task || delivery.response.outcome == Outcome::Accepted)
                 && delivery.may_have_uncredited_effect()
         })
+    }
+
+    /// Whether a task's key, name or payload suggests that it is an attempt at a task that took effect.
+    fn looks_like_attempt_at_other_task(&self, task: usize) -> bool {
+        if self.is_rerun_of_task_with_effect(task) {
+            return true;
+        }
+
+        // The task may be a first attempt, whose retry took effect.
+        if self.ledger.failed_for_client(task)
+            && (self.links.later_task_took_effect(task, Link::SamePayload)
+                || self.links.later_task_took_effect(task, Link::SameExceptRoute))
+        {
+            return true;
+        }
+
+        // Or it may be a retry, whose first attempt took effect.
+        [Link::SameKeyAndPayload, Link::SameExceptRoute, Link::SameName]
+            .into_iter()
+            .any(|link| self.links.failed_task_took_effect(task, link))
     }
 
     fn succeeded_with_id(&self, task: usize) -> bool {
@@ -199,24 +211,11 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether a task's key, name or payload suggests that it is an attempt at a task that took effect.
-    fn looks_like_attempt_at_other_task(&self, task: usize) -> bool {
-        if self.is_rerun_of_task_with_effect(task) {
-            return true;
-        }
-
-        // The task may be a first attempt, whose retry took effect.
-        if self.ledger.failed_for_client(task)
-            && (self.links.later_task_took_effect(task, Link::SamePayload)
-                || self.links.later_task_took_effect(task, Link::SameExceptRoute))
-        {
-            return true;
-        }
-
-        // Or it may be a retry, whose first attempt took effect.
-        [Link::SameKeyAndPayload, Link::SameExceptRoute, Link::SameName]
-            .into_iter()
-            .any(|link| self.links.failed_task_took_effect(task, link))
+    /// Whether several tasks of one caller took effect under the same key.
+    fn has_constant_key(&self) -> bool {
+        let identities = self.tasks_with_effect().map(|task| self.ledger.identity(task));
+        let mut seen = HashSet::new();
+        identities.filter_map(|identity| Link::SameCallerAndKey.fingerprint(identity)).any(|key| !seen.insert(key))
     }
 
     /// Whether a task may be an attempt at another one, although their payloads differ.
@@ -240,7 +239,7 @@ impl Judge<'_> {
         tasks[index].identity.name.is_none() && (follows_failure || is_replayed)
     }
 
-    /// Whether the timing, the key or the response of each task suggests that it is a retry after all.
+    /// Whether each seemingly lost task shows a weak sign of being a retry after all. True if `lost` is empty.
     fn may_all_be_retries(&self, lost: &[usize]) -> bool {
         let tasks = &self.ledger.tasks;
         let has_key_per_effect = self.has_key_per_effect();
@@ -250,20 +249,20 @@ impl Judge<'_> {
             .find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps_other_task));
 
         lost.iter().all(|&task| {
-            // If tasks run side by side, a retry need not come right after the failure that caused it. Tasks that share
-            // a key need not even overlap: the service rejects the retry of one after the success of the other.
+            // A retry need not come right after its failure. If tasks run side by side, "lamp" may come between "book"
+            // and "one book". If they share a key, the service may reject "one book" after the success of "lamp".
             let is_rejected_for_key = tasks.all[task].was_rejected() && tasks.reuses_earlier_key(task);
-            let first_retryable_task = if is_rejected_for_key { first_failure } else { first_concurrent_failure };
-            let follows_failure = first_retryable_task.is_some_and(|failed| failed < task);
+            let possible_original = if is_rejected_for_key { first_failure } else { first_concurrent_failure };
+            let may_be_late_retry = possible_original.is_some_and(|original| original < task);
 
             // A replay without a shared key means that the service has recognised the request by its content.
             let is_recognised = self.has_outcome(task, Outcome::Replay) && !tasks.shares_key(task);
-            if !self.has_named_task && (follows_failure || is_recognised) {
+            if !self.has_named_task && (may_be_late_retry || is_recognised) {
                 return true;
             }
 
-            // If the client gives each task its own key, the key of a failed call marks a retry. The links miss that
-            // failure if the next, identical task was taken for the retry, because the task then looks acknowledged.
+            // If the client gives each task its own key, the key of a failed call marks a retry.
+            // `links` alone can miss the failure: if one book fails and a second succeeds, they may look like one task.
             let has_key_of_failure = tasks.all[task].follows_failure_under_key
                 || self.links.failed_task_took_effect(task, Link::SameCallerAndKey);
             has_key_per_effect && has_key_of_failure
@@ -280,10 +279,8 @@ impl Judge<'_> {
         distinct_keys.len() == keys.len()
     }
 
-    /// Whether one caller's request took effect twice, while another caller's equal request failed and was not sent
-    /// again.
-    ///
-    /// Either the client logged in again and intends identical tasks, or a duplicate makes up for another user's task.
+    /// For example, Ann's order fails and is not resent, and then Bob's equal order takes effect twice. Either Bob's
+    /// duplicate makes up for Ann's loss, or "Bob" is Ann after a new login, and she intends two orders.
     fn may_hide_other_callers_loss(&self) -> bool {
         if !self.has_rerun_with_effect() {
             return false;

@@ -3,9 +3,9 @@
 //! For example, `[{"type": "text", "text": "{\"error\": \"timed out\"}"}]` is a list of MCP content blocks, around a
 //! string, around JSON that reports a timeout.
 //!
-//! Each part of a response gives a [`Reading`]. Readings are ordered by doubt, so `max` keeps the most doubtful. A lost
-//! outcome is *reported* if the response says that the call failed. Otherwise it is a *guess*, because the words may be
-//! stored data.
+//! Each part of a response gives a [`Reading`], and `max` keeps the most doubtful. The words "timed out" may be stored
+//! data, as in "Closed issue #12: Login timed out". So `into_guess_unless` marks such a reading as a *guess*, unless
+//! the response says that the call failed.
 //!
 //! Each value is visited once, and [`DEPTH_MAX`] limits how often the same bytes are parsed again.
 
@@ -130,7 +130,7 @@ impl<'a> ContentReader<'a> {
         if self.depth < DEPTH_MAX { read(Self { depth: self.depth + 1, ..self }) } else { self.over_limit() }
     }
 
-    /// A response beyond a limit is ambiguous, because the unread part may report a lost outcome.
+    /// A response beyond a limit is ambiguous, because the unread part may report a timeout, for example.
     fn over_limit(self) -> Reading {
         Reading::from(Rule::OverLimit).into_guess_unless(self.is_inside_error)
     }

@@ -21,8 +21,8 @@ pub(super) struct Binding {
     /// The number of this request among the call's requests, from 1.
     attempt: u32,
     pub(super) role: Role,
-    /// Whether the request may get the call's result. After "set on" and "set off", a second "set on" may not get the
-    /// result of the first. A write after this request does not matter, so this is decided only once.
+    /// Whether the request may get the call's result. After "set on" and "set off", a second "set on" must not get the
+    /// result of the first. Only writes before the request matter, so this never changes while the request waits.
     pub(super) sharing: Sharing,
 }
 
@@ -30,8 +30,8 @@ pub(super) struct Binding {
 pub(super) enum Role {
     /// The request was sent to the server, and waits for the response.
     Sender,
-    /// The request was sent under an earlier call's key, and the server has responded. But the request may not get that
-    /// response (see [`Binding::may_get_response`]), so it needs a new decision.
+    /// The request was sent under an earlier call's key, and the server has responded. But the request must not get
+    /// that response (see [`Binding::may_get_response`]), so it needs a new decision.
     FormerSender,
     /// The request was not sent. The call may belong to another process, so only the journal shows its end.
     Follower,
@@ -56,8 +56,8 @@ impl Binding {
         if self.sharing == Sharing::Allowed {
             return true;
         }
-        // A sender that may not share has resent an earlier call's key. The server may replay the old success, which
-        // the client would mistake for a new write. An error cannot mislead in that way.
+        // With `--trust-keys`, the second "set on" can be sent under the key of the first. A success may then be a
+        // replay, with the switch still off. So the sender gets the response only if it cannot be a success.
         let may_be_success =
             state.is_success() || matches!(state, State::StillWorking | State::Task | State::GuessedTimeout);
         self.role == Role::Sender && !may_be_success

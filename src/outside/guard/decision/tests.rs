@@ -90,6 +90,7 @@ fn decide(operation: &str, client: Client, policy: Policy, earlier: &EarlierCall
     Case { call: &call, client, policy, can_wait: true, awaited_call: None }.decide(std::slice::from_ref(earlier))
 }
 
+/// The table is in `docs/reference/guard.md`.
 #[test]
 fn decisions_follow_the_published_table() {
     use Decision::{Join, Refuse, Replay, Resend, Wait};
@@ -179,11 +180,14 @@ fn a_warning_counts_only_for_later_calls_of_the_warned_client() {
         (own, "other", client(), DEFAULT, true),
         (own, "other", restarted, DEFAULT, true),
         (own, "other", client(), STRICT, false),
+        // A foreign warning went to another environment, so a client in the call's own environment has not read it.
         (foreign, "same", restarted, DEFAULT, false),
         (foreign, "same", Client { process: 3, ..client_of("changed again") }, DEFAULT, true),
+        // A repeat passes only after a warning about a repeat, which lets other calls pass too.
         (own, "same", client(), DEFAULT, false),
         (Warning { is_repeat: true, ..own }, "same", client(), DEFAULT, true),
         (Warning { is_repeat: true, ..own }, "other", client(), DEFAULT, true),
+        // These warnings came after the new call, or went to another client.
         (Warning { at: NOW + 1, ..own }, "other", client(), DEFAULT, false),
         (Warning { process: 2, ..own }, "other", client(), DEFAULT, false),
         (Warning { process: 2, directory: Some(2), is_repeat: true, ..own }, "same", restarted, DEFAULT, false),

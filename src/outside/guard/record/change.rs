@@ -66,7 +66,7 @@ impl Outcome {
 pub(in crate::guard) enum Change {
     /// The server has responded, or no response will come.
     Finish { send: Option<u32>, outcome: Outcome },
-    /// The client asked about the task, and the server still knows it.
+    /// The client has polled the task, and the server still knows it.
     PollTask { process: ProcessId, deadline: Timestamp, lifetime: Option<i64> },
     /// The client has cancelled the task.
     StopTask,
@@ -80,7 +80,7 @@ pub(in crate::guard) enum Change {
     Stop { process: ProcessId, send: u32 },
     /// A reply that describes `state` reached the client. It is late if it came after the client's presumed timeout.
     Deliver { attempt: Option<u32>, state: State, is_late: bool, at: Timestamp },
-    /// A warning about the call reached `client` while it waited. `is_repeat` says that it withheld the same operation.
+    /// A later call of `client` got a warning about this one. `is_repeat` says that both are the same operation.
     Warn { client: Client, is_repeat: bool, at: Timestamp },
     /// A write to the same server has succeeded.
     LaterWrite { directory: Option<DirectoryId>, sent_at: Timestamp },
@@ -110,6 +110,7 @@ impl Record {
             Change::GiveUp { attempt, overdue_at } => {
                 if self.is_latest_attempt(attempt) {
                     self.request_deadline = NO_OPEN_REQUEST;
+                    // A reply may have been written as the client gave up, so take back what `Deliver` has noted.
                     self.seen_at = None;
                     self.held_until = None;
                 }

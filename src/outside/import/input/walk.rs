@@ -9,6 +9,9 @@
 //!  "messages": [{"role": "user", "content": "Hi"}],     a record, passed to `Sink::record`
 //!  "version": 2}                                        skipped
 //! ```
+//!
+//! A member's name decides what its value is [`Expected`] to hold. Under `spans`, for example, every object is a
+//! record. If the name leaves that open, the object's own keys decide.
 
 mod documents;
 
@@ -54,7 +57,7 @@ pub(in crate::import) trait Sink {
     /// The number of spans so far.
     fn span_count(&self) -> usize;
 
-    /// Takes the metadata of a container that has ended. `first_span` is the span count at its start.
+    /// Takes the metadata of a container that has ended, such as the service name for the spans from `first_span` on.
     fn end_container(&mut self, id: usize, first_span: usize, metadata: Map<String, Value>) -> Result<(), ImportError>;
 
     /// Takes the numbers of lines that are not JSON. The spans from index `first_span` on came from those lines. Their
@@ -140,7 +143,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
             (b'[', _) => self.read_array(expected, slot)?,
             (b'{', Expected::SpanGroups) => self.read_container(expected, slot)?,
             (b'{', Expected::Records(kind)) => self.read_record(kind)?,
-            (b'{', _) => self.read_object(expected, slot)?,
+            (b'{', _) => self.read_record_or_container(expected, slot)?,
             // An `n` starts `null`, which counts as an empty list.
             (_, Expected::Anything) | (b'n', Expected::SpanGroups | Expected::Records(_)) => self.stream.skip()?,
             _ => {
@@ -174,7 +177,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
-    fn read_object(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+    fn read_record_or_container(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+        // A member that holds records may be most of the file, so the look-ahead may stop there.
         let keys = self.stream.peek_keys(|key| Expected::under(key).is_some())?;
         if let Some(kind) = record_kind(&keys, expected) {
             return self.read_record(kind);

@@ -6,7 +6,7 @@
 //! An orphan is no reason for a warning in these cases:
 //!
 //! - Its trace has no span from the client's side, as in the log of a service alone.
-//! - A successful call without a server span explains it. Only the span of a proxy is missing then.
+//! - The client logged a success that has no server span. The missing parent is then only a proxy between the two.
 //! - The service rejected it, or another request has its idempotency key.
 //! - No request on its route follows it soon, and no call in its trace failed before it.
 //!
@@ -41,15 +41,15 @@ pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Orphan> {
     let mut traffic = Traffic::new(tree, nodes);
     let mut suspects = Vec::new();
     for (span, request) in orphans {
-        // A client that is itself a service may have orphans too, and is then missed by `traces_with_client`. Another
-        // request on this route whose parent is in the log still shows that the client is traced.
+        // If a shop calls a bank and both have orphans, `with_client` takes neither for a client. The shop is still
+        // known to be traced if another request on the bank's route has its parent in the log.
         let has_client_side =
             with_client.contains(&*span.trace) || traffic.traced_routes.contains(&(&*span.trace, route(span, request)));
         if !has_client_side {
             continue;
         }
 
-        let lacks_only_proxy_span = traffic.take_undelivered_success(span, request);
+        let lacks_only_proxy_span = traffic.claim_unpaired_success(span, request);
         if !lacks_only_proxy_span && traffic.may_have_other_attempt(span, request) {
             suspects.push(Orphan { file: span.file, line: span.line });
         }
@@ -94,7 +94,7 @@ struct Traffic<'a> {
     /// How many requests arrived with each key, by route.
     key_uses: HashMap<(&'a str, Fingerprint), usize>,
     /// How many successful calls have no server span, by trace and endpoint.
-    undelivered_successes: HashMap<(&'a str, &'a str), usize>,
+    unpaired_successes: HashMap<(&'a str, &'a str), usize>,
 }
 
 impl<'a> Traffic<'a> {
@@ -109,7 +109,7 @@ impl<'a> Traffic<'a> {
                 && node.server_span.is_none()
                 && node.call.succeeded()
             {
-                *traffic.undelivered_successes.entry((&span.trace, endpoint(request))).or_default() += 1;
+                *traffic.unpaired_successes.entry((&span.trace, endpoint(request))).or_default() += 1;
             }
         }
 
@@ -133,8 +133,8 @@ impl<'a> Traffic<'a> {
     }
 
     /// Whether a successful call without a server span explains the orphan. Each such call explains only one.
-    fn take_undelivered_success(&mut self, orphan: &'a Span, request: &'a Request) -> bool {
-        let unclaimed = self.undelivered_successes.entry((&orphan.trace, endpoint(request))).or_default();
+    fn claim_unpaired_success(&mut self, orphan: &'a Span, request: &'a Request) -> bool {
+        let unclaimed = self.unpaired_successes.entry((&orphan.trace, endpoint(request))).or_default();
         let has_call = *unclaimed > 0;
         *unclaimed = unclaimed.saturating_sub(1);
         has_call

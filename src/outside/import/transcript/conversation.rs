@@ -65,7 +65,7 @@ pub(super) struct Conversation {
     /// The agent's last message in each turn, if no write followed it.
     last_messages: HashMap<usize, Box<str>>,
 
-    // For skipping a call that is logged twice.
+    // For skipping a call that is logged twice. Codex logs the model's request for a call, and an *event* for its run.
     seen_identities: HashSet<Fingerprint>,
     events: Events,
 
@@ -119,9 +119,9 @@ struct Write {
     place_in_command: Option<command::PlaceInCommand>,
     /// How far its result confirms the work. Only a success sets this.
     receipt: Receipt,
-    /// The `tool_call_index` of the script that was running when the harness logged this write as an event.
+    /// If a script such as `exec "tools.pay(...)"` was running at this write's event, the script's `tool_call_index`.
     parent_script: Option<usize>,
-    /// Whether it was only guessed from the source of a script, whose real writes the harness has logged as events.
+    /// Whether this write was guessed from the source of such a script, and events show what the script really did.
     is_covered_by_events: bool,
     /// The value of `--task-field`.
     task_name: Option<Fingerprint>,

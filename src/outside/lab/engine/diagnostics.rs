@@ -131,7 +131,7 @@ impl Engine {
         }
     }
 
-    /// Counts a write that exceeds one of the lab's limits, and tells the ledger that a task may be missing.
+    /// Counts a write whose body the lab could not buffer, and tells the ledger that a task may be missing.
     pub(crate) fn record_write_over_limit(&self, why: &str) {
         let mut state = self.lock();
         state.current.diagnostics.invalid.add(1, &mask_text(why));
@@ -140,17 +140,23 @@ impl Engine {
         }
     }
 
-    /// Lists a request for a charge that the mock refused. If it was invalid, the next call may be its correction.
+    /// Counts a write that was refused with `error`, and tells the ledger that a task may be missing.
     pub(crate) fn record_refused_write(&self, error: &ApiError) {
         self.record_invalid_request(&error.message);
         let is_over_limit =
             matches!(error.status, StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE);
         match self.lock().ledger() {
-            // The size limits are the lab's own, so this write may have been valid.
+            // The size limits are the lab's own, so a valid write may have been lost for good.
             Some(ledger) if is_over_limit => ledger.record_dropped_write(),
+            // The ledger forgets an invalid write at the next call, which may be its correction.
             Some(ledger) => ledger.record_invalid_write(),
             None => {}
         }
+    }
+
+    /// The requests that the lab could not read.
+    pub fn refused(&self) -> InvalidRequests {
+        self.lock().current.diagnostics.invalid.clone()
     }
 
     /// Records that the service rejected a signed request after the lab had replaced its `Host` header.
@@ -168,11 +174,6 @@ impl Engine {
     pub(crate) fn record_unmatched_write(&self) {
         let writes = &mut self.lock().current.diagnostics.unmatched_writes;
         *writes = writes.saturating_add(1);
-    }
-
-    /// The requests that the lab could not read.
-    pub fn refused(&self) -> InvalidRequests {
-        self.lock().current.diagnostics.invalid.clone()
     }
 
     pub(crate) fn record_unmatched(&self) {

@@ -99,10 +99,12 @@ impl Stripe {
         let headers = request.headers();
         let caller = Caller::from_headers(headers)?;
 
-        // Stripe's SDKs send the standard header, so it counts under every contract.
+        // Take the key from the place that the contract names, or else from the header that Stripe's SDKs send.
         let found_key = take_key(contract, request, &mut params.fields)?;
         let contract_key = found_key.and_then(|key| key.value_unless_misplaced().map(str::to_owned));
         let header_key = idempotency_key(headers)?;
+
+        // Stripe keeps its users apart, so the caller becomes a part of both the key and the parameters.
         let key = contract_key.or(header_key).map(|key| caller.scoped_key(key));
         caller.add_account_to(&mut params);
 
@@ -148,8 +150,8 @@ impl Stripe {
 /// is a request about a payment intent that is already paid.
 fn purpose(request: &BufferedRequest, failure: &StripeError) -> Purpose {
     let path = request.uri().path();
-    let is_payment = matches!(path, "/v1/charges" | "/v1/payment_intents") || path.ends_with("/confirm");
-    if is_payment && !failure.is_decline() && !failure.is_about_paid_intent() {
+    let is_payment_path = matches!(path, "/v1/charges" | "/v1/payment_intents") || path.ends_with("/confirm");
+    if is_payment_path && !failure.is_decline() && !failure.is_about_paid_intent() {
         Purpose::Charge
     } else {
         Purpose::Other

@@ -1,8 +1,10 @@
 //! The requests of the checks that repeat one operation.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
-//! effects, read through an option such as `--count`. To *settle* is to wait for late effects. A *variant* is the
-//! user's request with one part replaced, such as its URL by `--second-url`.
+//! A check runs *trials*, such as a request and its retry, and counts their effects through an option such as
+//! `--count`. A *variant* is the user's request with one part replaced, such as its URL by `--second-url`.
+//!
+//! `retry` resends a request until it gets a final response, such as the result, or until `--lock-wait` is over.
+//! `retry_until` adds one more reason to stop. `settle` waits for late effects.
 
 use std::time::Duration;
 
@@ -227,7 +229,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Sends `--failing-data`, and retries until it gets a final answer or the same error again, rather than a lock.
+    /// Sends `--failing-data`, and retries it. The same error again ends the retries, unless the key is locked.
     pub(super) async fn after_error(&mut self) {
         let request = self.target.variants[&Check::AfterError].new_request();
         self.send(Role::First, &request).await;

@@ -37,13 +37,13 @@ pub(in crate::probe) fn has_general_cause(defect: Defect, observations: &Observa
 /// Whether a plain retry and all simultaneous copies have run, which leaves nothing to diagnose.
 pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
     // The trial also has a retry after the copies, so more runs than copies means that every request ran.
-    let has_run_all = |trial: &Trial| handler_runs(trial, observations, |_| true) > COPIES as u64;
+    let has_run_all = |trial: &Trial| handler_runs(trial, observations, |_any_request| true) > COPIES as u64;
     finding_of(Check::Replay, observations).defect == Some(Defect::Duplicate)
         && observations.trials_of(Check::Concurrent).iter().any(has_run_all)
 }
 
-/// Whether the cause of a race is still open. Copies that run beside refused ones may have passed the check together,
-/// or may have found the key freed by a refusal. A *staggered* trial, which sends copies in turn, shows which.
+/// Whether the cause of a race is still open. If copies A and C ran and B was refused, either A and C found the key
+/// unused at the same time, or refusing B freed it. A *staggered* trial, which sends the copies in turn, shows which.
 pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bool {
     let finding = finding_of(Check::Concurrent, observations);
     let is_unexplained_race = finding.defect == Some(Defect::Duplicate) && finding.cause.is_none();
@@ -184,7 +184,7 @@ impl Diagnosis<'_> {
         }
     }
 
-    /// A history mixes the conditions of simpler checks, so one of those may have found the same mistake.
+    /// `history` interleaves the retries and hang-ups of several keys. A simpler check may have found the same mistake.
     fn check_underlying_history(&self, defect: Defect) -> Option<Check> {
         let (simpler_check, matching_cause) = match self.suggested_cause(Check::History, defect) {
             Cause::KeysEvicted => (Check::Retention, Cause::ShortRetention),

@@ -1,7 +1,9 @@
 //! Decides which calls at one nesting level are attempts at the same task.
 //!
-//! [`history::group`] has the rules, which serve every log format. This file gives it the facts that come from a call's
-//! place in the span tree, such as its trace, and the request for which a service made it.
+//! For example, an agent sends `POST /orders`, and the shop sends `POST /charges` while it handles that. The charge is
+//! one level below the order, whose arrival is the charge's `outer_delivery`. The order is the *top task* of both.
+//!
+//! [`history::group`] has the rules for every log format. This file gives it the facts from the span tree.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +22,7 @@ use crate::import::spans::tree::SpanIndex;
 const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
 
 impl Builder<'_> {
-    /// Fills in the level's `memberships` and `top_tasks`. The level `above` must already be grouped.
+    /// Finds each call's task (`memberships`) and top task. The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.grouping_facts(node)).collect();
         if let Some(above) = above {
@@ -44,7 +46,8 @@ impl Builder<'_> {
         let conversation = self.surroundings.conversation(node.span);
         let from_call = node.call.grouping_facts(node.route);
 
-        // If the log has only the consumer of a message, a redelivery has the same parent span or message id.
+        // If the log has only the consumer of a message, a redelivery has the same parent span or message id. It
+        // therefore gets the same `rerun` value, which marks calls as repeats of each other.
         let is_consumer =
             !node.call.is_logged_by_client && request.is_some_and(|request| request.protocol == Protocol::Message);
         let can_recognise_redelivery =

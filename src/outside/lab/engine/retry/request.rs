@@ -60,8 +60,8 @@ pub(in crate::lab::engine) enum TaskCount {
     Several,
 }
 
-/// Why a later request may be the retry of an earlier one. A path that only repeats some of its segments counts as the
-/// same.
+/// Why a later request may be the retry of an earlier one. A faulty retry may repeat segments of its path, so
+/// `/api/api/orders` counts as the same path as `/api/orders`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pairing {
     /// They have the same path, and the same idempotency key or `--key` value.
@@ -121,6 +121,7 @@ impl SentRequest {
     pub(in crate::lab::engine) fn path_change(&self, later: &Self, hints: &TaskHints<'_>) -> Option<PathChange> {
         let has_moved = match self.pair_with(later, hints)? {
             Pairing::SameKeyOnAnotherPath => true,
+            // `/api/api/orders` pairs as the same path, but is still a change.
             Pairing::SamePathAndKey | Pairing::NoKeyOnSamePath => repeats_segments(self.path(), later.path()),
             Pairing::NewKeyOnSamePath => false,
         };

@@ -78,6 +78,7 @@ pub(in crate::lab::proxy) async fn handle(
     let McpProxy { interceptor, legacy, counter, .. } = &**proxy;
     if is_matched && message.tool().is_some_and(|tool| !interceptor.is_read_only(tool)) {
         let legacy_stream = legacy.find(&request.head.uri);
+        // `--count-tool` calls the server with the endpoint and credentials of the run's first intercepted call.
         if let Some(counter) = counter {
             let stream_uri = legacy_stream.as_ref().map(|stream| stream.uri.clone());
             counter.set_template_once_per_run(&proxy.forwarder, &request.head, &message, stream_uri);
@@ -92,6 +93,7 @@ pub(in crate::lab::proxy) async fn handle(
     interceptor.before_pass_through(request_id_scope(&request.head), &message).await;
     let reply = proxy.forwarder.pass_through(&request.head, Full::new(request.body)).await?;
     if message.json["method"] == "initialize" {
+        // The new session must not be refused, even if it has the id of one that `--lost session` has ended.
         interceptor.resumption.forget_reissued_session(&reply);
     }
     Ok(if message.json["method"] == "tools/list" { watch_tool_list(Arc::clone(proxy), reply) } else { reply })
