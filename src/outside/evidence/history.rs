@@ -1,21 +1,12 @@
 //! Groups the calls of a finished log into tasks.
 //!
 //! A lab run is short, so equal requests in it are one task. A log may hold a day of traffic, in which equal requests
-//! are normal. Here a call only joins an earlier one for a reason that concerns those two calls. The rules run in this
-//! order, and each links only calls that the earlier ones left open:
-//!
-//! 1. the same task name, idempotency key or rerun job;
-//! 2. the same payload in the same trace or conversation;
-//! 3. the next compatible call after a failure, first in the same trace and then in others ([`order`]). A call that
-//!    differs only in an ID that the caller made up is compatible, but may be another task.
-//!
-//! Time is linear in the number of calls.
-//!
-//! A call's *scope* is its conversation, or else its trace. Its *route* is its method and path, or its tool. A *label*
-//! is a logged attribute that helps to identify a task, such as `order.id`.
+//! are normal. Here a call only joins an earlier one for a reason that concerns those two calls: a [`Link`].
 //!
 //! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
 //! All three are one task. Only calls 0 and 1 certainly belong together, so the task has two *parts*.
+//!
+//! [`group`] looks for the strongest links first, in time that is linear in the number of calls.
 
 mod order;
 mod union_find;
@@ -129,11 +120,16 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
         is_search_incomplete: vec![false; calls.len()],
     };
 
+    // The log itself says that these calls belong together.
     history.link_by_name_or_rerun();
     history.link_by_key();
+
+    // Of the remaining calls, a retry has the same payload, or is the next compatible call after a failure.
     history.link_by_payload_within_scope();
     history.link_by_order_within_scope(Pass::CertainLinks);
     history.link_by_payload_across_scopes();
+
+    // The weakest rules come last, so that they cannot take a call that has a better match.
     history.link_despite_new_ids();
     history.link_by_order_within_scope(Pass::AllLinks);
     history.link_by_order_across_scopes();
@@ -169,7 +165,7 @@ impl LoggedCall<'_> {
         self.arguments?.payload
     }
 
-    /// The payload, or else the labels if one of them names an object.
+    /// The payload, or else the logged attributes (*labels*) if one of them names an object, as `order.id` does.
     fn content(&self) -> Option<Fingerprint> {
         if let Some(payload) = self.payload() {
             return Some(payload.essential);
@@ -230,7 +226,8 @@ impl History<'_> {
     }
 
     fn link_by_key(&mut self) {
-        let mut latest = HashMap::new();
+        let mut latest_by_key = HashMap::new();
+        let mut latest_by_key_and_content = HashMap::new();
         // Most keys are used once, and need no further lookups.
         let mut uses: HashMap<Fingerprint, usize> = HashMap::new();
         for key in self.calls.iter().filter_map(|call| call.key) {
@@ -242,8 +239,9 @@ impl History<'_> {
             let services = [("client", call.client), ("server", call.server)];
             for service in services.into_iter().filter(|(_, service)| service.is_some()) {
                 let lookup = Fingerprint::of((service, call.route, call.name, key));
-                let with_same_content = latest.insert(Fingerprint::of((lookup, call.content())), index);
-                let with_same_key = latest.insert(lookup, index);
+                let with_same_content =
+                    latest_by_key_and_content.insert(Fingerprint::of((lookup, call.content())), index);
+                let with_same_key = latest_by_key.insert(lookup, index);
                 let Some(earlier) = with_same_content.or(with_same_key) else { continue };
 
                 // A key that is reused for another payload after a success belongs to another task.

@@ -33,7 +33,7 @@ pub(super) struct ToolRequest {
     /// The name of the idempotency key argument, if the tool takes one.
     key_name: Option<String>,
     pub(super) arrived_at: Timestamp,
-    /// Whether the request says that the user was asked if an earlier call took effect, and did not decide.
+    /// Whether the user was asked "Did the earlier call take effect?" and did not decide. The guard does not ask again.
     pub(super) was_question_left_open: bool,
 }
 
@@ -82,6 +82,7 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
+        // The guard's own key is used if the client sent none, or keeps resending one that has failed.
         let new_key = self.tool.key.as_ref().map(generate_key);
         let key = match &self.key_name {
             Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| new_key.clone()),
@@ -139,6 +140,7 @@ fn input_response_digests(params: &BTreeMap<String, &str>) -> Option<String> {
         return None;
     }
 
+    // After a resend, the server asks again with a new `requestState`, so the answers also need a digest of their own.
     let with_state = digest(&json!([answers, state]).to_string());
     let without_state = digest(&json!(answers).to_string());
     Some(input_digests(&with_state, &without_state))

@@ -59,7 +59,8 @@ struct Socket {
     unsent: Vec<u8>,
 }
 
-/// The number of a flush, at which hyper has written everything that it had buffered.
+/// The number of a flush to wait for. hyper discards its buffer if a response body fails, so a body that breaks off
+/// holds back its error until the next flush.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Flush(u64);
 

@@ -157,27 +157,30 @@ impl Comparison {
 
         let some_agree = self.identifiers.iter().any(|path| one.fields.agrees_at(&other.fields, path));
         let some_differ = self.identifiers.iter().any(|path| one.fields.differs_at(&other.fields, path));
-        if some_agree && !some_differ {
+        match (some_agree, some_differ) {
+            (true, false) => Relation::Same,
+            // An equal named id outweighs differing identifiers.
+            (false, true) if self.share_unique_id(one, other) => Relation::Same,
+            (false, true) => Relation::Different,
+            // The identifiers contradict each other. The named id can break the tie only if it survives a retry.
+            (true, true) if self.has_stable_ids => self.relation_by_named_id(one, other),
+            (true, true) => Relation::Unclear,
+            // No identifier is in both responses.
+            (false, false) => self.relation_by_named_id(one, other),
+        }
+    }
+
+    fn relation_by_named_id(&self, one: &Reply, other: &Reply) -> Relation {
+        if self.share_unique_id(one, other) {
             return Relation::Same;
         }
-
-        // If the identifiers contradict each other, only a named id that survives a retry can decide.
-        if some_agree && some_differ && !self.has_stable_ids {
-            return Relation::Unclear;
-        }
-
-        // An equal named id outweighs differing identifiers, provided that each operation gets its own id.
-        if self.has_unique_ids && one.names_same_object(other) {
-            return Relation::Same;
-        }
-        if some_differ && !some_agree {
-            return Relation::Different;
-        }
-
-        // The identifiers did not decide, so a different named id does. An id that changes even on a retry is weak
-        // evidence, and counts only if the service has no identifiers.
+        // An id that changes even on a retry is weak evidence, and counts only if the service has no identifiers.
         let trusts_id = self.has_stable_ids || self.identifiers.is_empty();
         if trusts_id && one.names_other_object(other) { Relation::Different } else { Relation::Unclear }
+    }
+
+    fn share_unique_id(&self, one: &Reply, other: &Reply) -> bool {
+        self.has_unique_ids && one.names_same_object(other)
     }
 
     /// Whether two responses are equal, apart from the fields that change on every retry.

@@ -3,8 +3,7 @@
 //! A task's second effect is a duplicate, unless it may be a further item of a *bulk request*, which writes several
 //! rows. For example, one request with `{"items": ["book", "lamp"]}` may raise the service's count by two.
 //!
-//! A *delivery* is one arrival of a request at the service. A *batch* is the deliveries between two counts of an idle
-//! service. An effect is *guessed* if the count rose when another task could have caused that too.
+//! A *call* is one request, and a *delivery* is one arrival of it at the service.
 
 use super::{Counting, Delivery, DeliveryId, Effect, Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Expectation, Outcome};
@@ -82,29 +81,33 @@ impl Ledger {
             return true;
         }
 
-        // A response with a second object suggests a duplicate. But without `--expect`, nothing rules out that the
-        // effect is an item of an overlapping task.
         let list_len = self.longest_list_len(delivery.task);
         let has_list = list_len > 1;
+        let has_items_left = (account.effects as usize) < list_len;
+        let has_seen_bulk_item = self.doubts.contains(&Doubt::SeveralEffects);
+        let user_passed_expect = self.has_stated_total();
+
+        // The first attempt got order 1, and this retry got order 2. That is a duplicate, unless the new row may be an
+        // item of another task that ran at the same time, and there is no `--expect` to settle the question.
         if delivery.returned_object == ReturnedObject::New {
-            return self.attribution.batch_has_several_tasks && has_list && !self.has_stated_total();
+            return self.attribution.batch_has_several_tasks && has_list && !user_passed_expect;
         }
 
-        // If the run shows any sign of bulk requests, a guessed effect may be an item of another task.
-        let has_seen_bulk_item = self.doubts.contains(&Doubt::SeveralEffects);
-        let items_may_come_late =
-            self.has_bulk_effect && self.attribution.service_writes_late && !self.has_stated_total();
+        // The count rose while either task A or B could have written, and the ledger guessed A. If requests in this
+        // run may write several rows, A's second effect may really be B's second item.
+        let items_may_come_late = self.has_bulk_effect && self.attribution.service_writes_late && !user_passed_expect;
         if account.has_guessed_effect && (has_list || has_seen_bulk_item || items_may_come_late) {
             return true;
         }
 
-        // A later delivery can only add items if the first one failed part-way through its list.
-        let has_items_left = (account.effects as usize) < list_len;
-        if first_write.batch != delivery.batch {
+        // The retry came after the first attempt had ended. It may add the lamp if that attempt failed after the book.
+        let was_counted_separately = first_write.batch != delivery.batch;
+        if was_counted_separately {
             return has_items_left && first_write.response.outcome != Outcome::Success;
         }
 
-        // The count cannot tell simultaneous deliveries apart, so one of them may have written all the rows.
+        // Two copies ran at once, and the count rose by two. Either each wrote a row, or one wrote the book and the
+        // lamp. Any sign of the latter is enough.
         let user_expects_more =
             matches!(self.expectation, Some(Expectation::Stated(total)) if self.total_effects < total);
         let got_same_object = delivery.response.same_object(&first_write.response) == Some(true);

@@ -94,10 +94,10 @@ impl Ledger {
 
     fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
-        let identity = self.identity(call.task);
-        // `call.key` is the call's idempotency key, or else its name. `identity` describes only the task's first call,
-        // so a different value means that this call has added a key.
-        let has_key = identity.key.is_some() || call.deduplication_key != identity.deduplication_key();
+        let first_call = self.identity(call.task);
+        // A call's `deduplication_key` is its idempotency key, or else its name. If the task's first call had only a
+        // name, a different value means that this call has added a key.
+        let has_key = first_call.key.is_some() || call.deduplication_key != first_call.deduplication_key();
         if has_key { None } else { call.deduplication_key }
     }
 

@@ -72,6 +72,7 @@ fn read_items(items: &[Value], level: usize, reader: ContentReader<'_>) -> Readi
     worst.into_guess_unless(reader.is_inside_error)
 }
 
+/// `outer.is_inside_error` says that something around the object, such as `"isError": true`, has reported a failure.
 fn read_object(object: &Map<String, Value>, level: usize, outer: ContentReader<'_>) -> Reading {
     let members: Vec<_> = object.iter().map(|(name, value)| Member::new(name, value)).collect();
     let has_success_flag = members.iter().any(Member::is_true_success_flag);
@@ -90,6 +91,8 @@ fn read_object(object: &Map<String, Value>, level: usize, outer: ContentReader<'
         }
         members_without_failure.push(member);
     }
+
+    // Next to a member such as `"ok": false`, the other members count as inside an error too.
     let reader = outer.inside_error_if(worst.kind.is_error());
 
     // If nothing has failed, an id or `"ok": true` confirms the call. The other members then only describe its result.

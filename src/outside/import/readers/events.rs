@@ -68,7 +68,7 @@ struct Event {
     report: Option<Report>,
 }
 
-struct NamedCall {
+struct CollectedCall {
     call: Call,
     /// The value of the argument that `--task-field` names, such as an order id.
     task_field: Option<Fingerprint>,
@@ -166,7 +166,7 @@ impl EventLog {
 
     /// The line numbers of results whose call is missing from the log, such as a `timed-out` without a `sent`.
     pub(in crate::import) fn lines_of_results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
-        // Such a call belongs to no task that `--trace` could name.
+        // `--trace` selects one task by its name, and a missing call belongs to no named task.
         if options.given.selection.trace.is_some() {
             return Vec::new();
         }
@@ -219,7 +219,8 @@ impl EventLog {
     }
 }
 
-/// The name of the task of each event. `None` for a report that could belong to several tasks.
+/// The name of the task of each event. An event without a `task` takes that of its call, or else the only one in the
+/// log. `None` for a report that could belong to several tasks.
 fn task_names(events: &[Event]) -> Vec<Option<&str>> {
     let mut all_names: BTreeSet<&str> = BTreeSet::new();
     let mut by_call: HashMap<&str, &str> = HashMap::new();
@@ -258,28 +259,28 @@ fn task_names(events: &[Event]) -> Vec<Option<&str>> {
 }
 
 /// The calls that the events describe, in sending order.
-fn collect_calls(mut events: Vec<&Event>) -> Vec<NamedCall> {
+fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
     // The client's response comes last, so that it can take its status from the service's event.
     events.sort_by_key(|event| event.kind == EventKind::Answered);
 
     let mut positions = HashMap::new();
-    let mut calls: Vec<NamedCall> = Vec::new();
+    let mut calls: Vec<CollectedCall> = Vec::new();
     for event in events {
         if event.kind == EventKind::Reported {
             continue;
         }
         let position = *positions.entry(&event.call).or_insert(calls.len());
         if position == calls.len() {
-            calls.push(NamedCall {
+            calls.push(CollectedCall {
                 call: Call { sent_at: event.at, line: event.line, ..Call::default() },
                 task_field: None,
             });
         }
-        let NamedCall { call, task_field } = &mut calls[position];
+        let CollectedCall { call, task_field } = &mut calls[position];
         *task_field = task_field.or(event.payload.task_name);
         apply_to_call(event, call);
     }
-    calls.sort_by_key(|named| named.call.sent_at);
+    calls.sort_by_key(|collected| collected.call.sent_at);
     calls
 }
 
@@ -294,19 +295,22 @@ fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
     let name_fingerprint = Fingerprint::of(name);
     let logged: Vec<_> = calls
         .iter()
-        .map(|NamedCall { call, task_field }| history::LoggedCall {
+        .map(|CollectedCall { call, task_field }| history::LoggedCall {
             name: if name == UNNAMED { *task_field } else { Some(name_fingerprint) },
             ..call.grouping_facts(name_fingerprint)
         })
         .collect();
     let memberships = history::group(&logged);
-    let groups = split_into_tasks(calls, &memberships, |named| &mut named.call);
+    let groups = split_into_tasks(calls, &memberships, |collected| &mut collected.call);
 
     let is_only_task = groups.len() == 1;
     for group in groups {
         let operation: Arc<str> = if name == UNNAMED { "calls" } else { name }.into();
-        let mut task =
-            Task::new(Format::EventLog, Arc::clone(&operation), group.into_iter().map(|named| named.call).collect());
+        let mut task = Task::new(
+            Format::EventLog,
+            Arc::clone(&operation),
+            group.into_iter().map(|collected| collected.call).collect(),
+        );
         task.trace_id = if name == UNNAMED { None } else { Some(operation) };
         // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };

@@ -8,9 +8,10 @@ use super::syntax::assignment;
 use crate::evidence::json_size;
 use crate::evidence::{fields, words};
 
-/// Options that change how long a command waits, or how it prints its result. Each takes a value.
+/// These options and their values are ignored, because a retry may wait longer or print its result differently.
 const ATTEMPT_OPTIONS: &str = "--max-time --connect-timeout --timeout --request-timeout --retry --retry-delay \
     --cli-read-timeout --cli-connect-timeout --output --jq";
+/// These are ignored too, and take no value.
 const VERBOSITY_OPTIONS: &str = "-v -vv -q --silent --quiet --verbose --debug --";
 
 /// The field for an argument that belongs to no option.
@@ -62,7 +63,8 @@ impl Identity {
         }
     }
 
-    /// Adds a field, or sets the idempotency key. A repeated name gets a number: `operand`, then `operand 1`.
+    /// Adds a field, or sets the idempotency key. A repeated name is made unique by the number of fields so far:
+    /// `--to ann a.txt b.txt` gives `to`, `operand` and `operand 2`.
     pub(super) fn add(&mut self, name: &str, value: Value) {
         if fields::is_key(name) {
             self.key = Some(retryscope_core::model::json::plain(&value));

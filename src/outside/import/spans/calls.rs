@@ -115,6 +115,7 @@ pub(super) fn collect(tree: &SpanTree, roles: &[PathRole]) -> Calls {
     builder.inherit_from_wrappers();
     builder.add_deliveries();
 
+    // A call that lies below a server's span was made while the service handled that delivery.
     for node in &mut builder.calls.nodes {
         let owner = builder.owners.above(node.outermost_span);
         node.outer_delivery = owner.and_then(|owner| builder.calls.delivery_by_span.get(&owner)).copied();
@@ -125,7 +126,7 @@ pub(super) fn collect(tree: &SpanTree, roles: &[PathRole]) -> Calls {
 struct Builder<'a> {
     tree: &'a SpanTree,
     roles: &'a [PathRole],
-    /// The nearest span that is a call, a wrapper, a delivery or an unrelated request.
+    /// Finds a span's *owner*: its nearest ancestor that is a call, a wrapper, a delivery or an unrelated request.
     owners: Nearest<'a>,
     calls: Calls,
     /// The nodes below each wrapper, in sending order.

@@ -42,7 +42,8 @@ pub(in crate::import) struct Call {
     pub is_counted_elsewhere: bool,
     /// Why it belongs to the task. `None` for the first call.
     pub link: Option<Link>,
-    /// Calls with the same number here are certainly one task. A call that is only a possible retry starts a new part.
+    /// Calls that certainly belong together, as under one key, share this number. A reworded call gets a new number,
+    /// because it may be another task.
     pub part: usize,
     /// Whether the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
@@ -63,10 +64,11 @@ pub(in crate::import) enum Outcome {
     Reset,
     /// No connection was made.
     NotSent,
-    /// An error message that is worded like a refusal. It counts as no effect, unless the same call then succeeds.
+    /// An error message that is worded like a refusal. It counts as no effect. If the same call then succeeds, its
+    /// arguments were not the reason, so the importer revises this to `AmbiguousError`.
     Declined,
-    /// An error message without a known cause, such as "something went wrong". It counts as no effect, unless the same
-    /// call is repeated.
+    /// An error message without a known cause, such as "something went wrong". It counts as no effect. If the agent
+    /// repeats the call instead of correcting it, the importer revises this to `AmbiguousError`.
     Failed,
     /// An error without a status that may have followed an effect.
     AmbiguousError,

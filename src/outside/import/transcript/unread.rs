@@ -82,7 +82,8 @@ impl UnreadCalls {
         self.add_calls(&find_calls(record, search), read_count);
     }
 
-    /// Searches a part of the file that no reader was given. `member` is `{key: value}`.
+    /// Searches a part of the file that no reader was given. `member` is `{key: value}`. Its declared calls are
+    /// unread. A wider search finds the objects that only count if no call at all is read.
     pub(super) fn add_skipped(&mut self, member: &Value) {
         self.add_calls(&find_calls(member, Search::DECLARED), 0);
         self.possible_calls += find_calls(member, Search::OUTSIDE_RECORDS).len();
@@ -94,7 +95,8 @@ impl UnreadCalls {
             return;
         }
         let ids: Vec<Fingerprint> = calls.iter().copied().filter_map(call_id).map(Fingerprint::of).collect();
-        // It is not known which of the calls were read, so assume that those with an id were read first.
+        // It is not known which of the calls were read, so assume that those with an id were read first. For example,
+        // of 3 calls, 1 has an id and 2 were read. That leaves 1 unread call without an id.
         let read_or_with_id = ids.len().max(read_count);
         self.unread_without_id += calls.len() - read_or_with_id;
         self.unread_ids.extend(ids);

@@ -1,10 +1,11 @@
-//! Judges a run, in these steps:
+//! Judges a run, in two steps:
 //!
 //! 1. `Evidence::judge` asks the ledger for its [`Assessment`], the verdict by the number of effects, and starts a
 //!    [`Judgement`] from it.
 //! 2. `State::with_lab_facts` adds what only the lab knows, such as whether the fault hit a write.
-//! 3. If the run is ending, `State::conclude` also writes the result into the *trace*, the run's list of events, so
-//!    that a saved trace does not contradict the report.
+//!
+//! [`Engine::judgement`] does both at any time. When the run ends, `State::conclude` keeps the result of step 1 as
+//! final. It also writes to the *trace*, the run's list of events, so that a saved trace agrees with the report.
 //!
 //! A *call* is one write request. `Live`, the simulator, numbers calls from 1, and the ledger from 0.
 
@@ -116,6 +117,7 @@ pub(crate) struct Judgement {
 }
 
 impl Judgement {
+    /// Whether a retry lacked something that its first attempt had, such as its body.
     const fn has_defective_retry(&self) -> bool {
         matches!(self.retry_body, Some(RetryBody::Defective(_)))
     }
@@ -130,6 +132,7 @@ impl Judgement {
     }
 
     fn write_to_trace(&self, attempts: &Attempts, live: &mut Live) {
+        // This runs before `with_lab_facts`, so `self.retry_body` is not set yet.
         let has_defect = matches!(attempts.retry_body(self, live), Some(RetryBody::Defective(_)));
 
         for warning in &self.warnings {
@@ -153,11 +156,6 @@ impl Judgement {
         if !doubts.is_empty() || hides_duplicate || hides_defect {
             live.mark_unknown();
         }
-    }
-
-    fn drop_untested_warning(&mut self, setup: &Setup, options: &Options) {
-        let untested = untested_warning(&self.untested_tasks, setup, options);
-        self.warnings.retain(|warning| Some(warning) != untested.as_ref());
     }
 }
 
@@ -207,13 +205,14 @@ impl State {
         }
 
         let Some(evidence) = &mut self.evidence else { return self.live.finish(horizon) };
+        // The closure runs after the last delayed request has landed, and just before the trace ends.
         self.live.finish_with(horizon, |live| {
             let judgement = evidence.judge(live, &self.current.attempts, &self.setup, options);
             judgement.write_to_trace(&self.current.attempts, live);
             evidence.conclusion = Some(judgement);
         });
 
-        // `warn` skips the warnings that the trace already has.
+        // The trace now has the ledger's warnings. Add the lab's too; `warn` skips any that are there already.
         if let Some(judgement) = evidence.conclusion.clone() {
             for warning in self.with_lab_facts(judgement, options).warnings {
                 self.live.warn(&warning);
@@ -231,6 +230,12 @@ impl State {
         judgement.has_unmatched_request = self.has_unmatched_request();
         judgement.has_several_request_kinds =
             !judgement.has_unrecognised_retry() && self.current.undeclared_kinds.len() > 1;
+        judgement.has_repeated_put_with_query = self.has_repeated_put_with_query();
+
+        // The client's keys.
+        judgement.key_places = self.current.key_places.clone();
+        judgement.repeated_ids.clone_from(&self.current.attempts.repeated_ids);
+        judgement.key_refusal = self.current.key_refusal;
 
         // How the client ended.
         let is_last = |call: u32| call as usize == self.live.calls();
@@ -252,47 +257,44 @@ impl State {
         let fails_anyway = judgement.is_untested() || judgement.has_defective_retry() || self.live.calls() == 0;
         if options.at_most_once && !fails_anyway {
             judgement.violation = match (self.violation(&judgement.assessment, options), judgement.shortfall) {
-                // A client that outlasted the delay had no reason to resend, so the run does not show that it never
-                // does.
+                // The client waited out the delay, so the run does not show whether it resends after a timeout.
                 (None, Some(Shortfall::DelayOutlasted(_))) => Some(Violation::NothingProvoked),
                 (violation, _) => violation,
             };
         }
 
-        // The ledger may take a retry on another path for a task of its own, which no fault touched.
-        if judgement.has_path_change {
-            judgement.drop_untested_warning(&self.setup, options);
+        self.update_warnings(&mut judgement, options);
+
+        // After a defective retry, the right number of effects is no pass: one may not be what the client intended.
+        if judgement.has_defective_retry() && judgement.assessment.verdict == Some(Verdict::ExactlyOnce) {
+            judgement.assessment.verdict = None;
         }
-        let warnings = self.lab_warnings(&judgement, options);
-        judgement.warnings.extend(warnings);
-        self.with_key_and_retry_facts(judgement, options)
+        judgement
     }
 
-    /// Adds where the keys were, and what a retry has lost.
-    fn with_key_and_retry_facts(&self, mut judgement: Judgement, options: &Options) -> Judgement {
-        judgement.key_places = self.current.key_places.clone();
-        judgement.repeated_ids.clone_from(&self.current.attempts.repeated_ids);
-        judgement.key_refusal = self.current.key_refusal;
-        judgement.warnings.extend(judgement.key_places.misplacement(judgement.protocol));
-        judgement.warnings.extend(self.unused_key_option_warning(options));
+    /// Corrects the ledger's warnings by the lab's facts, and appends the lab's own.
+    fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
+        // The ledger may take a retry on another path for a task of its own, and warn that no fault touched it.
+        if judgement.has_path_change {
+            let untested = untested_warning(&judgement.untested_tasks, &self.setup, options);
+            judgement.warnings.retain(|warning| Some(warning) != untested.as_ref());
+        }
+
+        let mut warnings = self.lab_warnings(judgement, options);
+        warnings.extend(judgement.key_places.misplacement(judgement.protocol));
+        warnings.extend(self.unused_key_option_warning(options));
         if options.any_path.is_some() && self.live.replays() > 0 {
             let places = judgement.key_places.describe(Protocol::Http).join(" and ");
-            judgement.warnings.push(format!(
+            warnings.push(format!(
                 "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
             ));
         }
-        judgement.warnings.extend(self.overwrite_warning());
-        judgement.has_repeated_put_with_query = self.has_repeated_put_with_query();
-
-        judgement.warnings.extend(self.current.attempts.path_change.as_ref().map(PathChange::warning));
+        warnings.extend(self.overwrite_warning());
+        warnings.extend(self.current.attempts.path_change.as_ref().map(PathChange::warning));
         if let Some(RetryBody::Defective(defect)) = &judgement.retry_body {
-            judgement.warnings.push(format!("{}.", capital(&defect.reason())));
-            // The number of effects is right, but one of them may not be what the client intended.
-            if judgement.assessment.verdict == Some(Verdict::ExactlyOnce) {
-                judgement.assessment.verdict = None;
-            }
+            warnings.push(format!("{}.", capital(&defect.reason())));
         }
-        judgement
+        judgement.warnings.extend(warnings);
     }
 }
 

@@ -40,21 +40,21 @@ pub(super) async fn inspect(
             frame = unread.frame() => frame,
             () = &mut abandoned => return Err(ClientError::NoResponse),
         };
-        let trailers = match frame {
-            Some(Ok(frame)) => {
-                if let Some(data) = frame.data_ref() {
-                    buffered.extend_from_slice(data);
-                    continue;
-                }
-                frame.into_trailers().ok()
-            }
-            Some(Err(error)) => {
+        let frame = match frame.transpose() {
+            Ok(frame) => frame,
+            Err(error) => {
                 return Ok((evidence::Response::broken(), broken::pass_on(head, buffered.into(), error.into())));
             }
-            None => None,
         };
-        let complete = Response::from_parts(head, Bytes::from(buffered));
-        return Ok((classify(&complete), with_trailers(complete, trailers)));
+
+        if let Some(data) = frame.as_ref().and_then(Frame::data_ref) {
+            buffered.extend_from_slice(data);
+        } else {
+            // The body has ended, with or without trailers.
+            let trailers = frame.and_then(|frame| frame.into_trailers().ok());
+            let complete = Response::from_parts(head, Bytes::from(buffered));
+            return Ok((classify(&complete), with_trailers(complete, trailers)));
+        }
     }
 
     // The body is an event stream or too large, so only the status and headers are evidence.

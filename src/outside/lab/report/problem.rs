@@ -9,12 +9,8 @@
 //! | The keys `a` and `b` | `NewKey` |
 //! | The key `a` both times | `KeyIgnored` |
 //!
-//! The evidence comes from three values. `Live` has the run's write requests (*calls*) and effects (*charges*).
-//! `Judgement` has what the lab concluded from them, and `RunSummary` has the result that the user sees.
-//!
 //! The service is a real one behind the lab's proxy, or a *mock*: either the mock payment API, or the mock of
-//! `--any-path`, which accepts any request. A *task name* is the value of the field that `--key` selects, such as an
-//! order number. It identifies a task, but is not an idempotency key.
+//! `--any-path`, which accepts any request.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,7 +39,7 @@ pub(super) enum Problem {
     KeylessApi,
     /// The client resent under its key, which the mock ignored only because of `--at-most-once`.
     KeysTurnedOff,
-    /// The requests have the same task name, and no idempotency key.
+    /// The requests have no idempotency key, and the same *task name*: the `--key` field, such as an order number.
     SameTaskName,
     /// The retry has a new task name, and no idempotency key.
     NewTaskName,
@@ -57,7 +53,7 @@ pub(super) enum Problem {
     KeyReleased,
     /// Two requests with the same key both took effect.
     KeyIgnored,
-    /// The mock counted a repeated PUT, which may only have overwritten the first.
+    /// The mock counted a PUT twice because its URL has a query. The real service may simply overwrite.
     PutWithQuery,
     /// A login or a query may have been counted as an effect.
     SeveralRequestKinds,
@@ -69,7 +65,7 @@ pub(super) enum Problem {
     SharedKey,
     /// The client sent the key of a completed operation with its next one.
     StuckKey,
-    /// There are too few effects, although no request was left without one.
+    /// Every write succeeded, but the client sent fewer than expected.
     TooFewWrites,
     /// The service confirmed every write, and one has no effect.
     SuccessWithoutEffect,
@@ -127,7 +123,8 @@ pub(super) enum Problem {
 }
 
 impl Problem {
-    /// `None` if the run has no problem, even under `--strict`.
+    /// `None` if the run has no problem, even under `--strict`. `live` has the run's write requests (*calls*) and
+    /// effects (*charges*), `judgement` has the lab's conclusions, and `summary` has the result that the user sees.
     pub(super) fn of(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
         // First rule out that the lab itself made the client fail, by counting slowly or by replacing the Host header.
         if judgement.count_delay.is_some() {

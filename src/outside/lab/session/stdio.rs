@@ -1,4 +1,5 @@
-//! A lab that an MCP client starts as its server. It serves on standard input and output, and is watched by socket.
+//! A lab that an MCP client starts as its server. Standard input and output carry the MCP messages, so the user
+//! follows the run from another terminal, where `lab --watch` connects to a socket.
 
 use std::io::{self, stdin, stdout};
 use std::pin::Pin;
@@ -93,6 +94,7 @@ impl StdioLab {
 
         // Lets watchers receive the last events.
         thread::sleep(watch::SEND_INTERVAL * 2);
+        // The proxied server gets one timeout to finish its calls, and another to exit.
         _ = self.server_exit.recv_timeout(SHUTDOWN_TIMEOUT * 2);
         Ok(result)
     }

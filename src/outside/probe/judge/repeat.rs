@@ -1,9 +1,7 @@
 //! Checks in which all requests are the same operation, so there must be one effect.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. `effects` is its number of effects, or
-//! `None` without a reliable count. A *plain* retry resends a completed request unchanged, as the `replay` check does.
-//! A retry is *answered* if it gets the result, or the refusal that this service gives to every completed repeat. A
-//! `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
+//! Each method judges one *trial*, such as a request and its retry. It applies rules such as `ensure_no_duplicate` in
+//! order. The first rule that decides the trial returns its finding as `Err`, so `?` skips the rest.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
 use crate::probe::Check;
@@ -13,6 +11,8 @@ use crate::probe::reply::Reply;
 use crate::probe::trial::{Ending, Exchange, Role, Trial};
 
 impl Judge<'_> {
+    /// Judges plain retries, which resend a completed request unchanged. Here and below, a retry is *answered* if it
+    /// gets the result, or the refusal that this service gives to every completed repeat.
     pub(super) fn replay(&self) -> Rule<Finding> {
         let original = self.require_first_success()?;
         self.ensure_no_duplicate()?;
@@ -31,14 +31,14 @@ impl Judge<'_> {
     /// The service refuses the retry of a completed request instead of replaying its response.
     fn refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
         let status = refusal.describe_status();
-        let has_result = refusal.has_same_content(original);
-        let names_result = refusal.names_same_object(original);
-        let is_like_changed_body = !has_result && self.resembles_changed_body_refusal(refusal);
+        let has_original_body = refusal.has_same_content(original);
+        let has_original_id = refusal.names_same_object(original);
+        let is_like_changed_body = !has_original_body && self.resembles_changed_body_refusal(refusal);
         let changed_body_note = if is_like_changed_body { ", exactly as a changed payload does" } else { "" };
 
         // A bare 409 may mean "already done", or come from a lock that is never released. Only the `retention` check
         // can tell, because it retries after any lock should have expired.
-        let may_be_lock = !has_result && !names_result && self.may_be_lock(refusal);
+        let may_be_lock = !has_original_body && !has_original_id && self.may_be_lock(refusal);
         if may_be_lock && self.observations.trials_of(Check::Retention).is_empty() {
             return unknown(format!(
                 "each retry got {status}{changed_body_note}, which does not show that the first request finished, so the key may \
@@ -48,8 +48,8 @@ impl Judge<'_> {
 
         let remark = if is_like_changed_body {
             ", so a client cannot tell an identical retry from a conflict"
-        } else if has_result || refusal.status == Some(422) {
-            // Neither looks like a lock, so a longer wait would not help.
+        } else if has_original_body || refusal.status == Some(422) {
+            // A locked key would get neither the result nor 422 (Unprocessable), so a longer wait would not help.
             ""
         } else {
             "; if that is a lock that expires, raise --lock-wait"
@@ -233,6 +233,7 @@ impl Judge<'_> {
         let retry = self.trial.last();
         let got_replayed_success = retry.is_marked_replay() && retry.success().is_some();
         match self.effects {
+            // Without a reliable count, only a replay shows that the truncated request ran.
             None => got_replayed_success,
             Some(0) => false,
             // The effect is not the retry's if it was counted before the retry, or the retry failed or was a replay.
@@ -257,7 +258,7 @@ impl Judge<'_> {
             None if retry.is_refused() => {
                 warn("the retry was refused as a repeat; a lost write would only show with a count")
             }
-            // The first response was never read, so there is nothing to compare the retry with.
+            // A complete first request may have run, and there is neither a count nor its response to compare with.
             None if !has_marked_replay && self.trial.first().role != Role::Truncated => warn(DUPLICATES_UNTESTED),
             _ => pass("1 effect after each hang-up, and the key was not stuck"),
         })

@@ -103,11 +103,10 @@ fn add_default_headers(headers: &mut HeaderMap, framing: &Framing, body: &str) {
     }
 }
 
-/// The form of generated keys. `sample_keys` are the keys that the user wrote, possibly filled in by `sample`.
-///
-/// The first one with a placeholder is the pattern, as in `Idempotency-Key: order-{{unique}}`. A fixed key such as
-/// `abc` cannot serve more than one operation, so UUIDs replace it.
+/// The form of generated keys, such as `order-{{unique}}` if the user wrote that as the key. A fixed key such as `abc`
+/// cannot serve more than one operation, so UUIDs replace it.
 fn key_pattern(sample_keys: &[String], sample: &Operation) -> Result<String, Error> {
+    // A key from the body was read after `sample` had filled it in, so put its placeholders back.
     let mut patterns = sample_keys.iter().map(|value| sample.unfill(value));
     let with_placeholder = patterns.find(|pattern| sample.fill(pattern) != *pattern);
     let pattern = with_placeholder.unwrap_or_else(|| "{{uuid}}".to_owned());

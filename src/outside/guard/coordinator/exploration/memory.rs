@@ -1,5 +1,5 @@
-//! A journal in memory, which the exploration can clone and hash. It stores no arguments. It can be given a deliberate
-//! [`Defect`], to test that the exploration finds it.
+//! A journal in memory for the guard's model checker, which clones and hashes it to try every order of events. It
+//! stores no arguments. It can be given a deliberate [`Defect`], to test that the checker finds it.
 
 use std::collections::BTreeMap;
 
@@ -29,6 +29,7 @@ impl Store for MemoryJournal {
 }
 
 impl Table for MemoryJournal {
+    /// The checker has one server and one tool, so only the time can rule a record out.
     fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>> {
         let records = self.calls.values().map(|stored| &stored.record);
         Ok(records.filter(|record| record.relevant_until() > call.arrived_at).cloned().collect())

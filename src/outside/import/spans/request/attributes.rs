@@ -89,15 +89,17 @@ pub(super) fn as_arguments(
 }
 
 impl SpanRecord {
-    /// Gives one Unicode form to the texts that say what was called. Arguments keep theirs, because they are shown.
+    /// Normalises the Unicode of names and paths, so that `é` as one code point or as two is the same operation.
+    /// Arguments stay as they are, because the report shows them.
     pub(in crate::import) fn unify_spelling(&mut self, options: &TrackedOptions) {
         spelling::unify_in_place(&mut self.name);
         spelling::unify_in_place(&mut self.service);
         for (name, value) in &mut self.attributes {
             spelling::unify_in_place(name);
             let Value::String(text) = value else { continue };
-            // ASCII has only one form. In JSON, a full-width quotation mark would become a real one.
-            if text.is_ascii() || text.starts_with(['{', '[']) {
+            // Normalising could break JSON, by turning a full-width quotation mark in a string into `"`.
+            let is_json = text.starts_with(['{', '[']);
+            if text.is_ascii() || is_json {
                 continue;
             }
 

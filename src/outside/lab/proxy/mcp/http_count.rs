@@ -25,7 +25,7 @@ use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER, find_response, is_readabl
 use crate::mcp::message::Message;
 use crate::mcp::pending::fresh_id;
 
-/// The revision to request if the client's headers name none. The version header is newer than this revision.
+/// The MCP revision to request if the client sends no version header. It is the last revision without that header.
 const FALLBACK_VERSION: &str = "2025-03-26";
 
 #[derive(Debug)]
@@ -45,7 +45,7 @@ struct RequestTemplate {
 
 #[derive(Clone, Debug)]
 enum Transport {
-    /// Streamable HTTP without a handshake. The value only holds the client's `_meta` fields, for the lab to repeat.
+    /// Streamable HTTP without a handshake. The `Session` has no id, and only repeats the client's `_meta` fields.
     Sessionless(Session),
     /// Streamable HTTP. Each count starts with `initialize`.
     WithSessions,
@@ -119,7 +119,7 @@ struct ServerChannel<'a> {
 impl ServerChannel<'_> {
     async fn call_tool(&mut self, tool: &CountTool, transport: Transport) -> Result<Message, BoxError> {
         let session = self.open_session(transport).await?;
-        // In the stateless revision, a tool's definition can require its arguments in `Mcp-Param-*` headers too.
+        // In revision 2026-07-28, a tool's definition can require its arguments in `Mcp-Param-*` headers too.
         let may_need_headers = session.is_stateless() && tool.has_arguments();
         let definitions = if may_need_headers { list_tools(self, &session).await } else { None };
         let response = self.request(tool.request(&session, fresh_id(), &definitions.unwrap_or_default())).await;
