@@ -138,6 +138,7 @@ impl ReplyWriter<'_> {
 /// Marks a result as a replay: in `_meta` for programs, and with a last text block for the model. An error gets
 /// the note after its message. `None` if the response has neither content nor an error message, like a task handle.
 fn mark_replay(response: &Message, note: &str) -> Option<Message> {
+    // The JSON is edited as text, because a `Value` would round a number with many digits.
     if let Some(message) = response.json["error"]["message"].as_str() {
         let message = Value::from(format!("{message}\n{note}")).to_string();
         let error = with_member(member(&response.text, "error")?, "message", &message)?;

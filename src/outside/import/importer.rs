@@ -156,24 +156,10 @@ impl<'a> TaskSearch<'a> {
     }
 
     fn add_file(&mut self, index: usize, source: &SourceFile, contents: FileContents) {
-        let FileContents { spans, span_count, span_formats, events, transcripts, damaged_lines } = contents;
-
-        // The user is warned if `--trace` or `--match` looks for something that this format never has.
-        let is_har = span_formats.contains(&Format::Har);
-        if is_har && self.options.given.selection.trace.is_some() {
-            self.excluded.without_traces += 1;
-        }
-        let has_no_http_requests = transcripts.is_recognised || events.len() > 0;
-        if has_no_http_requests && self.options.selects_only_requests() {
-            self.excluded.without_requests += 1;
-        }
-
-        let mut orphan_lines = events.lines_of_results_without_call(self.options);
-        // A call in an unknown shape leaves its result without a call. It has its own warning, so skip one result for
-        // each.
-        let in_transcripts = transcripts.lines_of_results_without_call(&self.calls, self.options);
-        orphan_lines.extend(in_transcripts.into_iter().skip(transcripts.unread_calls()));
-        self.builder.summary.unread_tool_calls += orphan_lines.len();
+        let is_har = contents.span_formats.contains(&Format::Har);
+        self.count_if_excluded(&contents);
+        let orphan_lines = self.orphan_lines(&contents);
+        let FileContents { spans, span_count, events, transcripts, damaged_lines, .. } = contents;
 
         // The tasks of a saved run or an event log do not continue in other files, so they are added at once.
         let mut add_task = |task| {
@@ -191,6 +177,7 @@ impl<'a> TaskSearch<'a> {
         let is_only_input = self.file_count == 1 && span_count == 0;
         warnings.extend(self.add_transcripts(index, transcripts, is_only_input));
 
+        self.builder.summary.unread_tool_calls += orphan_lines.len();
         self.builder.summary.damaged_lines += damaged_lines.iter().map(Range::len).sum::<usize>();
         warnings.extend(damage_warning(&damaged_lines));
         warnings.extend(orphan_warning(orphan_lines));
@@ -203,6 +190,25 @@ impl<'a> TaskSearch<'a> {
         } else {
             add_to_recording(&mut self.recordings, spans, self.file_count);
         }
+    }
+
+    /// The user is warned if `--trace` or `--match` looks for something that a file's format never has.
+    fn count_if_excluded(&mut self, contents: &FileContents) {
+        if contents.span_formats.contains(&Format::Har) && self.options.given.selection.trace.is_some() {
+            self.excluded.without_traces += 1;
+        }
+        let has_no_http_requests = contents.transcripts.is_recognised || contents.events.len() > 0;
+        if has_no_http_requests && self.options.selects_only_requests() {
+            self.excluded.without_requests += 1;
+        }
+    }
+
+    fn orphan_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
+        let mut lines = events.lines_of_results_without_call(self.options);
+        // Each call in an unknown shape leaves one orphan, which is skipped because that call has its own warning.
+        let in_transcripts = transcripts.lines_of_results_without_call(&self.calls, self.options);
+        lines.extend(in_transcripts.into_iter().skip(transcripts.unread_calls()));
+        lines
     }
 
     /// Collects the tasks of a file's transcripts, and returns the warnings about them.

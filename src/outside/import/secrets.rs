@@ -43,6 +43,7 @@ fn visit_record_line(pass: &mut Pass<'_>, line: &mut String) {
 }
 
 fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
+    // All keys come first, so that they also stay readable where another text quotes them.
     for call in &mut task.calls {
         if let Key::Known(key) = &mut call.key {
             let mut masked = key.to_string();

@@ -1,19 +1,12 @@
 //! The engine behind every endpoint: a live run, the wall clock, and the clients that wait for responses.
 //!
-//! | Term | Meaning |
-//! |---|---|
-//! | run | One test with its own ledger. A reset starts the next. |
-//! | call | One write request. The trace numbers calls from 1, and the ledger from 0. |
-//! | delivery | One arrival of a call at the service. A fault can cause none, or several. |
-//! | task | One operation that the client intends. Its retries are further calls. |
-//! | armed fault | A fault that is added while the lab runs, and waits for the next call. |
-//! | lookup | A read request by which the client searches the mock's ledger. |
-//! | trace | The run's list of events, which the lab shows and can save to a file. |
-//! | upstream | The real service behind the proxy. Without one, a mock responds. |
+//! An endpoint passes a *call*, which is one write request, to `Engine::submit`, and waits. The engine hands the call
+//! to [`Live`], the simulator that injects the faults. [`Engine::run_clock`] moves the simulator along with the wall
+//! clock, until it emits the response.
 //!
-//! An endpoint passes a call to `Engine::submit`, and waits. The engine hands the call to [`Live`], the simulator that
-//! injects the faults. [`Engine::run_clock`] moves the simulator along with the wall clock, until it emits the
-//! response.
+//! Depending on the fault, a call is *delivered* to the service once, several times or never. That service is a mock,
+//! or a real *upstream* behind the proxy. A *run* is one test with its own ledger and its own *trace* of events, and a
+//! reset starts the next.
 
 mod aim;
 mod at_most_once;
@@ -265,6 +258,7 @@ impl Engine {
         let mut state = self.lock();
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
         state.current.aim.is_manual = true;
+        // A fault such as `gateway-502` gives the client a substitute for the lost response.
         state.armed_substitute = substitute(&fault);
         state.live.arm(fault);
     }
@@ -278,7 +272,7 @@ impl Engine {
         self.0.suite.lock()
     }
 
-    /// Starts a new run with an empty ledger. Waiting clients get no response; an armed fault stays armed.
+    /// Starts a new run with an empty ledger. Waiting clients get no response; a fault from `arm` is kept.
     pub fn reset(&self, setup: Option<Setup>) {
         self.lock().reset(setup);
     }
@@ -393,7 +387,7 @@ pub(super) fn sync_trace(trace: &mut Trace, run: &mut u32, source_run: u32, sour
     }
 }
 
-/// Tells the engine when a client stops waiting.
+/// Tells the engine when a client stops waiting. It also runs after a response, but only a call's first ending counts.
 struct DisconnectGuard<'a, F: Fn(&mut State)> {
     engine: &'a Engine,
     run: u32,

@@ -1,15 +1,13 @@
-//! Attributes growth of the service's total to deliveries.
-//!
-//! A total does not say whose effect it counts. Growth during a single task's deliveries is that task's. Otherwise
-//! every task gets one effect before any gets two, so a duplicate is reported only if no other explanation is left.
-//! Such guesses are marked, and the assessment checks whether another guess would change the verdict.
+//! Decides which *delivery*, or arrival of a request at the service, caused each rise in the service's total.
 //!
 //! For example, task A has an effect already. Its retry runs beside task B's first request, both succeed, and the total
-//! rises by one. B has the better [`Claim`], so B gets the effect, as a guess.
+//! rises by one. B gets the effect, because a duplicate is reported only if no other explanation is left. That is
+//! marked as a guess, and `misattribution` later checks whether it could hide a duplicate.
 //!
-//! A *delivery* is one arrival of a request at the service. A *batch* is the deliveries between two counts of an idle
-//! service. A *stated total* is the number that the user passed as `--expect`. An *endpoint* is a route without its
-//! ids, such as `PUT /orders/ID`.
+//! The deliveries between two counts of an idle service are a *batch*. Their effects are assigned in two steps:
+//!
+//! 1. When a delivery finishes, it gets an effect at once if it is the clear cause. Otherwise it becomes a candidate.
+//! 2. When the batch closes, each remaining effect goes to the candidate with the best [`Claim`].
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
@@ -35,10 +33,17 @@ pub(super) struct Attribution {
     pub service_writes_late: bool,
     /// The finished deliveries without an effect, in one queue for each [`Claim::rank`].
     candidates: [VecDeque<DeliveryId>; Claim::RANKS],
-    /// The finished deliveries to each endpoint that has had no effect yet.
+    /// The candidates to rank again when their endpoint, such as `PUT /orders/ID`, gets its first effect.
     awaiting_endpoint_effect: HashMap<Fingerprint, Vec<DeliveryId>>,
-    /// The endpoints that had an effect which no other task could have caused.
+    /// The endpoints with an effect that is no guess. The ledger's `writing_endpoints` includes the guesses.
     pub proven_writing_endpoints: HashSet<Fingerprint>,
+}
+
+impl Attribution {
+    /// Whether only one task can have raised the total: no other is in the batch, and no earlier one may still write.
+    const fn is_task_alone(&self) -> bool {
+        !self.batch_has_several_tasks && !self.service_writes_late
+    }
 }
 
 /// How well a delivery explains an effect, best first.
@@ -97,11 +102,7 @@ impl Ledger {
             self.update_total(total);
         }
 
-        // A clear cause is credited at once. Any other delivery competes for what is left when the batch closes.
-        let is_first_success = response.outcome == Outcome::Success && self.claim(id) == Claim::FirstSuccess;
-        let is_clear_cause =
-            (is_first_success && !self.may_be_overlapping_read(task)) || self.is_lone_fresh_success(id);
-        if is_clear_cause && self.attribution.unassigned_effects > 0 {
+        if self.attribution.unassigned_effects > 0 && self.is_clear_cause(id) {
             self.assign(id);
         } else {
             self.enqueue(id);
@@ -116,26 +117,26 @@ impl Ledger {
         }
     }
 
-    /// Whether, under a stated total, a delivery succeeded with no other task running and no sign of deduplication.
-    ///
-    /// Such a delivery gets the effect even if its task has one. Suppose that task A was lost, and task B is then sent
-    /// twice. If A got B's second effect, `--expect 2` would pass.
-    fn is_lone_fresh_success(&self, id: DeliveryId) -> bool {
-        let Delivery { call, response, returned_object, .. } = self.deliveries[id];
-        let Attribution { batch_has_several_tasks, service_writes_late, .. } = self.attribution;
-        let looks_new = match returned_object {
-            ReturnedObject::New => true,
-            ReturnedObject::Unknown => !self.tasks.calls[call].has_same_key,
-            ReturnedObject::Same | ReturnedObject::OfOtherTask => false,
-        };
-        let is_alone = !batch_has_several_tasks && !service_writes_late;
-        self.has_stated_total() && is_alone && looks_new && response.outcome == Outcome::Success
-    }
+    fn is_clear_cause(&self, id: DeliveryId) -> bool {
+        let Delivery { task, call, response, returned_object, .. } = self.deliveries[id];
+        if response.outcome != Outcome::Success {
+            return false;
+        }
 
-    /// Whether a task may be a read, such as a login, that merely ran while another task wrote.
-    fn may_be_overlapping_read(&self, task: usize) -> bool {
-        let Attribution { batch_has_several_tasks, service_writes_late, .. } = self.attribution;
-        (batch_has_several_tasks || service_writes_late) && !self.endpoint_writes(task)
+        let is_alone = self.attribution.is_task_alone();
+        if self.claim(id) == Claim::FirstSuccess {
+            // A login also succeeds while another task writes, so an overlapping request must be known to write.
+            return is_alone || self.endpoint_writes(task);
+        }
+
+        // With `--expect`, a repeat can be a clear cause too. Suppose that task A was lost, and task B is then sent
+        // twice. If A got B's second effect, `--expect 2` would pass.
+        let may_be_deduplicated = match returned_object {
+            ReturnedObject::New => false,
+            ReturnedObject::Unknown => self.tasks.calls[call].has_same_key,
+            ReturnedObject::Same | ReturnedObject::OfOtherTask => true,
+        };
+        self.has_stated_total() && is_alone && !may_be_deduplicated
     }
 
     fn update_total(&mut self, total: u64) {
@@ -175,8 +176,8 @@ impl Ledger {
         self.attribution.batch_has_several_tasks = false;
     }
 
-    /// The only delivery of this batch, if it took effect and requests are known to write several rows. Under a stated
-    /// total, its further rows must not be credited to an earlier task, or they would hide that task's loss.
+    /// The batch's only delivery, if it should get all remaining effects because requests write several rows. Suppose
+    /// that task A was lost, and task B then adds two rows. If A got one of them, `--expect` would miss the loss.
     fn lone_bulk_write(&self) -> Option<DeliveryId> {
         let Attribution { batch_start, service_writes_late, .. } = self.attribution;
         let [only] = &self.deliveries[batch_start..] else { return None };
@@ -184,7 +185,8 @@ impl Ledger {
         (self.has_stated_total() && is_bulk && !service_writes_late).then_some(batch_start)
     }
 
-    /// Takes the delivery with the best claim. One whose claim has weakened moves to a later queue instead.
+    /// Takes the delivery with the best claim. A claim can weaken while it waits, as when another delivery of the same
+    /// task gets an effect. Such a candidate moves to a later queue.
     fn take_best_candidate(&mut self) -> Option<DeliveryId> {
         for rank in 0..Claim::RANKS {
             while let Some(id) = self.attribution.candidates[rank].pop_front() {
@@ -240,20 +242,20 @@ impl Ledger {
     fn assign(&mut self, id: DeliveryId) {
         let Delivery { task, response, .. } = self.deliveries[id];
         let endpoint = self.endpoint(task);
-        let Attribution { batch_start, batch_has_several_tasks, service_writes_late, .. } = self.attribution;
+        let is_alone = self.attribution.is_task_alone();
+
         // If the claim is weak, what looks like this task's first effect may be another task's second.
         let may_be_other_tasks_duplicate = match self.claim(id) {
             Claim::LikelyRead => !self.writing_endpoints.is_empty(),
-            Claim::DeniedByResponse => batch_has_several_tasks || service_writes_late,
+            Claim::DeniedByResponse => !is_alone,
             _ => false,
         };
         if may_be_other_tasks_duplicate && !self.has_effect(task) {
             self.doubts.insert(Doubt::Attribution);
         }
 
-        let is_in_current_batch = id >= batch_start;
-        let is_only_possible_cause = is_in_current_batch && !batch_has_several_tasks && !service_writes_late;
-        if is_only_possible_cause {
+        let is_in_current_batch = id >= self.attribution.batch_start;
+        if is_in_current_batch && is_alone {
             self.attribution.proven_writing_endpoints.insert(endpoint);
         } else {
             self.accounts[task].has_guessed_effect = true;

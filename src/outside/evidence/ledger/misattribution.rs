@@ -2,9 +2,6 @@
 //!
 //! For example, the retry of task A overlaps with task B, and the count rises by one. The ledger credits that effect to
 //! B, which has none yet. But the service may as well have carried out A again, and lost B.
-//!
-//! A *delivery* is one arrival of a request at the service. A *batch* is the deliveries between two counts of an idle
-//! service. An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
 
 use std::collections::HashSet;
 
@@ -12,18 +9,19 @@ use super::absence::Absence;
 use super::coverage::creates_object;
 use super::judgement::Judge;
 use super::{Delivery, Ledger, ReturnedObject};
-use crate::evidence::{Fingerprint, Outcome};
+use crate::evidence::Outcome;
 
 impl Judge<'_> {
     /// Whether an effect that was guessed to be one task's first could be another task's second.
     pub(super) fn may_be_misattributed(&self) -> bool {
         self.has_unprotected_repeat()
+            || self.has_unconfirmed_guess()
+            || self.has_guess_on_unproven_endpoint()
             || self.has_effect_credited_to_read_during_replay()
             || self.has_overlapping_attempt_without_effect()
-            || self.has_contested_guess()
     }
 
-    /// The deliveries that may have written again for a task that has an effect already.
+    /// The requests like A's retry: the task has an effect already, and the response does not rule out a second one.
     fn suspect_repeats(&self) -> impl Iterator<Item = &Delivery> {
         self.ledger.deliveries.iter().filter(|delivery| {
             let task_has_effect = self.ledger.has_effect(delivery.task);
@@ -31,8 +29,7 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether a repeat succeeded while another task ran, without a key by which the service could deduplicate it. It
-    /// may make up for that task's lost write.
+    /// Whether A's retry succeeded beside B, without a key by which the service could have deduplicated it.
     fn has_unprotected_repeat(&self) -> bool {
         self.suspect_repeats().any(|repeat| {
             let is_protected =
@@ -41,8 +38,37 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether a request that may be a read, such as a login, was credited with an effect while the service sent a
-    /// replay. A defective service may write again as it replays, so the effect may be a duplicate.
+    /// Whether B was given the effect without a success to confirm it, as after a 500, and A's retry could explain it.
+    fn has_unconfirmed_guess(&self) -> bool {
+        let Ledger { tasks, accounts, .. } = self.ledger;
+        let repeated_tasks: HashSet<usize> = self.suspect_repeats().map(|repeat| repeat.task).collect();
+        self.tasks_with_guessed_effect().any(|task| {
+            // Under a shared key, a success confirms nothing, because it may be a replay of another task's response.
+            let is_confirmed = accounts[task].is_confirmed && !tasks.shares_key(task);
+            !is_confirmed && repeated_tasks.iter().any(|repeated| *repeated != task)
+        })
+    }
+
+    /// Whether B may not write at all. For example, B is `POST /login`, whose only effects are guesses, and A's retry
+    /// went to `POST /orders`.
+    fn has_guess_on_unproven_endpoint(&self) -> bool {
+        let ledger = self.ledger;
+        let repeated_endpoints: HashSet<_> =
+            self.suspect_repeats().map(|repeat| ledger.endpoint(repeat.task)).collect();
+        self.tasks_with_guessed_effect().any(|task| {
+            let endpoint = ledger.endpoint(task);
+            let is_proven = ledger.attribution.proven_writing_endpoints.contains(&endpoint);
+            !is_proven && repeated_endpoints.iter().any(|repeated| *repeated != endpoint)
+        })
+    }
+
+    fn tasks_with_guessed_effect(&self) -> impl Iterator<Item = usize> {
+        let accounts = &self.ledger.accounts;
+        (0..accounts.len()).filter(|task| accounts[*task].has_guessed_effect)
+    }
+
+    /// Whether B may be a read, and A's retry got a replay in the same *batch*, that is, between the same two counts of
+    /// an idle service. A defective service may write again as it replays.
     fn has_effect_credited_to_read_during_replay(&self) -> bool {
         let ledger = self.ledger;
         let replays = ledger.deliveries.iter().filter(|delivery| {
@@ -63,10 +89,8 @@ impl Judge<'_> {
             && !ledger.attribution.proven_writing_endpoints.contains(&ledger.endpoint(delivery.task))
     }
 
-    /// Whether an attempt succeeded while another task ran, with no effect and no sign of deduplication. Its effect may
-    /// have been credited to that other task.
-    ///
-    /// This covers the attempts that the ledger lists as separate tasks, such as one before a new login.
+    /// Whether A's retry is listed as a task of its own, as when it carries a refreshed token, and succeeded beside B
+    /// with no sign of deduplication. That task has no effect, so `suspect_repeats` misses it.
     fn has_overlapping_attempt_without_effect(&self) -> bool {
         let Ledger { tasks, accounts, .. } = self.ledger;
         (0..accounts.len()).filter(|task| accounts[*task].effects == 0).any(|task| {
@@ -78,28 +102,5 @@ impl Judge<'_> {
             });
             looks_new && matches!(self.explain_absence(task), Absence::Retried)
         })
-    }
-
-    /// Whether a guessed effect has weak evidence, and a *rival*, a task with a suspect repeat, may have caused it.
-    fn has_contested_guess(&self) -> bool {
-        let ledger = self.ledger;
-        let rivals: HashSet<usize> = self.suspect_repeats().map(|repeat| repeat.task).collect();
-        let rival_endpoints: HashSet<Fingerprint> = rivals.iter().map(|task| ledger.endpoint(*task)).collect();
-
-        for (task, account) in ledger.accounts.iter().enumerate().filter(|(_, account)| account.has_guessed_effect) {
-            // Under a shared key, a success confirms nothing, because it may be a replay of another task's response.
-            let is_unconfirmed = !account.is_confirmed || ledger.tasks.shares_key(task);
-            if is_unconfirmed && rivals.iter().any(|rival| *rival != task) {
-                return true;
-            }
-
-            // If only guesses say that this endpoint writes, the effect may be that of a rival on another endpoint.
-            let endpoint = ledger.endpoint(task);
-            let may_be_read = !ledger.attribution.proven_writing_endpoints.contains(&endpoint);
-            if may_be_read && rival_endpoints.iter().any(|rival| *rival != endpoint) {
-                return true;
-            }
-        }
-        false
     }
 }

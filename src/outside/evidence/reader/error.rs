@@ -1,11 +1,10 @@
 //! Reads a text that reports an error.
 //!
-//! Any mention of a timeout, a broken connection, a 5xx status or an unknown outcome makes the error ambiguous. Only
-//! evidence of a rejection, or a name from the call's own arguments, removes that doubt.
+//! The main question is whether the outcome was *lost*, so that the call may have taken effect. Any mention of a
+//! timeout, a broken connection or a 5xx status suggests so, unless the error is evidently a rejection, or only quotes
+//! the call's own arguments.
 //!
-//! A *loss* is such a lost outcome. An *explicit* failure, such as "timed out", counts in any text. A *hint*, such as
-//! the bare number 502, counts only because the text is known to be an error. Each [`List`] is a section of
-//! `assets/phrases.txt`, and [`Matches`] holds the phrases that occur in a text.
+//! Each [`List`] is a section of `assets/phrases.txt`, and [`Matches`] holds the phrases that occur in a text.
 //!
 //! An error often fits several rules. The first row that fits decides:
 //!
@@ -122,7 +121,7 @@ fn read_cause(text: &str, reader: ContentReader<'_>) -> Rule {
         return Rule::PartialFailure;
     }
     let Some(explicit) = explicit else { return message.ordinary_failure() };
-    // A 404 or a refused connection in a later step does not show that the tool did nothing.
+    // A 404 or a refused connection in a later step may follow an effect, which `WordedRefusal` allows for.
     if names_other_step(&message.outside_names, reader.tool) { Rule::WordedRefusal } else { explicit }
 }
 
@@ -177,9 +176,9 @@ fn server_error_status(matches: &Matches) -> u16 {
 struct Message<'a> {
     text: String,
     arguments: &'a Arguments<'a>,
-    /// The phrases outside quoted names. A *quoted name* is a quotation without a space, such as `'ETIMEDOUT'`.
+    /// The phrases outside quoted names. For `failed with code 'ETIMEDOUT'`, only `failed with code` is searched.
     outside_names: Matches,
-    /// The phrases if the quoted names that may describe the failure count too. `None` if there is no such name.
+    /// The phrases if a name such as `'ETIMEDOUT'` is searched too. `None` if no quoted name may describe the failure.
     with_failure_names: Option<Matches>,
     /// Whether the error refuses the request, as "invalid amount" does and "invalid response" does not.
     is_refusal: bool,
@@ -295,9 +294,9 @@ impl<'a> Message<'a> {
         let is_refused = self.is_refusal || matches.has(List::RateLimit);
         let is_gateway_status = (502..=504).contains(&number);
 
-        // At the start of a clause, only a refusal has an amount: "Invalid amount: 500". A gateway's status must also
-        // be among the arguments, because "Error: 503 model is not available" is worded like a refusal too.
         if matches.starts_clause(at) {
+            // "Invalid amount: 500" refuses an amount. But "Error: 503 model is not available" is worded like a refusal
+            // too, so 502 to 504 count as amounts only if the call sent that number.
             return is_refused && (!is_gateway_status || self.arguments.contain_words_of(word));
         }
         // In "Error 502", the first word of the phrase labels the number as a status.

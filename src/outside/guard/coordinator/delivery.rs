@@ -1,13 +1,12 @@
 //! Tracks whether the client has seen a call's result. If it has, an identical request is a new write. If it has not,
 //! that request may be a retry.
 //!
-//! A *request* is one message from the client, and a *call* is one operation in the journal. A request is *bound* to
-//! the call that it waits for. A *receipt* says what the client learns from a reply. A *Stop* is a cancellation by a
-//! person, as opposed to a timeout.
-//!
 //! Writing a reply does not prove that the client read it. For example, the guard writes a result at 4.999 s, and
 //! [`Coordinator::note_reply_written`] marks it as seen. But the client times out at 5 s, drops the reply and sends a
-//! cancellation. [`Coordinator::cancel`] then finds the reply's receipt, and marks the result as not seen again.
+//! cancellation. [`Coordinator::cancel`] then finds the reply's [`Receipt`], which says what the client would have
+//! learned, and marks the result as not seen again.
+//!
+//! A request and its retries are *bound* to one *call* in the journal, and all wait for that call's result.
 
 use super::{CancellationReason, Coordinator, PendingRequest, Receipt};
 use crate::guard::record::{BRIEF_RETENTION, CallId, Change, State, Timestamp};
@@ -36,7 +35,8 @@ impl EndedRequest {
 impl<M: Clone> Coordinator<M> {
     /// Records that a reply was written to the client. `at` is the time at which the writing began.
     pub(in crate::guard) fn note_reply_written(&mut self, store: &mut impl Store, receipt: Receipt, at: Timestamp) {
-        if at < receipt.deadline || self.settings.trusts_late_replies {
+        let is_before_client_timeout = at < receipt.deadline;
+        if is_before_client_timeout || self.settings.trusts_late_replies {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
             self.commit_or_queue(store, Durability::ProcessCrash, updates);
         }
@@ -91,10 +91,11 @@ impl<M: Clone> Coordinator<M> {
         let Some(binding) = cancelled.binding else { return Vec::new() };
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
-            // Another request still waits for the call, so the call goes on, even after a Stop.
+            // Another request still waits for the call, so the call is not stopped, and the server may take its time.
             return vec![binding.give_up_without_time_limit()];
         }
 
+        // Nobody waits any more. Unless the server responds by `overdue_at`, the call's outcome becomes unknown.
         let give_up = binding.give_up(self.settings.overdue_at(now));
         if may_be_timeout(reason, cancelled.deadline, now) {
             return vec![give_up];
@@ -108,7 +109,7 @@ impl<M: Clone> Coordinator<M> {
         self.pending.iter().any(|pending| pending.is_bound_to(call) && now < pending.deadline)
     }
 
-    /// Whether a person has stopped a call that this process sent. The Stop may have come through another guard.
+    /// Whether a person has stopped a call that this process sent. They may have done so through another guard.
     pub(in crate::guard) fn is_stopped(&mut self, store: &mut impl Store, call: CallId, now: Timestamp) -> bool {
         if self.is_awaited(call, now) {
             return false;
@@ -165,7 +166,7 @@ impl<M: Clone> Coordinator<M> {
     }
 }
 
-/// Some clients word a timeout like a Stop, so any cancellation after the request's deadline may be a timeout.
+/// Some clients word a timeout like a stop by a person, so any cancellation after the deadline may be a timeout.
 fn may_be_timeout(reason: CancellationReason, deadline: Timestamp, now: Timestamp) -> bool {
     reason == CancellationReason::Timeout || now >= deadline
 }

@@ -16,7 +16,7 @@ use crate::mcp::message::Message;
 use crate::mcp::pipes::Line;
 use crate::mcp::rpc::{self, ErrorCode};
 
-/// How many requests that passed unchanged are tracked. Beyond that, the guard is only more cautious.
+/// How many relayed requests are tracked until their response. Further ones are still relayed.
 const RELAYED_MAX: usize = 4_096;
 
 impl Proxy<'_> {
@@ -32,6 +32,7 @@ impl Proxy<'_> {
         if message.is_request() {
             // A client may reuse an id. A later cancellation then means this request, and not the earlier one.
             self.coordinator.forget_ended_request(&message.id().to_string());
+            // The request may poll an MCP task, which is a background job on the server.
             self.note_task_request(&message, arrived_at);
         }
         if message.json["method"] == "initialize" {
@@ -39,8 +40,10 @@ impl Proxy<'_> {
         }
 
         if message.is_response() && self.is_guard_id(message.id()) {
+            // The guard has asked the user a question through the client, and this is the answer.
             self.on_question_response(&message);
         } else if message.tool().is_some() {
+            // The call may have to wait for the server's list of tools, which says whether it writes.
             if let Some(message) = self.hold_until_listed(message, arrived_at) {
                 self.on_tool_call(message, arrived_at);
             }

@@ -75,17 +75,17 @@ fn place_untimed(spans: &mut [Span]) {
         return;
     }
 
-    // The start of each span by its id, and of each trace by the fingerprint of its id.
-    let mut starts = HashMap::new();
+    let mut span_starts = HashMap::new();
+    let mut trace_starts = HashMap::new();
     for span in spans.iter().filter(|span| !is_untimed(span)) {
-        starts.insert(span.id, span.start);
-        let trace_start = starts.entry(Fingerprint::of(&span.trace)).or_insert(span.start);
+        span_starts.insert(span.id, span.start);
+        let trace_start = trace_starts.entry(Fingerprint::of(&span.trace)).or_insert(span.start);
         *trace_start = span.start.min(*trace_start);
     }
 
     for span in spans.iter_mut().filter(|span| is_untimed(span)) {
-        let parent_start = span.parent.and_then(|parent| starts.get(&parent));
-        let trace_start = starts.get(&Fingerprint::of(&span.trace));
+        let parent_start = span.parent.and_then(|parent| span_starts.get(&parent));
+        let trace_start = trace_starts.get(&Fingerprint::of(&span.trace));
         span.start = parent_start.or(trace_start).copied().unwrap_or_default();
         // The span was read as starting at 0, so its end is its duration.
         span.end = span.end.map(|duration| span.start.saturating_add(duration).min(LATEST_NS));
@@ -140,18 +140,14 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
             let recent = recent_tools.entry(&span.service).or_default();
             recent.truncate(RECENT_TOOLS_MAX - 1);
             recent.push_front(index);
-        } else if span.is_root() && request.protocol == Protocol::Http && !request.is_read_by_method() {
-            let recent = recent_tools.get(&*span.service).into_iter().flatten().copied();
-            // Those runs started before the request. A missing end compares as earlier than any time.
-            let mut running = recent.filter(|tool| spans[*tool].end >= span.end);
-            let Some(tool) = running.next() else { continue };
-            let is_only_tool = running.next().is_none();
-            // A tool may recover from a failed request, but a successful request does not explain a failed tool.
-            let results_match = spans[tool].failure.is_none() || span.failure.is_some();
-            if is_only_tool && results_match {
-                let adoption = Adoption { tool, request: index };
-                candidates.entry((tool_in_trace(&spans[tool]), request.route)).or_default().push(adoption);
-            }
+        } else if span.is_root()
+            && request.protocol == Protocol::Http
+            && !request.is_read_by_method()
+            && let Some(recent) = recent_tools.get(&*span.service)
+            && let Some(tool) = likely_sender(span, recent, spans)
+        {
+            let adoption = Adoption { tool, request: index };
+            candidates.entry((tool_in_trace(&spans[tool]), request.route)).or_default().push(adoption);
         }
     }
 
@@ -163,6 +159,17 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
             }
         }
     }
+}
+
+/// The only tool that ran for the whole time of a request, among the tools that started before it.
+fn likely_sender(request: &Span, earlier_tools: &VecDeque<SpanIndex>, spans: &[Span]) -> Option<SpanIndex> {
+    // A missing end compares as earlier than any time.
+    let mut running = earlier_tools.iter().copied().filter(|tool| spans[*tool].end >= request.end);
+    let tool = running.next()?;
+    let is_only_tool = running.next().is_none();
+    // A tool may recover from a failed request, but a successful request does not explain a failed tool.
+    let results_match = spans[tool].failure.is_none() || request.failure.is_some();
+    (is_only_tool && results_match).then_some(tool)
 }
 
 /// Equal for all runs of one tool in one trace.

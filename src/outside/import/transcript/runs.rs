@@ -77,14 +77,8 @@ impl Runs {
         };
         let kind = run_type.map(|run_type| RunKind::of(run_type, &record, options));
 
-        let position = match record["id"].as_str() {
-            Some(id) => *self.index_by_id.entry(id.to_owned()).or_insert(self.all.len()),
-            None => self.all.len(),
-        };
-        if position == self.all.len() {
-            self.all.push(Run::new(format, line));
-        }
-        let run = &mut self.all[position];
+        let index = self.find_or_insert(record["id"].as_str(), format, line);
+        let run = &mut self.all[index];
         run.kind = run.kind.or(kind);
 
         // Of a model's output, only the requested calls and the text are kept.
@@ -117,6 +111,17 @@ impl Runs {
             }
         }
         Some(usage)
+    }
+
+    fn find_or_insert(&mut self, id: Option<&str>, format: Format, line: usize) -> usize {
+        if let Some(id) = id {
+            if let Some(&index) = self.index_by_id.get(id) {
+                return index;
+            }
+            self.index_by_id.insert(id.to_owned(), self.all.len());
+        }
+        self.all.push(Run::new(format, line));
+        self.all.len() - 1
     }
 
     pub(super) fn has_tools(&self) -> bool {
@@ -153,12 +158,12 @@ impl Runs {
         let is_missing_tool = |run: &Run| missing_tools.iter().any(|tool| is_named_after(run.name(), tool));
 
         for run in &self.all {
-            // In an export that marks its tools, a general span needs stronger evidence.
+            // In an export that marks its tools, a span counts only if it is a missing tool or a failed write.
             let is_tool = match run.kind {
-                Some(RunKind::WriteSpan) if export_marks_tools => run.has_error_level || is_missing_tool(run),
-                Some(RunKind::WriteSpan) => true,
-                Some(RunKind::FunctionSpan) if export_marks_tools => is_missing_tool(run),
-                Some(RunKind::FunctionSpan) => is_missing_tool(run) || run.is_failed_function(),
+                Some(RunKind::WriteSpan) => !export_marks_tools || run.has_error_level || is_missing_tool(run),
+                Some(RunKind::FunctionSpan) => {
+                    is_missing_tool(run) || (!export_marks_tools && run.is_failed_function())
+                }
                 _ => false,
             };
             if is_tool {
@@ -173,6 +178,7 @@ impl Runs {
     }
 
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
+        // If `pay` has marked runs, a general span named `pay` is dropped. Otherwise such spans are the tool's calls.
         let marked = self.marked_tool_names();
         let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
         self.all.retain(|run| {

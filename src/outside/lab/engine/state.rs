@@ -128,8 +128,7 @@ struct Waiter {
     sent_at: Time,
     /// What replaces its response, if that is lost.
     substitute: Option<LostResponseSubstitute>,
-    /// Cuts the response's body short, for `broken-response`. `None` unless the response is the body of an HTTP
-    /// request's own reply.
+    /// Cuts the response's body short, for `broken-response`. `None` outside an HTTP handler, as over stdio.
     breaker: Option<Breaker>,
     /// A response that the client gets only in part. The trace has a broken connection in its place.
     partial_response: Option<Response>,
@@ -199,7 +198,8 @@ impl State {
         self.live.limit_tasks(self.task_limit());
     }
 
-    /// The number of tasks beyond which the events call an effect a duplicate. `None` if that would be a guess.
+    /// How many tasks the client intends. With a limit of 1, the trace shows the effect of a second task as a
+    /// duplicate. `None` if that would be a guess.
     fn task_limit(&self) -> Option<usize> {
         let ledger = &self.evidence.as_ref()?.ledger;
         let (Expectation::Stated(tasks) | Expectation::FaultFree(tasks)) = ledger.expectation()? else { return None };
@@ -249,6 +249,7 @@ impl State {
 
     /// Accepts a write request. Its result is later sent through `respond`.
     pub(super) fn add_call(&mut self, mut call: Call, hooks: CallHooks, respond: Responder) -> Result<Ticket, Full> {
+        // This comes first, because sending the call uses up the armed fault that `next_substitute` reads.
         let mut waiter = Waiter {
             respond,
             hooks,
@@ -271,23 +272,10 @@ impl State {
         }
 
         self.start_clock();
-        if let Some(found) = call.found_key {
+        if let Some(found) = call.found_key.take() {
             self.current.key_places.add(found);
         }
-
-        // Decide whether the call gets the fault, and to which task it belongs.
-        let write_evidence = self.write_evidence();
-        if write_evidence == WriteEvidence::OnlyMatchOption && !call.identity.is_declared_write() {
-            self.current.undeclared_kinds.insert(call.identity.kind());
-        }
-        if let Some(evidence) = &mut self.evidence {
-            if aim::is_aimed(&self.setup) {
-                self.current.aim.before_call(&call.identity, write_evidence, &evidence.ledger, &mut self.live);
-            }
-            self.live.assign_next_call(evidence.ledger.add_call(&call.identity));
-            evidence.sync_mock_effects(&self.live);
-            self.live.limit_tasks(self.task_limit());
-        }
+        self.aim_fault_and_assign_task(&call);
 
         // Send the call into the simulator.
         if let Some(UrlWrite::Resource(write)) = call.url_write {
@@ -308,6 +296,22 @@ impl State {
         }
         self.current.waiters.insert(number, waiter);
         Ok(ticket)
+    }
+
+    /// Tells the simulator whether its next call gets the fault, and to which task that call belongs.
+    fn aim_fault_and_assign_task(&mut self, call: &Call) {
+        let write_evidence = self.write_evidence();
+        if write_evidence == WriteEvidence::OnlyMatchOption && !call.identity.is_declared_write() {
+            self.current.undeclared_kinds.insert(call.identity.kind());
+        }
+        if let Some(evidence) = &mut self.evidence {
+            if aim::is_aimed(&self.setup) {
+                self.current.aim.before_call(&call.identity, write_evidence, &evidence.ledger, &mut self.live);
+            }
+            self.live.assign_next_call(evidence.ledger.add_call(&call.identity));
+            evidence.sync_mock_effects(&self.live);
+            self.live.limit_tasks(self.task_limit());
+        }
     }
 
     fn mask_secrets(&mut self, call: &mut Call) -> Result<(), Full> {

@@ -69,8 +69,8 @@ fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     let customer_id = payload.remove("customer").unwrap_or_default();
     let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
 
-    // `evidence` expects a field named `card_token` to change between attempts. Under that name, a new card or customer
-    // id does not rule out a retry.
+    // A new customer id is like a new card token: it may mean another payer, or only a retry. `evidence` allows for
+    // both if the field is named `card_token`, so either value is stored under that name.
     let payer_id = match payer {
         Payer::Guest => card,
         Payer::Customer(_) | Payer::Anonymous => customer_id,

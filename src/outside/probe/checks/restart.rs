@@ -39,9 +39,10 @@ impl Runner<'_> {
         if self.send_first_request(&request).await {
             // Effects are counted afresh after the restart, so late effects of earlier checks must be noticed now.
             self.verify_count_stays_still().await;
-            let is_final = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
+            // Retries end at a success, or at a refusal that waiting will not cure.
+            let is_lasting_refusal = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
             match self.restart_service(&request).await {
-                Ok(()) => self.retry_within(Role::Retry, &request, self.target.timeout(), is_final).await,
+                Ok(()) => self.retry_within(Role::Retry, &request, self.target.timeout(), is_lasting_refusal).await,
                 Err(error) => self.trial.problem = Some(format!("--restart-command {error}")),
             }
         }

@@ -1,10 +1,7 @@
-//! Estimates which requests of a trial caused its effects.
+//! Estimates which requests of a *trial*, one experiment of the probe, caused its effects.
 //!
-//! For example, the count rises by one after three simultaneous copies. Two were refused, so the third gets the effect.
-//!
-//! A *trial* is one experiment of a check, such as a request and its retry. An *exchange* is one request and how it
-//! ended. A *task* is an intended operation, so a request and its retries share one. The *count* is the service's
-//! number of effects, which the probe reads after some of the exchanges.
+//! The probe counts the service's effects only after some of the requests. For example, the count rises by one after
+//! three simultaneous copies. Two were refused, so the third gets the effect.
 
 use super::task_of;
 use crate::probe::observations::Counting;
@@ -16,14 +13,15 @@ const EFFECTS_MAX: u64 = 1_000;
 /// How well a request explains an effect, best first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum WriterRank {
-    /// The first request with its key on which the probe hung up.
+    /// The first request with its key on which the probe hung up. The probe never saw its result, so a later replay of
+    /// that result looks like a `NewResult`.
     FirstAbandoned,
     NewResult,
     Unclear,
     RefusedOrReplayed,
 }
 
-/// The number of effects of each exchange. Without a count, each new result is one.
+/// The number of effects of each request. Without a count, each new result is one.
 pub(super) fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
     let exchanges = &trial.exchanges;
     let Counting::Reliable { increase_per_effect } = counting else {

@@ -5,10 +5,11 @@
 //! | `create_issue`, or `Bash` with `curl -d a=1 URL` | `Writes` |
 //! | `get_issue`, or `Bash` with no recognised write | `Read` |
 //! | `BashOutput` with the id of a running command that writes | `Poll` |
-//! | `Edit` | `Change` |
-//! | `TodoWrite` | `Note` |
+//! | `Edit` | `Change`, which may explain why the agent repeats a write |
+//! | `TodoWrite` | `Note`, which explains no repeat |
 //!
 //! If the user gives `--match`, the calls that it names are the writes, and any other write is only a `Change`.
+//! Many logs have no timestamps, so an increasing number, the *step*, serves as a call's time.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -90,6 +91,7 @@ impl Conversation {
         // A call has one *use*, unless it is a command with several writes. So the first use decides.
         let first_use = &uses[0];
         if first_use.access == Access::Read && first_use.is_command() {
+            // A command such as `gh auth login` is no write, but may explain why a failed write later succeeds.
             self.command_steps.push(self.step);
         }
         if !is_selected_by_user {
@@ -116,10 +118,11 @@ impl Conversation {
     fn add_read(&mut self, name: &str, tool: &ToolUse, stamp: Stamp) -> WaitingCall {
         self.usage.text_bytes += memory::excess_name_bytes([tool.operation.as_str()]);
 
-        // A command may be a write that we do not recognise, unless the user has said that it only reads.
+        // A command may be a write that we do not recognise, unless the user has said that it only reads. Its
+        // fingerprint shows whether the agent runs it again after a timeout.
         let may_hide_write = tool.is_command() && !tool.is_access_from_user;
         let command = match &tool.payload.arguments {
-            Some(arguments) if may_hide_write => arguments.payload.map(|payload| payload.stable),
+            Some(arguments) if may_hide_write => arguments.payload.map(|fingerprints| fingerprints.stable),
             _ => None,
         };
         if let Some(command) = command {

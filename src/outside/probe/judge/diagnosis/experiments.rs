@@ -138,7 +138,8 @@ fn are_different_results(comparison: &Comparison, one: &Reply, other: &Reply) ->
     }
 }
 
-/// The cause of a duplicate among simultaneous copies.
+/// The cause of a duplicate among simultaneous copies. Either two copies both found the key free (`ClaimNotAtomic`), or
+/// refusing one copy freed the key for the next (`RefusalChangesKey`). `ClaimOrRefusal` leaves that open.
 pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
     // If no copy was refused, no refusal can have freed the key.
     if !race.with_role(Role::Copy).any(was_turned_away) {
