@@ -1,25 +1,17 @@
 //! Groups calls into tasks, with a constant number of hash lookups per call.
 //!
-//! A call joins an earlier task of the same caller and endpoint if:
+//! A call is one attempt at a task. It joins an earlier task of the same caller by the first rule that applies:
 //!
-//! 1. both have the same task name; or, without a name,
-//! 2. key, route and payload are the same, volatile fields aside; or
-//! 3. route and payload are exactly the same, whatever the key; or
-//! 4. only free text differs under the same key, and the client has had no success yet.
+//! 1. Both have the same *name*: the value of the field that the user chose with `--key`, or the customer in the mock
+//!    payment API. Their routes may differ only in ids. The other rules are for calls without a name, on one route.
+//! 2. The idempotency key is the same, and so is the *stable* payload, which omits volatile fields such as `timestamp`.
+//! 3. The *exact* payload is the same, whatever the key.
+//! 4. The client has had no success yet. The key is the same, and so is the *essential* payload, which also omits free
+//!    text such as a `note`.
 //!
 //! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
 //! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
 //! records how firm its [`Bond`] is, and the assessment can also judge a finer and a coarser grouping.
-//!
-//! | Term | Meaning |
-//! |---|---|
-//! | Task | Something that must happen once. Each *call* is one attempt at it. |
-//! | Key | The idempotency key |
-//! | Task name | The value of the field that the user chose with `--key`, or the customer in the mock payment API |
-//! | Endpoint | A route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one |
-//! | `payload.exact` | A hash of the payload without its key |
-//! | `payload.stable` | The same without *volatile* fields, which change with each attempt, such as `timestamp` |
-//! | `route_and_essential_payload()` | A hash of the route and stable payload without *free text*, such as a `note` |
 
 use std::collections::HashMap;
 
@@ -89,11 +81,7 @@ impl Task {
             if has_new_key && !is_identical {
                 return Bond::Weak;
             }
-            // Without a new key, a change in volatile fields is harmless. So is a change in the time of sending, which
-            // `outline.content` leaves out.
-            let is_changed = call.route != first.route || call.payload.stable != first.payload.stable;
-            let has_other_content = is_changed && call.outline.content != first.outline.content;
-            return if has_other_content && !has_same_key { Bond::Weak } else { Bond::Firm };
+            return if has_same_key || has_same_content(call, first) { Bond::Firm } else { Bond::Weak };
         }
 
         if !is_identical {
@@ -106,6 +94,12 @@ impl Task {
         let retries_rejection = self.was_rejected() && self.awaits_retry();
         if has_new_key && !is_named_by_customer && !retries_rejection { Bond::Weak } else { Bond::Firm }
     }
+}
+
+/// Whether two requests differ at most in volatile fields, or in values that hold the time of sending.
+fn has_same_content(one: &Identity, other: &Identity) -> bool {
+    let has_same_stable_payload = one.route == other.route && one.payload.stable == other.payload.stable;
+    has_same_stable_payload || one.outline.content == other.outline.content
 }
 
 /// What ties a call to the first call of its task.

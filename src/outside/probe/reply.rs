@@ -1,6 +1,6 @@
 //! A response, classified and redacted.
 //!
-//! The probe keeps masked excerpts of a response to show in reports, and fingerprints to compare with other responses.
+//! The probe keeps excerpts with masked secrets to show in reports, and fingerprints to compare with other responses.
 //! A response *names an object* if it has an id or a `Location`, such as `{"id": 7}` or `/orders/7`.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -53,30 +53,28 @@ pub(super) struct Reply {
 }
 
 impl Reply {
-    /// Reads a response. To make it *comparable*, the key and the values of `{{unique}}` and `{{uuid}}` are erased.
-    /// An echo of them differs between operations, as an id does, but does not identify an effect.
     pub(super) fn new(response: &Response<Bytes>, request: &Request, redactor: &Redactor) -> Self {
-        let operation = &request.operation;
+        // An echo of the key, `{{unique}}` or `{{uuid}}` differs between operations, and could be mistaken for an id.
+        // A text is *comparable* once those values are erased.
+        let comparable = |text: &str| request.operation.mask_generated_values(text);
+
         let status = response.status().as_u16();
         let is_tool_result = request.framing != Framing::NotMcp && response.status().is_success();
         let message = if is_tool_result { find_response(response.headers(), response.body()) } else { None };
 
         let body = body_text(response, message.as_ref());
         let shown_body = body.as_deref().unwrap_or("(undecodable body)");
-        let comparable_body = body.as_deref().map(|body| operation.mask_generated_values(body));
+        let comparable_body = body.as_deref().map(comparable);
         let content = comparable_body.as_deref().unwrap_or_default();
         let json = payload::parse(content.as_bytes()).unwrap_or_else(|| content.into());
 
-        let comparable_headers: Vec<_> = client::header_pairs(response.headers())
-            .map(|(name, value)| (name, operation.mask_generated_values(value)))
-            .collect();
+        let comparable_headers: Vec<_> =
+            client::header_pairs(response.headers()).map(|(name, value)| (name, comparable(value))).collect();
         let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
-        let comparable_location = location.map(|location| operation.mask_generated_values(location));
         let location_without_query = location.and_then(|location| location.split('?').next());
 
         let evidence = if is_tool_result {
-            let comparable_message =
-                message.as_ref().map(|message| Message::parse(operation.mask_generated_values(&message.text)));
+            let comparable_message = message.as_ref().map(|message| Message::parse(comparable(&message.text)));
             outcome::classify_http_response(response.status(), response.headers(), comparable_message.as_ref())
         } else {
             let headers = comparable_headers.iter().map(|(name, value)| (*name, value.as_str()));
@@ -96,7 +94,7 @@ impl Reply {
             status: matches!(request.endpoint, Endpoint::Http(_)).then_some(status),
             evidence,
             failure,
-            fields: Fields::new(&json, comparable_location.as_deref()),
+            fields: Fields::new(&json, location.map(comparable).as_deref()),
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
             says_in_progress: reader::says_in_progress(content),

@@ -3,11 +3,9 @@
 //! For example, a log without bodies shows that `POST /orders` timed out, and was sent again two seconds later. The
 //! second call is taken for the retry, unless it has another `order.id`, say, or comes from another client.
 //!
-//! A *scope* is a conversation or a trace, and a *route* is a method and path, or a tool. A [`Link`] is the reason why
-//! two calls are one task. Links are ordered from the strongest, so `max` gives the weaker of two.
-//!
-//! A failed call's search is *incomplete* if a limit kept it from being compared with a call that may be its retry.
-//! A *label* is a logged attribute that helps to identify a task, such as `order.id`.
+//! One search stays within a *scope*, which is a conversation or a trace, and another looks across scopes. Each records
+//! a [`Link`], which says how sure the match is. Both limit their comparisons, and mark a call's search as
+//! *incomplete* if a limit may have hidden its retry.
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};
@@ -80,7 +78,7 @@ impl History<'_> {
             let earlier_call = &self.calls[earlier];
             let is_recent = failed.len() - position <= REWORDED_MAX;
             let link = if pass == Pass::AllLinks && is_recent && has_other_payload(earlier_call, later_call) {
-                link_by_rewording(earlier_call, later_call)?
+                rewording_link(earlier_call, later_call)?
             } else {
                 self.retry_link(earlier, later)?
             };
@@ -88,7 +86,8 @@ impl History<'_> {
         });
         let allowed = candidates.filter(|candidate| pass == Pass::AllLinks || candidate.link.is_certain());
 
-        // Prefer the strongest link, then the most equal labels, and then the call that failed first.
+        // Prefer the strongest link, which sorts first. Then prefer the most equal labels (logged attributes such as
+        // `order.id`), and then the call that failed first.
         allowed.min_by_key(|candidate| {
             let earlier_call = &self.calls[failed[candidate.position]];
             (candidate.link, Reverse(count_equal_labels(earlier_call, later_call)), earlier_call.ended_at)
@@ -160,26 +159,16 @@ impl History<'_> {
             return;
         }
 
-        let others = following.iter().copied().filter(|later| {
-            let other = &self.calls[*later];
-            self.may_be_retry(*later) && is_in_retry_window(call, other)
-        });
-        let mut candidates =
-            others.clone().filter_map(|later| Some((later, self.retry_link_across_scopes(index, later)?)));
-        let Some((later, link)) = candidates.next() else { return };
+        let candidates = following
+            .iter()
+            .copied()
+            .filter(|later| self.may_be_retry(*later) && is_in_retry_window(call, &self.calls[*later]));
+        let first_match =
+            candidates.clone().find_map(|later| Some((later, self.retry_link_across_scopes(index, later)?)));
+        let Some((later, link)) = first_match else { return };
 
-        // On a busy route, the next call may as well be somebody else's.
-        let retry = &self.calls[later];
-        let gap = retry.sent_at.saturating_sub(call.ended_at);
-        // Nothing retries a success, so a similar call soon after one shows other traffic. After a failed retry, such a
-        // call may just be the third attempt.
-        let required_quiet_time = if retry.succeeded { gap.saturating_mul(2) } else { 0 };
-        let quiet_until = retry.sent_at.saturating_add(required_quiet_time);
-        let is_busy = others.filter(|other| *other != later).any(|other| {
-            let other = &self.calls[other];
-            other.sent_at <= quiet_until && link_by_content(call, other).is_some()
-        });
-        if !is_busy {
+        let others = candidates.filter(|other| *other != later).map(|other| &self.calls[other]);
+        if !is_route_busy(call, &self.calls[later], others) {
             self.link(index, later, link);
         } else if is_logged_by_client {
             // The caller is known. A server's log alone mixes all its callers, so it gets no link on a busy route.
@@ -192,7 +181,7 @@ impl History<'_> {
         let first = &self.calls[earlier];
         let second = &self.calls[later];
         if first.succeeded {
-            let may_be_resent = was_abandoned(first, second) && link_by_content(first, second).is_some();
+            let may_be_resent = was_abandoned(first, second) && content_link(first, second).is_some();
             return may_be_resent.then_some(Link::Possible);
         }
 
@@ -219,11 +208,25 @@ impl History<'_> {
         if !may_be_reaction(first, second) {
             return None;
         }
-        let link = link_by_content(first, second)?;
+        let link = content_link(first, second)?;
         // If a client is known to keep its key for a retry, a new key probably means a new task.
         let pins_keys = self.repeats_key[earlier] || self.repeats_key[later];
         Some(if pins_keys && known_to_differ(first.key, second.key) { Link::Possible } else { link })
     }
+}
+
+/// Whether similar calls are so frequent that the supposed `retry` of `call` may as well be somebody else's.
+///
+/// Suppose that `call` ends at 0 s, and `retry` is sent at 2 s. Another similar call until then shows other traffic. If
+/// the retry succeeds, no third attempt is due, so the route must stay quiet for twice that gap as well, until 6 s.
+fn is_route_busy<'a>(
+    call: &LoggedCall<'_>,
+    retry: &LoggedCall<'_>,
+    mut others: impl Iterator<Item = &'a LoggedCall<'a>>,
+) -> bool {
+    let gap = retry.sent_at.saturating_sub(call.ended_at);
+    let quiet_until = if retry.succeeded { retry.sent_at.saturating_add(gap.saturating_mul(2)) } else { retry.sent_at };
+    others.any(|other| other.sent_at <= quiet_until && content_link(call, other).is_some())
 }
 
 /// Whether `later` was sent after `earlier` had ended, and may come from the same client.
@@ -252,14 +255,14 @@ fn has_other_payload(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> bool {
     known_to_differ(essence(first), essence(second))
 }
 
-fn link_by_rewording(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
+fn rewording_link(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
     let is_reworded = may_be_reaction(earlier, later) && earlier.arguments?.may_be_reworded_as(later.arguments?);
     is_reworded.then_some(Link::Reworded)
 }
 
 /// Whether two calls could be one task, judged by their content alone.
 /// `None` if the content tells them apart, as another `order.id` does.
-fn link_by_content(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> Option<Link> {
+fn content_link(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> Option<Link> {
     if has_other_payload(first, second) || known_to_differ(first.client, second.client) {
         return None;
     }

@@ -4,9 +4,8 @@
 //! effects are not enough for a pass, because a duplicate may have made up for a lost task. `lost_tasks` looks for
 //! that.
 //!
-//! The number is *stated* if it comes from `--expect`, and not from a fault-free run. A *doubt* is a reason to leave
-//! the verdict unknown, while a *remark* only explains it. An effect is *guessed* if the count rose when another task
-//! could have caused that too. An *endpoint* is a route without its ids, such as `PUT /orders/ID`.
+//! The intended number is *stated* with `--expect`, or else comes from a fault-free run. It is compared with the run's
+//! *total*. That total is a *count* if the service reported its effects, and is otherwise inferred from responses.
 
 use std::cmp::Ordering;
 use std::collections::HashSet;
@@ -61,7 +60,8 @@ impl Judge<'_> {
         }
     }
 
-    /// Drops the doubts that the intended number settles, and adds any about the total itself.
+    /// Drops the doubts that the intended number settles, and adds any about the total itself. A doubt can leave
+    /// the verdict unknown, while a remark only explains it.
     fn revise_doubts_and_remarks(&self, intended: usize, assessment: &mut Assessment) {
         if self.ledger.total_effects == intended {
             if self.ledger.has_stated_total() && assessment.doubts.contains(&Doubt::Attribution) {
@@ -195,7 +195,7 @@ impl Judge<'_> {
         }
 
         // Responses may name more objects than were counted. Those ids may only be receipts, so the count is trusted,
-        // unless it may lag or an effect was attributed by a guess.
+        // unless it may lag, or an effect that was credited to one task could have been another's.
         let may_lag = ledger.attribution.service_writes_late && !ledger.is_settled;
         if may_lag || ledger.accounts.iter().any(|account| account.has_guessed_effect) {
             return self.tasks_with_effect().find_map(|task| self.doubt_about_further_effects(task));

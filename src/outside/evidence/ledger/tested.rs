@@ -2,10 +2,6 @@
 //!
 //! For example, the lab loses the response to an order. If that response was a 201, the order is tested. If it was a
 //! 401, the request never reached the code that writes, so the run proves nothing about the order.
-//!
-//! A *challenge* is a response that asks for credentials or input. A *delivery* is one arrival of a request at the
-//! service. An *endpoint* is a route without its ids, such as `PUT /orders/ID`. A task's *name* is the value of the
-//! field that `--key` selects, such as an order number.
 
 use std::collections::HashSet;
 
@@ -32,6 +28,7 @@ impl Ledger {
         let Some(late_delivery) = deliveries.find(|id| self.deliveries[*id].call == call) else { return false };
 
         let response = &self.deliveries[late_delivery].response;
+        // A challenge, which asks for credentials or input, shows no deduplication. Nor does a rate limit.
         let is_challenge_or_rate_limit =
             response.outcome == Outcome::Interim || matches!(response.status, Some(401 | 403 | 407 | 429));
         if is_challenge_or_rate_limit {
@@ -50,7 +47,7 @@ impl Ledger {
         })
     }
 
-    /// The endpoints that no fault touched, and that may have written after they responded.
+    /// The endpoints, such as `PUT /orders/ID`, that no fault touched, and that may have written after they responded.
     pub(super) fn untested_late_endpoints(&self) -> HashSet<Fingerprint> {
         // A response such as 202 shows which request writes late, so no other is suspected.
         let is_late_writer_known =
@@ -70,6 +67,7 @@ impl Ledger {
 impl Judge<'_> {
     /// Whether a fault touched a task, or another attempt at it that was taken for a separate task.
     pub(super) fn is_tested(&self, task: usize) -> bool {
+        // A name, such as the order number that `--key` selects, must match too. `SameCallerAndPayload` ignores names.
         let has_name = self.ledger.identity(task).name.is_some();
         let retry_link = if has_name { Link::SameKeyAndPayload } else { Link::SameCallerAndPayload };
         if self.ledger.tasks.all[task].was_faulted || self.links.failed_task_had_fault(task, retry_link) {

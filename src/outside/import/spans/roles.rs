@@ -42,7 +42,8 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole>
     let hops = tree.nearest(|index| roles[index] == PathRole::Call || is_handler(&tree.spans[index]));
     let only_forwards = proxies::find_forwarders(tree, &roles, &hops);
 
-    // For each request, the role of the nearest hop above it whose role is not `None`.
+    // A request's role depends on its `upstream`: the role of the nearest hop above it, skipping any that are `None`.
+    // In the table above, that is `Proxy` both for the gateway's own request and for the service's handler.
     let mut upstream = vec![PathRole::None; tree.spans.len()];
     for &index in &tree.top_down {
         let Some(request) = tree.spans[index].request() else { continue };
@@ -127,7 +128,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
     roles
 }
 
-/// Unmarks some client spans of an unknown protocol, which are not recognisably HTTP, RPC, a message or a tool.
+/// A client span that is not recognisably HTTP, RPC, a message or a tool stays a call, except in two cases.
 fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [PathRole]) {
     let has_protocol =
         |index: SpanIndex, protocol| tree.spans[index].request().is_some_and(|request| request.protocol == protocol);

@@ -128,17 +128,19 @@ impl SentRequest {
         pairing: Pairing,
         tasks: TaskCount,
     ) -> Certainty {
-        let has_new_key = pairing == Pairing::NewKeyOnSamePath;
         let has_lost_whole_body = later.has_blank_body() && !self.has_blank_body();
 
-        // A request with a key of its own may well be another task that needs fewer fields or headers.
-        if has_new_key && defect.kind() != DefectKind::Content {
-            return Certainty::OtherTaskPossible;
-        }
-        // Another task would not differ only by an empty or garbled body, or by a dropped key or header.
-        if !has_new_key && (has_lost_whole_body || !defect.may_be_intended()) {
+        if pairing == Pairing::NewKeyOnSamePath {
+            // A request with a key of its own may well be another task that needs fewer fields or headers.
+            let is_empty_or_cut_short = defect.kind() == DefectKind::Content;
+            if !is_empty_or_cut_short {
+                return Certainty::OtherTaskPossible;
+            }
+        } else if has_lost_whole_body || !defect.may_be_intended() {
+            // Another task would not differ only by an empty or garbled body, or by a dropped key or header.
             return Certainty::Certain;
         }
+
         match tasks {
             // The client has no other task.
             TaskCount::One => Certainty::Certain,

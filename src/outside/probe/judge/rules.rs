@@ -1,10 +1,8 @@
 //! The rules that every trial of a repeated operation must satisfy.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. An *exchange* is one request and how it
-//! ended. `effects` is the number of effects that were counted in the trial, or `None` without a reliable count.
-//!
-//! A *result* is a success that reports a finished operation, such as "201, order 7". A retry is *answered* if it gets
-//! a result, or the refusal that this service gives to every completed repeat, such as "409, already done".
+//! For example, a trial sends an order and then its retry, which makes two *exchanges*. Both should get the same
+//! *result*, a success that reports the finished operation: "201, order 7". If the probe has a reliable count of the
+//! orders, `effects` must be `Some(1)`. Otherwise it is `None`, and the responses are the only evidence.
 //!
 //! A `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
@@ -33,6 +31,12 @@ impl Judge<'_> {
         }
     }
 
+    /// Whether two results differ in the fields that identify an operation at this service.
+    pub(super) fn has_different_results(&self) -> bool {
+        self.any_two_results(|one, other| self.comparison.relation(one, other) == Relation::Different)
+    }
+
+    /// Like [`Self::has_different_results`], but needs firmer evidence, because the count shows no duplicate.
     fn has_different_ids(&self) -> bool {
         self.any_two_results(|one, other| {
             // Without a field that is named like an id, responses are comparable only if they have the same wording.
@@ -51,10 +55,6 @@ impl Judge<'_> {
         self.any_two_results(|one, other| {
             self.comparison.relation(one, other) != Relation::Same && one.evidence.is_distinct_from(&other.evidence)
         })
-    }
-
-    pub(super) fn has_different_results(&self) -> bool {
-        self.any_two_results(|one, other| self.comparison.relation(one, other) == Relation::Different)
     }
 
     fn any_two_results(&self, predicate: impl Fn(&Reply, &Reply) -> bool) -> bool {
@@ -139,6 +139,7 @@ impl Judge<'_> {
         Ok(())
     }
 
+    /// Whether the retry got a result, or the usual refusal of a completed repeat, such as "409, already done".
     pub(super) fn retry_is_answered(&self) -> bool {
         self.observations.got_final_answer(self.trial.last())
     }

@@ -1,14 +1,12 @@
 //! Checks the guard's three promises from what a client, a server and a person can observe. It never reads the journal.
 //!
-//! | Promise | Is checked by |
-//! |---|---|
-//! | No silent repeat | [`Observer::check_no_silent_repeat`], when the server runs the tool |
-//! | No lost write | [`Observer::check_no_lost_write`], when a client gets a reply |
-//! | No trouble otherwise | [`Observer::must_forward_at_once`] and [`Observer::check_person_may_be_needed`] |
+//! - **No silent repeat:** the tool does not run again for a client that has had neither its result nor a warning.
+//! - **No lost write:** a new write is not mistaken for a retry, and answered with an old result.
+//! - **No trouble otherwise:** if nothing has gone wrong, a request is forwarded at once, and no person is needed.
 //!
-//! A *request* is a message from a client, and a *write* is an execution of the tool. A *call* is the guard's id for a
-//! write. A *repeat* has the same operation as an earlier write. A *foreign* write came through a guard with other
-//! environment variables. Guards, operations, requests and writes are identified by their indexes.
+//! The model checker reports each event here. A client makes a *request* ([`Observer::call`]), the server runs the
+//! tool, which is a *write* ([`Observer::execute`]), and the guard answers ([`Observer::reply`]). Requests and writes
+//! are identified by their indexes.
 //!
 //! For example, request 0 causes write 0, and its client times out. Write 0 is now among the client's
 //! [`Knowledge::doubts`]. If request 1 reaches the server before the client has had the result or a warning, the first
@@ -74,7 +72,7 @@ struct Knowledge {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Status {
     Waiting,
-    /// The request has a reply, and no call has been made since. A cancellation may still cross that reply.
+    /// The request has a reply, and no request has been made since. A cancellation may still cross that reply.
     JustAnswered,
     /// The client gave up without saying so.
     TimedOut,
@@ -104,6 +102,7 @@ pub(super) struct Request {
 /// An execution at a server that honours keys.
 #[derive(Clone, Hash)]
 pub(super) struct Write {
+    /// The guard's id for this write.
     pub(super) call: CallId,
     pub(super) resolution: Option<Resolution>,
     operation: usize,
@@ -181,7 +180,7 @@ impl Observer {
         self.writes_of_operation(guard, operation) & !self.foreign_writes(guard)
     }
 
-    /// The writes from another environment than the guard's.
+    /// The writes that came through a guard with other environment variables, such as another database's address.
     fn foreign_writes(&self, guard: usize) -> Writes {
         self.writes_where(|write| write.environment != self.environment(guard))
     }
@@ -197,23 +196,30 @@ impl Observer {
     }
 
     /// What the client of `guard` is taken to know. All clients share their knowledge, except for warnings.
-    ///
-    /// A warning counts only in the directory that received it. And a warning that went to production does not count in
-    /// staging, if it is about a write in staging.
     fn knowledge(&self, guard: usize) -> Knowledge {
         let mut known = Knowledge::default();
         for Request { learned, guard: other, .. } in &self.requests {
             known.successes |= learned.successes;
             known.errors |= learned.errors;
             known.doubts |= learned.doubts;
-            if self.directory(*other) == self.directory(guard) {
-                let is_foreign = self.environment(*other) != self.environment(guard);
-                let covered = if is_foreign { self.foreign_writes(guard) } else { ALL_WRITES };
-                known.warnings |= learned.warnings & covered;
-                known.repeat_warnings |= learned.repeat_warnings & covered;
-            }
+
+            let shared = self.writes_with_shared_warnings(*other, guard);
+            known.warnings |= learned.warnings & shared;
+            known.repeat_warnings |= learned.repeat_warnings & shared;
         }
         known
+    }
+
+    /// The writes for which a warning from `warning_guard` also counts for the client of `guard`.
+    fn writes_with_shared_warnings(&self, warning_guard: usize, guard: usize) -> Writes {
+        if self.directory(warning_guard) != self.directory(guard) {
+            NO_WRITES
+        } else if self.environment(warning_guard) == self.environment(guard) {
+            ALL_WRITES
+        } else {
+            // The client needs its own warning about a write in its own environment.
+            self.foreign_writes(guard)
+        }
     }
 
     /// No trouble otherwise: whether the guard would have no excuse for delaying a new request for this operation.
@@ -256,7 +262,7 @@ impl Observer {
         });
     }
 
-    /// Clears knowledge, so that more states are equal. After the last call, it matters only to the `undecided`
+    /// Clears knowledge, so that more states are equal. After the last request, it matters only to the `undecided`
     /// requests, which may still be sent.
     pub(super) fn forget_all_but(&mut self, undecided: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
@@ -284,11 +290,13 @@ impl Observer {
         request.status = status;
     }
 
+    /// The client times out, and tells the guard.
     pub(super) fn cancel(&mut self, request: usize) {
         self.has_had_trouble = true;
         self.give_up(request, Status::Done);
     }
 
+    /// A person presses Stop, which does not count as trouble.
     pub(super) fn stop(&mut self, request: usize) {
         if self.requests[request].status == Status::Waiting {
             self.stopped |= self.matching_writes(request);
@@ -297,6 +305,7 @@ impl Observer {
         self.requests[request].status = Status::Done;
     }
 
+    /// Every waiting client times out, without telling the guard.
     pub(super) fn time_out(&mut self) {
         self.close_answered();
         self.give_up_if(Status::TimedOut, |_| true);
@@ -488,18 +497,10 @@ impl Observer {
         let Request { operation, guard, known_when_made: known, .. } = self.requests[request];
         let same_directory = self.writes_where(|write| write.directory == self.directory(guard));
         let same_operation = self.writes_where(|write| write.operation == operation);
-        let foreign = self.foreign_writes(guard);
         let resolved = self.writes_where(|write| write.resolution.is_some());
         // A strict guard has no excuse for a retry until a person has resolved the write.
         let excusable = if self.promised.policy.is_strict { resolved } else { ALL_WRITES };
-
-        // A write is at risk of a duplicate if it may have had an effect, and the client has not seen it succeed.
-        // A foreign write counts only if it went wrong, and its own client no longer waits for it.
-        let waiting = (0..self.requests.len()).filter(|index| self.requests[*index].status == Status::Waiting);
-        let awaited = waiting.fold(NO_WRITES, |writes, index| writes | self.matching_writes(index));
-        let went_wrong = known.doubts | known.errors;
-        let ignored = foreign & (awaited | !went_wrong);
-        let at_risk = self.writes_where(Write::may_have_effect) & !known.successes & !ignored;
+        let at_risk = self.writes_at_risk(guard, known);
 
         // Rule 1: a running write is never repeated, unless a person has resolved or stopped it.
         let repeated = at_risk & same_directory & same_operation;
@@ -509,7 +510,7 @@ impl Observer {
 
         // Rule 2: a repeat needs one of two excuses. Either the guard had no success to share, and has warned about
         // this repeat. Or the write failed, and a later success may have fixed the cause.
-        let unshareable = known.errors | self.stopped | self.stale | self.guessed_timeouts | foreign;
+        let unshareable = known.errors | self.stopped | self.stale | self.guessed_timeouts | self.foreign_writes(guard);
         let excused_by_warning = unshareable & known.repeat_warnings;
         let excused_by_fix = known.errors & self.possibly_fixed;
         let may_repeat = (excused_by_warning | excused_by_fix) & excusable;
@@ -525,5 +526,17 @@ impl Observer {
             return Err("a possible retry was sent without a warning");
         }
         Ok(())
+    }
+
+    /// The writes that a retry could duplicate: they may have had an effect, and the client has not seen them succeed.
+    fn writes_at_risk(&self, guard: usize, known: Knowledge) -> Writes {
+        let unconfirmed = self.writes_where(Write::may_have_effect) & !known.successes;
+
+        // A write from another environment counts only if it went wrong, and its own client no longer waits for it.
+        let waiting = (0..self.requests.len()).filter(|index| self.requests[*index].status == Status::Waiting);
+        let awaited = waiting.fold(NO_WRITES, |writes, index| writes | self.matching_writes(index));
+        let abandoned = (known.doubts | known.errors) & !awaited;
+        let same_environment = !self.foreign_writes(guard);
+        unconfirmed & (same_environment | abandoned)
     }
 }

@@ -12,8 +12,8 @@ use super::{Event, EventKind};
 use crate::import::input::time::{self, MILLISECOND_NS, NANOSECOND_NS, SECOND_NS, UnitlessTime};
 
 const REMEDY: &str = "To state the unit, write ISO 8601 times, or milliseconds since 1970.";
-/// If the `at` values of one call differ by more than this, they are more likely milliseconds than seconds.
-const CALL_UNITS_MAX: u64 = 900;
+/// A unit that makes a call last longer than this is probably the wrong one.
+const USUAL_CALL_S_MAX: u64 = 900;
 /// A timeout outside of this range suggests that the numbers are not milliseconds.
 const USUAL_TIMEOUT_MS: std::ops::Range<u64> = 100..900_000;
 
@@ -69,12 +69,12 @@ pub(super) fn resolve_ambiguous_times(events: &mut [Event]) -> Option<String> {
         return None;
     }
 
-    // The times were provisionally read as milliseconds, so a call of 900 units lasts 900 ms here, not 900 s.
+    // A call from 1772366400 to 1772396400 takes 30 s if the numbers are milliseconds, but 8 hours if they are seconds.
+    // They have been read as milliseconds so far, so each millisecond here would become a second.
     let longest_call_ns =
         longest_wait(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration(events));
-    let is_too_long_for_seconds = longest_call_ns > CALL_UNITS_MAX * MILLISECOND_NS;
+    let is_too_long_for_seconds = longest_call_ns > USUAL_CALL_S_MAX * MILLISECOND_NS;
 
-    // If other events have elapsed times, the ambiguous numbers are elapsed times too.
     let (unit, other) = if has_elapsed || is_too_long_for_seconds {
         ("milliseconds", "seconds since 1970")
     } else {

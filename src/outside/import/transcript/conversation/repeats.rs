@@ -2,15 +2,14 @@
 //!
 //! | First result | Alone, it counts as | If the repeat | It becomes |
 //! |---|---|---|---|
-//! | "Error: something went wrong" | `Failed`, with no effect | follows no change | `AmbiguousError` |
-//! | "Error: template not found" | `Declined`, with no effect | follows no change, and succeeds | `AmbiguousError` |
+//! | "Error: something went wrong" | `Failed`, with no effect | comes with no change in between, such as an edit | `AmbiguousError` |
+//! | "Error: template not found" | `Declined`, with no effect | succeeds with no change in between | `AmbiguousError` |
 //! | The work is still running | a success | succeeds in the same turn | `TimedOut` |
 //! | `{}` from `create_ticket` | a success | succeeds in the same turn | `Unconfirmed` |
 //!
 //! Each revised outcome means that the first call may have taken effect, so the repeat is a possible duplicate.
 //!
-//! A *turn* starts whenever the user speaks, and a *step* is a position in the conversation. A *receipt* says how far a
-//! result without an error confirms the work.
+//! A *turn* starts whenever the user speaks, and a *step* is a position in the conversation.
 
 use std::collections::HashMap;
 
@@ -26,24 +25,6 @@ impl Conversation {
     pub(super) fn revise_outcomes(&self, writes: &mut [Write]) {
         self.revise_repeated_errors(writes);
         self.revise_calls_that_later_succeed(writes);
-    }
-
-    fn revise_calls_that_later_succeed(&self, writes: &mut [Write]) {
-        // For each distinct call, the index of its nearest success after `index`.
-        let mut next_success: HashMap<Fingerprint, usize> = HashMap::new();
-        for index in (0..writes.len()).rev() {
-            let write = &writes[index];
-            // The hash is equal for the same call, whatever its idempotency key.
-            let identity = Fingerprint::of((&write.operation, write.call.stable_payload()));
-            let repeat = next_success.get(&identity).map(|repeat| &writes[*repeat]);
-            let revised = repeat.and_then(|repeat| self.revised_outcome(write, repeat));
-            if write.call.succeeded() {
-                next_success.insert(identity, index);
-            }
-            if let Some(outcome) = revised {
-                writes[index].revise(outcome);
-            }
-        }
     }
 
     /// Makes an ordinary error ambiguous, if the same call is made twice with no change in between.
@@ -64,6 +45,24 @@ impl Conversation {
         }
     }
 
+    fn revise_calls_that_later_succeed(&self, writes: &mut [Write]) {
+        // For each distinct call, the index of its nearest success after `index`.
+        let mut next_success: HashMap<Fingerprint, usize> = HashMap::new();
+        for index in (0..writes.len()).rev() {
+            let write = &writes[index];
+            // The hash is equal for the same call, whatever its idempotency key.
+            let identity = Fingerprint::of((&write.operation, write.call.stable_payload()));
+            let repeat = next_success.get(&identity).map(|repeat| &writes[*repeat]);
+            let revised = repeat.and_then(|repeat| self.revised_outcome(write, repeat));
+            if write.call.succeeded() {
+                next_success.insert(identity, index);
+            }
+            if let Some(outcome) = revised {
+                writes[index].revise(outcome);
+            }
+        }
+    }
+
     /// How a call ended, given that the same call later succeeded. `None` if that changes nothing.
     fn revised_outcome(&self, write: &Write, repeat: &Write) -> Option<Outcome> {
         match write.call.outcome()? {
@@ -76,6 +75,7 @@ impl Conversation {
         }
     }
 
+    /// Revises a result that has no error. Its `receipt` says how far that result confirms the work.
     fn revised_success(&self, write: &Write, repeat: &Write) -> Option<Outcome> {
         // In a later turn, the user may have asked for another.
         let is_same_turn = repeat.turn == write.turn;
@@ -84,6 +84,7 @@ impl Conversation {
         match write.receipt {
             Receipt::Running if is_same_turn => Some(Outcome::TimedOut),
             Receipt::Empty if is_same_turn && should_report_result => Some(Outcome::Unconfirmed),
+            // A result that confirms nothing is suspect if the repeat gets a different one, such as "Done".
             Receipt::Empty | Receipt::Unclear(_) if self.is_direct_repeat(write, repeat) => {
                 if write.has_unusual_result_for_success(repeat) { Some(Outcome::Unconfirmed) } else { None }
             }
