@@ -1,4 +1,7 @@
 //! `retryscope advise`: ten questions about your client and service, interactively or on the command line.
+//!
+//! Each answer changes a setting of a scenario. For example, `--answer retention=5m` makes the service forget keys
+//! after five minutes. The advice says whether a fault can break that scenario, and recommends a fix.
 
 mod names;
 
@@ -10,13 +13,13 @@ use retryscope_core::advise::{Answer, TOO_LONG, default_scenario};
 use retryscope_core::internal::advise::{SpecAdvice, all_questions, answered_spec};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Contract;
-use retryscope_core::search::fix::NEVER;
+use retryscope_core::search::fix::NEVER as NEVER_CANCELLED;
 use retryscope_outside::internal::{Length, advice_report};
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::advise::{AdviseOptions, open};
 use super::out::Out;
-use super::output::{Failure, print};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, print};
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::{LookOptions, SummaryFormat, named};
 use super::{input, progress};
@@ -39,11 +42,11 @@ Exit status, if the advice is printed:
   2  invalid arguments or file";
 
 /// Printed below the verdict if the user gave no answers.
-const ASSUMED: &str = "No answers were given, so this is about a default client. Pass a scenario file or --answer \
-                       QUESTION=ANSWER (see --help).";
+const DEFAULT_CLIENT_NOTE: &str = "No answers were given, so this is about a default client. Pass a scenario file \
+                                   or --answer QUESTION=ANSWER (see --help).";
 
 /// The file name used in the output if `--scenario-out` is absent.
-const FILE: &str = "retries.json";
+const DEFAULT_FILE_NAME: &str = "retries.json";
 
 #[derive(Debug, Args)]
 pub(super) struct AdviseArgs {
@@ -76,10 +79,10 @@ pub(super) struct AdviseArgs {
 }
 
 pub(super) fn answers_help() -> String {
-    let each = all_questions()
+    let lines = all_questions()
         .into_iter()
         .map(|question| format!("{}={}", question_name(&question), choices(&question).join("|")));
-    format!("Answer a question (repeatable):\n  {}", each.collect::<Vec<_>>().join("\n  "))
+    format!("Answer a question (repeatable):\n  {}", lines.collect::<Vec<_>>().join("\n  "))
 }
 
 /// Opens the questionnaire or prints the advice. Returns the exit status.
@@ -90,7 +93,7 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
         Some(file) => input::spec(file)?.with(|parts| parts.plain.expect = None),
         None => RunSpec::of(default_scenario(options.contract.clone().unwrap_or_default())),
     };
-    let spec = answered(&start, &options.answers)?;
+    let spec = apply_answers(&start, &options.answers)?;
 
     let asks_for_report = options.format.is_some() || options.scenario_out.is_some() || options.details;
     if !asks_for_report && on_a_terminal() {
@@ -104,8 +107,9 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     }
 
     let out = options.scenario_out.as_deref().map(|file| Out::open(file, options.force)).transpose()?;
+    // Start one search thread per core.
     progress::share(None)?;
-    let advice = progress::shown("advise", |_| SpecAdvice::advise(&spec, &NEVER));
+    let advice = progress::shown("advise", |_| SpecAdvice::advise(&spec, &NEVER_CANCELLED));
 
     let is_default_client = file.is_none() && options.answers.is_empty();
     let text = render(&advice, options, is_default_client);
@@ -115,34 +119,35 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     print(&text)?;
 
     let passes = advice.results().is_safe() || is_default_client;
-    Ok(u8::from(!passes))
+    Ok(if passes { EXIT_OK } else { EXIT_FAILED })
 }
 
 /// The advice in the chosen format. If it is about the default client, a note follows the verdict.
 fn render(advice: &SpecAdvice, options: &AdviseArgs, is_default_client: bool) -> String {
     let file = match &options.scenario_out {
         Some(file) => input::shown(file).to_string(),
-        None => FILE.to_owned(),
+        None => DEFAULT_FILE_NAME.to_owned(),
     };
     let (report, separator) = match options.format.unwrap_or(SummaryFormat::Text) {
         SummaryFormat::Json => return advice_report::json(advice, &file, is_default_client),
         SummaryFormat::Markdown => (advice_report::markdown(advice, &file), "\n\n"),
         SummaryFormat::Text => {
-            let note_lines = usize::from(is_default_client);
+            // A short report has a line limit, and must leave space for the note.
+            let note_lines = if is_default_client { DEFAULT_CLIENT_NOTE.lines().count() } else { 0 };
             (advice_report::text(advice, &file, Length::new(options.details, note_lines)), "\n")
         }
     };
 
-    if is_default_client && let Some((verdict, rest)) = report.split_once(separator) {
-        return [verdict, ASSUMED, rest].join(separator);
+    if is_default_client && let Some((verdict, below_verdict)) = report.split_once(separator) {
+        return [verdict, DEFAULT_CLIENT_NOTE, below_verdict].join(separator);
     }
     report
 }
 
 /// The scenario `start`, changed by each `--answer`, such as `retention=5m`. Fails if the answers conflict.
-fn answered(start: &RunSpec, arguments: &[String]) -> Result<RunSpec, String> {
-    let all = all_questions();
-    let answers = arguments.iter().map(|argument| names::parse(&all, argument)).collect::<Result<Vec<_>, _>>()?;
+fn apply_answers(start: &RunSpec, arguments: &[String]) -> Result<RunSpec, String> {
+    let questions = all_questions();
+    let answers = arguments.iter().map(|argument| names::parse(&questions, argument)).collect::<Result<Vec<_>, _>>()?;
     let answers: Vec<&Answer> = answers.iter().collect();
     let error = match answered_spec(start, &answers) {
         Ok(spec) => return Ok(spec),
@@ -150,7 +155,7 @@ fn answered(start: &RunSpec, arguments: &[String]) -> Result<RunSpec, String> {
     };
 
     // Suggest one more answer that resolves the conflict. The safest answers are listed last.
-    for question in &all {
+    for question in &questions {
         for answer in question.answers.iter().rev() {
             let with_answer = [answers.as_slice(), &[answer]].concat();
             if answered_spec(start, &with_answer).is_ok() {

@@ -1,21 +1,18 @@
 //! `retryscope challenge`: play challenges, check challenge files, and manage saved progress.
-//!
-//! A *level* is a challenge that is played as a game. A *trick* is a move that a healthy system would not make, such as
-//! losing a message, and a level's *par* is the fewest tricks that win.
+
+mod solution;
 
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use retryscope_core::challenge::{Challenge, Kind, facts};
-use retryscope_core::internal::challenge::{ChallengeSpec, Games, HEADINGS};
-use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::model::number::counted;
+use retryscope_core::challenge::Challenge;
+use retryscope_core::internal::challenge::{ChallengeSpec, HEADINGS};
 use retryscope_core::model::{Fault, Scenario, Strategy};
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::challenge::{ChallengeCommand, ChallengeOptions, open};
-use super::output::{Failure, print, warn, with_lf};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, warn, with_lf};
 use super::room::{self, RoomOptions};
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
@@ -23,7 +20,6 @@ use super::{challenge_progress, input};
 use crate::tui::app::App;
 use crate::tui::challenges::{Challenges, Progress};
 use crate::tui::lesson::LessonState;
-use crate::tui::theme::Appearance;
 
 /// The level that `challenge new` prints.
 const TEMPLATE: &str = include_str!("../../assets/level-starter.json");
@@ -68,34 +64,45 @@ pub(super) enum ChallengeSubcommand {
 
 pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
     match &options.command {
-        Some(ChallengeSubcommand::New) => return print(&with_lf(TEMPLATE)).map(|()| 0),
-        Some(ChallengeSubcommand::Schema) => return print(&with_lf(Challenge::SCHEMA)).map(|()| 0),
-        Some(ChallengeSubcommand::Check { files }) => return check(files),
-        None => {}
+        Some(ChallengeSubcommand::New) => print(&with_lf(TEMPLATE)).map(|()| EXIT_OK),
+        Some(ChallengeSubcommand::Schema) => print(&with_lf(Challenge::SCHEMA)).map(|()| EXIT_OK),
+        Some(ChallengeSubcommand::Check { files }) => check(files),
+        None => play(options),
     }
+}
 
-    let from_files = read_all(&options.files)?;
+/// Opens the list of challenges. Without a terminal, prints the list instead.
+fn play(options: &ChallengeArgs) -> Result<u8, Failure> {
+    let from_files = read_challenges(&options.files)?;
     if options.room.is_some() && !on_a_terminal() {
         return Err("--room needs a terminal to show its address in".to_owned().into());
     }
-    let path = if options.no_save { None } else { challenge_progress::path() };
+    let progress_file = if options.no_save { None } else { challenge_progress::path() };
     if options.reset {
-        challenge_progress::delete(path.as_deref())?;
+        if let Some(file) = &progress_file {
+            challenge_progress::delete(file)?;
+        }
         if !on_a_terminal() {
-            return print("Challenge progress has been reset.\n").map(|()| 0);
+            return print("Challenge progress has been reset.\n").map(|()| EXIT_OK);
         }
     }
 
-    let progress = path.as_deref().map_or(Ok(Progress::default()), challenge_progress::load)?;
+    let progress = match &progress_file {
+        Some(file) => challenge_progress::load(file)?,
+        None => Progress::default(),
+    };
     let mut challenges = retryscope_screen::internal::challenges(from_files, progress);
     challenges.is_kept = !options.no_save;
     if !on_a_terminal() {
-        return print(&list(&challenges, !options.files.is_empty())).map(|()| 0);
+        // Only the built-in challenges are grouped under headings.
+        let headings = if options.files.is_empty() { HEADINGS.as_slice() } else { &[] };
+        return print(&list(&challenges, headings)).map(|()| EXIT_OK);
     }
 
     // The app always needs a run, even though it opens on the list of challenges.
-    let first = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut app = around(&first, appearance(&options.display))?;
+    let placeholder = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
+    let look = appearance(&options.display);
+    let mut app = App::new(&placeholder, LessonState::built_in(), look).map_err(|error| error.to_string())?;
     app.show_challenges(challenges);
     if let Some(room) = &options.room {
         room::open_seats(room, &mut app)?;
@@ -103,26 +110,25 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
     terminal::run_walkthrough(&mut exporting(app), &options.display)
 }
 
-/// The numbered challenges with their instructions. The built-in ones have headings.
-fn list(challenges: &Challenges, is_from_files: bool) -> String {
+/// The numbered challenges with their instructions. Each heading comes with the index of its first challenge.
+fn list(challenges: &Challenges, headings: &[(usize, &str)]) -> String {
     let mut text = String::new();
-    for (index, (challenge, done)) in challenges.each().enumerate() {
-        if let Some((_, heading)) = HEADINGS.iter().find(|(first, _)| *first == index && !is_from_files) {
+    for (index, (challenge, solved)) in challenges.each().enumerate() {
+        if let Some((_, heading)) = headings.iter().find(|(first, _)| *first == index) {
             _ = writeln!(text, "{}{heading}", if index > 0 { "\n" } else { "" });
         }
-        let done = done.map_or("", |at_par| if at_par { " (done, optimal)" } else { " (done)" });
+        let done = match solved {
+            Some(is_optimal) if is_optimal => " (done, optimal)",
+            Some(_) => " (done)",
+            None => "",
+        };
         _ = writeln!(text, "{}. {}: {}{done}\n  {}", index + 1, challenge.kind.word(), challenge.name, challenge.ask);
     }
     text
 }
 
-/// Creates the TUI on a run, with the built-in lesson available.
-pub(super) fn around(scenario: &Scenario, look: Appearance) -> Result<App, Failure> {
-    Ok(App::new(scenario, LessonState::built_in(), look).map_err(|error| error.to_string())?)
-}
-
-fn read_all(files: &[PathBuf]) -> Result<Vec<ChallengeSpec>, Failure> {
-    let all = input::all(files, input::challenge_spec)?;
+fn read_challenges(files: &[PathBuf]) -> Result<Vec<ChallengeSpec>, Failure> {
+    let all = input::read_all(files, input::read_challenge_spec)?;
 
     // Progress is saved by name, so names must be unique.
     for (index, spec) in all.iter().enumerate() {
@@ -138,12 +144,12 @@ fn read_all(files: &[PathBuf]) -> Result<Vec<ChallengeSpec>, Failure> {
 
 fn check(files: &[PathBuf]) -> Result<u8, Failure> {
     let mut failed = false;
-    for (file, challenge) in files.iter().zip(read_all(files)?) {
+    for (file, challenge) in files.iter().zip(read_challenges(files)?) {
         let file = input::shown(file);
         for warning in challenge.challenge().warnings() {
             warn(&format!("{file}: {warning}"));
         }
-        match solution(&challenge) {
+        match solution::solve(&challenge) {
             Ok(solution) => print(&format!("pass  {file}: {solution}\n"))?,
             Err(problem) => {
                 failed = true;
@@ -151,89 +157,5 @@ fn check(files: &[PathBuf]) -> Result<u8, Failure> {
             }
         }
     }
-    Ok(u8::from(failed))
-}
-
-const NO_BEST_MARK: &str = "nobody can earn the best mark, because every solution needs a fault in rules.bestWithout";
-const NO_FIX: &str = "no standard policy is correct in every run; submit a fix in the challenge to see a run that breaks \
-                      it, and list faults that no client survives in rules.without";
-
-/// Describes the best solution, or why the challenge is impossible or already solved.
-fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
-    if challenge.rules().is_level() {
-        return solution_of_level(challenge);
-    }
-    let start = challenge.start();
-    match challenge.challenge().kind {
-        Kind::Break => match challenge.best_moves().map(|moves| moves.count()) {
-            Some(0) => Err("it breaks without any fault, so there is nothing to inject".to_owned()),
-            Some(1) => Ok(format!("{} breaks it", challenge.counted_moves(1))),
-            Some(n) => Ok(format!("{} break it", challenge.counted_moves(n))),
-            None => {
-                // No solution earns the best mark. The player may still win with `=`, the claim that nothing breaks the
-                // strategy. A grade without a score rejects that claim, and `told` says why.
-                let claim = challenge.judge_all(&start).grade;
-                if claim.score.is_none() {
-                    let is_limited = !challenge.rules().best_without.is_empty();
-                    return Err(if is_limited { NO_BEST_MARK.to_owned() } else { claim.told });
-                }
-                Ok(format!("its only solution is to press =, because the goal is impossible. {}", claim.told))
-            }
-        },
-        // The player must find the fault that explains a given run.
-        Kind::Read => {
-            let target = challenge.spec().simulate().map_err(|error| error.to_string())?;
-            if start.simulate().is_ok_and(|run| facts(&run) == facts(&target)) {
-                return Err("the fault does not change the outcome, so there is nothing to find".to_owned());
-            }
-            if challenge.judge_run(&target).is_none_or(|grade| grade.score.is_none()) {
-                return Err("the rules do not allow the moves of its own scenario".to_owned());
-            }
-            Ok("it can be diagnosed".to_owned())
-        }
-        // The player must fix the policy. A lower score is better.
-        Kind::Mend => {
-            let best = challenge.par().ok_or(NO_FIX)?;
-            if challenge.judge_all(&start).grade.score.is_some_and(|score| score <= best) {
-                return Err("the starting policy is already optimal, so there is nothing to fix".to_owned());
-            }
-            let escalations = counted(best.escalations, "escalation");
-            Ok(format!("it can be fixed, with {escalations} and at most {}", counted(best.cost, "call")))
-        }
-    }
-}
-
-/// Describes the par of a level, or why no player can reach it. A player acts only at *stops*, the moments at which the
-/// game pauses, such as after a timeout. The grader also tries delays that end between two stops, so it may find a
-/// solution that nobody can play.
-fn solution_of_level(level: &ChallengeSpec) -> Result<String, String> {
-    let stated = level.rules().par;
-    let par_with_any_delay = level.best_moves().map(|moves| moves.count());
-    let par = match level.play_every_game() {
-        Games::Won { tricks } => tricks,
-        Games::Incomplete => return Err("it has too many games to try them all; lower rules.moves".to_owned()),
-        Games::Lost { .. } if par_with_any_delay.is_some() => {
-            return Err("it has a solution, but none that can be played with its tricks and stops".to_owned());
-        }
-        Games::Lost { .. } if stated.is_some() => return Err("no game wins, so remove rules.par".to_owned()),
-        Games::Lost { .. } => {
-            let claim = level.judge_all(&level.start()).grade;
-            if claim.score.is_none() {
-                return Err(claim.told);
-            }
-            return Ok(format!("its only solution is to press =, because the goal is impossible. {}", claim.told));
-        }
-    };
-
-    if par == 0 {
-        return Err("it breaks without any trick, so there is nothing to play".to_owned());
-    }
-    if let Some(fewer) = par_with_any_delay.filter(|fewer| *fewer < par) {
-        let needed = counted(par, "trick");
-        return Err(format!("its par is {fewer}, but that needs a delay between two stops; a game needs {needed}"));
-    }
-    match stated.filter(|stated| *stated != par) {
-        Some(stated) => Err(format!("its par is {par}, but rules.par is {stated}")),
-        None => Ok(format!("its par is {}", counted(par, "trick"))),
-    }
+    Ok(if failed { EXIT_FAILED } else { EXIT_OK })
 }

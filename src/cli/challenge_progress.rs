@@ -18,7 +18,7 @@ pub(super) fn path() -> Option<PathBuf> {
     Some(retryscope_platform::files::state_dir()?.join("challenges.json"))
 }
 
-/// The saved progress, or none if it cannot be read.
+/// The saved progress, or empty progress if the file cannot be read.
 pub(super) fn load_or_default() -> Progress {
     path().and_then(|path| load(&path).ok()).unwrap_or_default()
 }
@@ -38,16 +38,18 @@ pub(super) fn save(progress: &Progress) -> Result<(), String> {
     let not_saved = |reason: String| format!("Progress was not saved: {reason}.");
     let mut merged = load(&path).map_err(not_saved)?;
     for (name, is_optimal) in progress {
+        // A challenge that was once solved optimally keeps that mark.
         *merged.entry(name.clone()).or_insert(false) |= is_optimal;
     }
-    path.parent()
-        .map_or(Ok(()), fs::create_dir_all)
-        .and_then(|()| write_atomically(&path, &pretty(&merged)))
-        .map_err(|error| not_saved(files::problem(&path, &error)))
+
+    if let Some(directory) = path.parent() {
+        fs::create_dir_all(directory).map_err(|error| not_saved(files::problem(&path, &error)))?;
+    }
+    write_atomically(&path, &pretty(&merged)).map_err(|error| not_saved(files::problem(&path, &error)))
 }
 
-pub(super) fn delete(path: Option<&Path>) -> Result<(), String> {
-    match path.map_or(Ok(()), fs::remove_file) {
+pub(super) fn delete(path: &Path) -> Result<(), String> {
+    match fs::remove_file(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             Err(format!("cannot delete the saved progress: {}", cause(&error)))
         }

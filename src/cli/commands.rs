@@ -21,7 +21,7 @@ use serde_json::{Map, Value};
 
 use super::input;
 pub use super::lesson::check as lesson_check;
-use super::output::{Failure, help, print, warn, with_lf, written};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, print_advice, warn, with_lf, written};
 use super::progress;
 use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which};
 use crate::report;
@@ -30,34 +30,41 @@ use crate::report::check::CheckResult;
 /// The longest summary in JSON. That of all presets under all faults is below 1 MiB.
 const SUMMARY_BYTES_MAX: usize = 64 << 20;
 
+/// The lines that `check` reserves above its advice: two for the verdict, and a blank one.
+const CHECK_VERDICT_LINES: usize = 3;
+
 /// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
 /// `given` are added, and its other settings apply to all runs.
 pub fn summary(sets: &SetOptions, given: Scenario, format: SummaryFormat) -> Result<String, Failure> {
     summary_around(sets, &RunSpec::of(given), format)
 }
 
-/// One run for each column of a summary: `given` with each selected strategy, and then with its own strategy if that
-/// was not selected.
-fn summary_columns(sets: &SetOptions, given: &RunSpec) -> Vec<RunSpec> {
-    // The file's name, description and expectations only apply to its own run.
-    let base = given.with(|parts| {
-        parts.plain.name = Text::new("");
-        parts.plain.about = None;
-        parts.plain.expect = None;
-    });
-
-    // Beside a pinned key, a hashed key or a circumstance, the preset `pinned-intent-key` means `pinned-key`.
-    let column = |strategy: &Strategy| {
-        if base.is_plain() { base.with_preset(strategy) } else { base.with_column(strategy) }
-    };
-    let mut columns: Vec<RunSpec> = sets.strategies().iter().map(column).collect();
-    if !columns.iter().any(|column| column.policy() == base.policy()) {
-        columns.push(base);
+/// Like [`summary`], but `given` may also have circumstances, or a pinned or hashed key.
+pub(super) fn summary_around(sets: &SetOptions, given: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
+    let runs = summary_runs(sets, given)?;
+    for run in &runs {
+        // Warn if the simulation ended before a delayed request arrived that could change the result.
+        if let Some(late) = caveat::late_request(run) {
+            warn(&format!("{}: {}", run.title(), late.sentences().join(" ")));
+        }
     }
-    columns
+
+    // The summary also says what the service does if a key is reused with another amount.
+    let key_reuse = key_reuse_under(&given.settings().contract);
+    Ok(match format {
+        SummaryFormat::Text => report::summary::text(&runs, &key_reuse),
+        SummaryFormat::Json => summary_json(&runs, &key_reuse, SUMMARY_BYTES_MAX).ok_or_else(|| {
+            format!(
+                "--format json: the summary is larger than the limit of {} MiB, because each charge repeats the task's \
+                 arguments; shorten them, lower maxAttempts, or select fewer --faults",
+                SUMMARY_BYTES_MAX >> 20
+            )
+        })?,
+        SummaryFormat::Markdown => report::markdown::summary(&runs, &key_reuse),
+    })
 }
 
-/// The runs of a summary, row by row.
+/// The runs of a summary, row by row. Each fault has a row, and each strategy a column.
 fn summary_runs(sets: &SetOptions, given: &RunSpec) -> Result<Vec<Trace>, String> {
     let columns = summary_columns(sets, given);
     let mut faults = sets.faults();
@@ -79,42 +86,45 @@ fn summary_runs(sets: &SetOptions, given: &RunSpec) -> Result<Vec<Trace>, String
     Ok(runs)
 }
 
-/// Like [`summary`], but `given` may also have circumstances, or a pinned or hashed key.
-pub(super) fn summary_around(sets: &SetOptions, given: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
-    let runs = summary_runs(sets, given)?;
-    for run in &runs {
-        if let Some(late) = caveat::late_request(run) {
-            warn(&format!("{}: {}", run.title(), late.sentences().join(" ")));
-        }
+/// One run for each column of a summary: `given` with each selected strategy, and then with its own strategy if that
+/// was not selected.
+fn summary_columns(sets: &SetOptions, given: &RunSpec) -> Vec<RunSpec> {
+    // The file's name, description and expectations only apply to its own run.
+    let base = given.with(|parts| {
+        parts.plain.name = Text::new("");
+        parts.plain.about = None;
+        parts.plain.expect = None;
+    });
+
+    // Both methods replace the strategy. `with_column` also turns the older preset `pinned-intent-key` into
+    // `pinned-key`, which saves its key in a record. A circumstance such as a reworded retry needs that record.
+    let column = |strategy: &Strategy| {
+        if base.is_plain() { base.with_preset(strategy) } else { base.with_column(strategy) }
+    };
+    let mut columns: Vec<RunSpec> = sets.strategies().iter().map(column).collect();
+    if !columns.iter().any(|column| column.policy() == base.policy()) {
+        columns.push(base);
     }
-    let key_reuse = key_reuse_under(&given.settings().contract);
-    Ok(match format {
-        SummaryFormat::Text => report::summary::text(&runs, &key_reuse),
-        SummaryFormat::Json => summary_json(&runs, &key_reuse, SUMMARY_BYTES_MAX).ok_or_else(|| {
-            format!(
-                "--format json: the summary is larger than the limit of {} MiB, because each charge repeats the task's \
-                 arguments; shorten them, lower maxAttempts, or select fewer --faults",
-                SUMMARY_BYTES_MAX >> 20
-            )
-        })?,
-        SummaryFormat::Markdown => report::markdown::summary(&runs, &key_reuse),
-    })
+    columns
 }
 
 /// `run`: prints one run and its warnings.
 pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
     let run = which.run()?;
     let file = which.file().map(|(file, _)| file);
-    let late = caveat::late_request(&run).map(|late| late.sentences().join(" "));
-    run.all_warnings().iter().chain(&late).for_each(|warning| warn(&input::of(file, warning)));
+    let late_warning = caveat::late_request(&run).map(|late| late.sentences().join(" "));
+    for warning in run.all_warnings().iter().chain(&late_warning) {
+        warn(&input::of(file, warning));
+    }
+
     match format {
         Format::Text => print(&report::story::text(&run))?,
         Format::Json => written(write_run_json(&run, BufWriter::new(io::stdout().lock())))?,
     }
-    Ok(0)
+    Ok(EXIT_OK)
 }
 
-/// `check`: prints one line per scenario or record, and fails unless each meets its expectations. With `strict`,
+/// `check`: prints one line per scenario or saved run, and fails unless each meets its expectations. With `strict`,
 /// warnings fail too. If any file is unreadable, reports all such files and gives no verdict.
 pub fn check(files: &[PathBuf], strict: bool, format: CiFormat) -> Result<u8, Failure> {
     check_files(files, CheckFlags { strict, details: true }, format)
@@ -129,35 +139,36 @@ pub(super) struct CheckFlags {
 
 pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat) -> Result<u8, Failure> {
     let CheckFlags { strict, details } = flags;
-    let all = input::all(files, |file| {
-        let input::FileRun { run, states_horizon } = input::record_or_run(file)?;
+    let results = input::read_all(files, |file| {
+        let input::FileRun { run, states_horizon } = input::read_record_or_simulate(file)?;
         Ok(check_file(input::shown(file), run, CheckOptions { strict, states_horizon }))
     })?;
+
     let is_short = format == CiFormat::Text && !details;
-    let warnings: Vec<Vec<String>> = all.iter().map(|checked| warnings_of(checked, is_short)).collect();
+    let warnings: Vec<Vec<String>> = results.iter().map(|checked| warnings_of(checked, is_short)).collect();
     warnings.iter().flatten().for_each(|warning| warn(warning));
+
     match format {
-        CiFormat::Text => print(&all.iter().map(CheckResult::text).collect::<String>())?,
+        CiFormat::Text => print(&results.iter().map(CheckResult::text).collect::<String>())?,
         CiFormat::Json => {
-            for (file, checked) in files.iter().zip(&all) {
+            for (file, checked) in files.iter().zip(&results) {
                 written(write_check_json(checked, &file.to_string_lossy(), BufWriter::new(io::stdout().lock())))?;
             }
         }
-        CiFormat::Junit => print(&report::check::junit(&all))?,
+        CiFormat::Junit => print(&report::check::junit(&results))?,
     }
 
-    // A short report has a line limit, so the advice must leave space for the warnings, two lines of verdict and a
-    // blank line.
-    let other_lines = warnings.iter().map(Vec::len).max().unwrap_or(0) + 3;
-    if format == CiFormat::Text
-        && let Some(advice) = check_advice(&all, Length::new(details, other_lines))
-    {
-        help(&advice);
+    if format == CiFormat::Text {
+        // A short report has a line limit, so the advice must leave space for one file's warnings and verdict.
+        let warning_lines = warnings.iter().map(Vec::len).max().unwrap_or(0);
+        if let Some(advice) = check_advice(&results, Length::new(details, warning_lines + CHECK_VERDICT_LINES)) {
+            print_advice(&advice);
+        }
     }
-    Ok(u8::from(!all.iter().all(CheckResult::passed)))
+    Ok(if results.iter().all(CheckResult::passed) { EXIT_OK } else { EXIT_FAILED })
 }
 
-/// The warnings about a file, each with its name.
+/// The warnings about a file, each prefixed with the file's name.
 fn warnings_of(checked: &CheckResult, is_short: bool) -> Vec<String> {
     /// The most lines of warnings without `--details`. More would crowd the advice out of a 30-line report.
     const SHORT_MAX: usize = 8;
@@ -170,6 +181,7 @@ fn warnings_of(checked: &CheckResult, is_short: bool) -> Vec<String> {
     warnings.iter().map(|warning| format!("{}: {warning}", checked.file)).collect()
 }
 
+/// `fields`: describes the scenario field `name`, or all fields.
 pub fn fields(name: Option<&str>) -> Result<String, Failure> {
     let text = report::fields::text(name);
     if text.is_empty() {
@@ -180,11 +192,13 @@ pub fn fields(name: Option<&str>) -> Result<String, Failure> {
     Ok(text)
 }
 
+/// `scenario new`: a starter scenario about an email or a payment.
 pub fn scenario_new(email: bool) -> String {
     let payment = include_str!("../../assets/scenario-starter.json");
     with_lf(if email { include_str!("../../assets/scenario-email.json") } else { payment })
 }
 
+/// `cases`: lists the built-in real-world incidents with their simulated outcomes.
 pub fn cases(format: Format) -> Result<String, Failure> {
     let mut cases = Vec::new();
     for (name, scenario) in gallery::cases() {
@@ -196,6 +210,7 @@ pub fn cases(format: Format) -> Result<String, Failure> {
     })
 }
 
+/// `key`: derives the idempotency key of a tool call. `args` is a JSON object, or `@FILE`.
 pub fn key(task: &Name, tool: &Name, args: &str) -> Result<String, Failure> {
     let args: Map<String, Value> = match args.strip_prefix('@').map(Path::new) {
         Some(file) => json::from_str(&input::text(file)?).map_err(|errors| input::in_file(file, errors))?,
@@ -204,6 +219,7 @@ pub fn key(task: &Name, tool: &Name, args: &str) -> Result<String, Failure> {
     Ok(format!("{}\n", key::intent_key(task, tool, &args.into())))
 }
 
+/// `study`: compares the simulator with a published study of agent retries.
 pub(super) fn study(format: Format) -> String {
     let parts = progress::shown("study", |_| retryscope_core::search::study::study());
     match format {

@@ -2,7 +2,8 @@
 //! result.
 //!
 //! A *fault plan* lists the faults of one run, such as "lose response 1, and delay request 2". The *bounds* limit the
-//! plans, for example to 3 faults in the first 4 calls.
+//! plans, for example to 3 faults in the first 4 calls. A *counterexample* is a run with a forbidden outcome, such as
+//! a duplicate.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -21,13 +22,13 @@ use retryscope_outside::internal::{Length, explore_text};
 
 use super::interrupt::INTERRUPTED;
 use super::out::Out;
-use super::output::{Failure, print, warn};
+use super::output::{EXIT_BAD_INPUT, EXIT_FAILED, EXIT_OK, Failure, print, warn};
 use super::values::{CiFormat, named, named_strategy, policy};
 use super::{input, interrupt, progress};
 use crate::report;
 
 /// How many batches of plans are searched between progress updates.
-const CHUNKS: usize = 32;
+const BATCHES_PER_UPDATE: usize = 32;
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
@@ -140,82 +141,14 @@ pub(super) fn outcomes_help() -> String {
     )
 }
 
-impl ExploreArgs {
-    /// The policies to search, each with its file. The *horizon*, how long messages can still arrive after the agent's
-    /// last report, is raised to the longest of `--delays`.
-    fn policies(&self) -> Result<Vec<(Option<&Path>, RunSpec)>, String> {
-        if self.out.is_some() && self.files.len() > 1 {
-            return Err(format!("--out needs a single scenario file, but {} were given", self.files.len()));
-        }
-
-        let longest_delay = self.delays.iter().max().copied().unwrap_or_default();
-        let mut policies = Vec::new();
-        for file in self.files.iter().chain(&self.scenario) {
-            policies.push((Some(file.as_path()), input::spec(file)?.with_horizon_for(longest_delay)));
-        }
-        if policies.is_empty() {
-            let preset = policy(self.strategy.clone(), Fault::preset("none"), self.contract.as_ref())?;
-            policies.push((None, preset.with_horizon_for(longest_delay)));
-        }
-        Ok(policies)
-    }
-
-    fn bounds(&self) -> Bounds {
-        let is_selected =
-            |one: FaultSelector| self.outcomes.iter().any(|given| *given == FaultSelector::All || *given == one);
-        let kinds: Vec<FaultKind> = if self.outcomes.is_empty() {
-            FaultKind::USUAL.to_vec()
-        } else {
-            FaultKind::ALL.into_iter().filter(|kind| is_selected(FaultSelector::One(*kind))).collect()
-        };
-        let outages = OUTAGES.into_iter().filter(|sees| is_selected(FaultSelector::Outage(*sees))).collect();
-        let delays = if self.delays.is_empty() {
-            // Every delay that changes the order of events.
-            Delays::Critical
-        } else {
-            let mut delays = self.delays.clone();
-            delays.sort_unstable();
-            delays.dedup();
-            Delays::Listed(delays)
-        };
-
-        let usual = Bounds::default();
-        let bounds = Bounds {
-            calls: self.calls.unwrap_or(usual.calls),
-            faults: self.faults.unwrap_or(usual.faults),
-            kinds,
-            outages,
-            delays,
-            pauses: self.pauses.unwrap_or(usual.pauses),
-        };
-        if self.no_copies { without_copies(bounds) } else { bounds }
-    }
-
-    /// Whether the user has set a bound, or asked for a report with the counts of the search.
-    fn needs_full_search(&self) -> bool {
-        let has_limit = self.calls.is_some() || self.faults.is_some() || self.pauses.is_some();
-        let selects_faults = !self.outcomes.is_empty() || !self.delays.is_empty() || self.no_copies;
-        has_limit || selects_faults || self.details || self.format != CiFormat::Text
-    }
-
-    fn fails_within(&self, spec: &RunSpec, bounds: &Bounds) -> bool {
-        let mut search = self.exploration(spec, bounds.clone());
-        while search.advance(CHUNKS, || false) {}
-        search.failure().is_some()
-    }
-
-    fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
-        let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
-        if self.no_copies { spec.exploration_without_copies(bounds, forbid) } else { spec.exploration(bounds, forbid) }
-    }
-}
-
 pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
+    // Start the search threads.
     progress::share(args.jobs)?;
     if args.table {
         return print_table(args.format);
     }
-    if args.bounds().names().is_empty() {
+    let fault_names = args.bounds().names();
+    if fault_names.is_empty() {
         return Err("--no-copies leaves out every kind in --outcomes; add another kind".to_owned().into());
     }
 
@@ -260,11 +193,122 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     Ok(exit_status(&searches))
 }
 
+impl ExploreArgs {
+    /// The policies to search, each with its file. Without any file, `--strategy` and `--contract` give one policy.
+    fn policies(&self) -> Result<Vec<(Option<&Path>, RunSpec)>, String> {
+        if self.out.is_some() && self.files.len() > 1 {
+            return Err(format!("--out needs a single scenario file, but {} were given", self.files.len()));
+        }
+
+        // A message counts as lost if it has not arrived by the scenario's horizon, a time after the agent's last
+        // report. So the horizon is extended to the longest of `--delays`.
+        let longest_delay = self.delays.iter().max().copied().unwrap_or_default();
+        let mut policies = Vec::new();
+        for file in self.files.iter().chain(&self.scenario) {
+            policies.push((Some(file.as_path()), input::spec(file)?.with_horizon_for(longest_delay)));
+        }
+        if policies.is_empty() {
+            let preset = policy(self.strategy.clone(), Fault::preset("none"), self.contract.as_ref())?;
+            policies.push((None, preset.with_horizon_for(longest_delay)));
+        }
+        Ok(policies)
+    }
+
+    fn bounds(&self) -> Bounds {
+        let kinds: Vec<FaultKind> = if self.outcomes.is_empty() {
+            FaultKind::USUAL.to_vec()
+        } else {
+            FaultKind::ALL.into_iter().filter(|kind| self.selects(FaultSelector::One(*kind))).collect()
+        };
+        let outages = OUTAGES.into_iter().filter(|outage| self.selects(FaultSelector::Outage(*outage))).collect();
+        let delays = if self.delays.is_empty() {
+            // Every delay that changes the order of events.
+            Delays::Critical
+        } else {
+            let mut delays = self.delays.clone();
+            delays.sort_unstable();
+            delays.dedup();
+            Delays::Listed(delays)
+        };
+
+        let default = Bounds::default();
+        let bounds = Bounds {
+            calls: self.calls.unwrap_or(default.calls),
+            faults: self.faults.unwrap_or(default.faults),
+            kinds,
+            outages,
+            delays,
+            pauses: self.pauses.unwrap_or(default.pauses),
+        };
+        if self.no_copies { without_copies(bounds) } else { bounds }
+    }
+
+    /// Whether `--outcomes` includes this fault, by name or through `all`.
+    fn selects(&self, fault: FaultSelector) -> bool {
+        self.outcomes.contains(&FaultSelector::All) || self.outcomes.contains(&fault)
+    }
+
+    /// Whether the user has set a bound, or asked for a report with the counts of the search.
+    fn needs_full_search(&self) -> bool {
+        let has_limit = self.calls.is_some() || self.faults.is_some() || self.pauses.is_some();
+        let selects_faults = !self.outcomes.is_empty() || !self.delays.is_empty() || self.no_copies;
+        has_limit || selects_faults || self.details || self.format != CiFormat::Text
+    }
+
+    fn fails_within(&self, spec: &RunSpec, bounds: &Bounds) -> bool {
+        let mut search = self.exploration(spec, bounds.clone());
+        let never_stop = || false;
+        while search.advance(BATCHES_PER_UPDATE, never_stop) {}
+        search.failure().is_some()
+    }
+
+    fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
+        let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
+        if self.no_copies { spec.exploration_without_copies(bounds, forbid) } else { spec.exploration(bounds, forbid) }
+    }
+}
+
+/// The bounds that the user asked for, or smaller ones that are enough to break the policy. Fails if the search is too
+/// large (not *affordable*) to run without `--force`.
+fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String> {
+    let bounds = args.bounds();
+
+    // If the policy fails without any fault, a short report shows only that failure.
+    let faultless = Bounds { faults: 0, pauses: 0, ..bounds.clone() };
+    if !args.needs_full_search() && args.fails_within(spec, &faultless) {
+        return Ok(faultless);
+    }
+    if args.force || spec.is_affordable(&bounds) {
+        return Ok(bounds);
+    }
+
+    // The requested search is too large, but a smaller one with at most one fault may already find a counterexample.
+    for faults in [0, 1] {
+        let small = Bounds { faults, ..bounds.clone() };
+        if faults >= bounds.faults || !spec.is_affordable(&small) {
+            break;
+        }
+        if args.fails_within(spec, &small) {
+            return Ok(small);
+        }
+    }
+
+    // Refuse the search, and suggest the highest `--faults` that is small enough.
+    let affordable_faults =
+        (0..bounds.faults).rfind(|faults| spec.is_affordable(&Bounds { faults: *faults, ..bounds.clone() }));
+    let option = affordable_faults.map_or_else(String::new, |faults| format!("--faults {faults}, "));
+    Err(format!(
+        "this search may need more than {} plans. Narrow it with {option}--delays 90s, or fewer --calls, --outcomes, \
+         --pauses or attempts. Pass --force to run it anyway",
+        report::thousands(Bounds::PLANS_MAX),
+    ))
+}
+
 /// Searches until it is done, or `stop` is set.
 fn run_with_progress(search: &mut Exploration<'_>, label: &str, stop: &AtomicBool) {
     let stopped = || stop.load(Ordering::Relaxed);
     progress::shown(label, |progress| {
-        while !stopped() && search.advance(CHUNKS, stopped) {
+        while !stopped() && search.advance(BATCHES_PER_UPDATE, stopped) {
             progress.say(search.progress());
         }
     });
@@ -272,21 +316,25 @@ fn run_with_progress(search: &mut Exploration<'_>, label: &str, stop: &AtomicBoo
 
 /// Formats searches, each with its file name. With `json_lines`, JSON has one line per search.
 fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs, json_lines: bool) -> String {
-    let each = searches.iter().map(|(file, search)| (file.as_deref(), search));
-    // The warnings and the "Written to" line count towards the line limit of a short report.
-    let length = |search: &Exploration<'_>| {
-        Length::new(args.details, search.spec().warnings().len() + usize::from(args.out.is_some()))
-    };
+    let searches = searches.iter().map(|(file, search)| (file.as_deref(), search));
     match args.format {
-        CiFormat::Text => {
-            each.map(|(file, search)| explore_text(file, search, length(search))).collect::<Vec<_>>().join("\n")
-        }
-        CiFormat::Json => each.map(|(file, search)| report::explore::json(file, search, json_lines)).collect(),
+        CiFormat::Text => searches
+            .map(|(file, search)| explore_text(file, search, report_length(search, args)))
+            .collect::<Vec<_>>()
+            .join("\n"),
+        CiFormat::Json => searches.map(|(file, search)| report::explore::json(file, search, json_lines)).collect(),
         CiFormat::Junit => {
-            let cases: Vec<_> = each.map(|(file, search)| report::explore::case(file, search)).collect();
+            let cases: Vec<_> = searches.map(|(file, search)| report::explore::case(file, search)).collect();
             report::junit::suite("retryscope explore", &cases)
         }
     }
+}
+
+/// A short report has a line limit, and must leave space for the warnings and the "Written to" line of `--out`.
+fn report_length(search: &Exploration<'_>, args: &ExploreArgs) -> Length {
+    let warning_lines = search.spec().warnings().len();
+    let other_lines = if args.out.is_some() { warning_lines + 1 } else { warning_lines };
+    Length::new(args.details, other_lines)
 }
 
 /// An incomplete search must not pass in CI.
@@ -295,12 +343,14 @@ fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
         return INTERRUPTED;
     }
     if searches.iter().any(|(_, search)| search.failure().is_some()) {
-        return 1;
+        return EXIT_FAILED;
     }
-    // Plans were skipped for having too many events, or a circumstance for needing more agents than a run can have.
-    let is_incomplete =
-        searches.iter().any(|(_, search)| search.findings().too_long > 0 || !search.spec().left_out().is_empty());
-    if is_incomplete { 2 } else { 0 }
+    let is_incomplete = searches.iter().any(|(_, search)| {
+        // A plan is skipped if its run has too many events, and a circumstance if it needs too many agents.
+        let skipped_plans = search.findings().too_long;
+        skipped_plans > 0 || !search.spec().left_out().is_empty()
+    });
+    if is_incomplete { EXIT_BAD_INPUT } else { EXIT_OK }
 }
 
 fn print_table(format: CiFormat) -> Result<u8, Failure> {
@@ -310,38 +360,5 @@ fn print_table(format: CiFormat) -> Result<u8, Failure> {
     let rows = progress::shown("explore --table", |_| table::table());
     let text = if format == CiFormat::Json { report::table::json(&rows) } else { report::table::markdown(&rows) };
     print(&text)?;
-    Ok(0)
-}
-
-/// The bounds that the user asked for, or smaller ones that are enough to break the policy.
-fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String> {
-    let bounds = args.bounds();
-    let faultless = Bounds { faults: 0, pauses: 0, ..bounds.clone() };
-    if !args.needs_full_search() && args.fails_within(spec, &faultless) {
-        return Ok(faultless);
-    }
-    if args.force || spec.is_affordable(&bounds) {
-        return Ok(bounds);
-    }
-
-    // The search is too large, but one fault may be enough.
-    for faults in 0..bounds.faults.min(2) {
-        let small = Bounds { faults, ..bounds.clone() };
-        if !spec.is_affordable(&small) {
-            break;
-        }
-        if args.fails_within(spec, &small) {
-            return Ok(small);
-        }
-    }
-
-    // Refuse the search, and suggest the highest `--faults` that is small enough.
-    let mut fewer = (0..bounds.faults).rev();
-    let fewer = fewer.find(|faults| spec.is_affordable(&Bounds { faults: *faults, ..bounds.clone() }));
-    let option = fewer.map_or_else(String::new, |faults| format!("--faults {faults}, "));
-    Err(format!(
-        "this search may need more than {} plans. Narrow it with {option}--delays 90s, or fewer --calls, --outcomes, \
-         --pauses or attempts. Pass --force to run it anyway",
-        report::thousands(Bounds::PLANS_MAX),
-    ))
+    Ok(EXIT_OK)
 }

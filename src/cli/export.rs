@@ -32,6 +32,7 @@ Examples:
 const SIZE_MAX: (u16, u16) = (400, 150);
 const SIZE_DEFAULT: Size = Size(100, 30);
 
+// The headings of the options in `--help`.
 const OUTPUT: &str = "Output";
 const IMAGES: &str = "Images and recordings";
 
@@ -113,6 +114,7 @@ impl ExportFormat {
     }
 }
 
+/// A terminal's columns and rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size(u16, u16);
 
@@ -120,15 +122,18 @@ impl FromStr for Size {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        let (min_columns, min_rows) = SIZE_MIN;
+        let (max_columns, max_rows) = SIZE_MAX;
         if let Some((columns, rows)) = text.split_once('x')
             && let (Ok(columns), Ok(rows)) = (columns.parse(), rows.parse())
-            && (SIZE_MIN.0..=SIZE_MAX.0).contains(&columns)
-            && (SIZE_MIN.1..=SIZE_MAX.1).contains(&rows)
+            && (min_columns..=max_columns).contains(&columns)
+            && (min_rows..=max_rows).contains(&rows)
         {
             return Ok(Self(columns, rows));
         }
-        let [min, max] = [SIZE_MIN, SIZE_MAX].map(|(columns, rows)| format!("{columns}x{rows}"));
-        Err(format!("allowed: columns x rows from {min} to {max}, such as 100x30"))
+        Err(format!(
+            "allowed: columns x rows from {min_columns}x{min_rows} to {max_columns}x{max_rows}, such as 100x30"
+        ))
     }
 }
 
@@ -141,6 +146,7 @@ impl ExportArgs {
     /// Writes the export to `--out` or standard output.
     pub(super) fn write(&self) -> Result<(), Failure> {
         self.validate()?;
+        // Start one worker thread per core.
         progress::share(None)?;
         let content = self.render()?;
         let Some(file) = &self.out else { return print(&content) };
@@ -175,11 +181,13 @@ impl ExportArgs {
     }
 
     fn selected_run(&self) -> Result<Trace, String> {
-        match self.case.and_then(|number| gallery::cases().nth(usize::from(number) - 1)) {
-            Some((_, case)) => RunSpec::of(case).simulate().map_err(|error| error.to_string()),
-            None if self.format.shows_screen() => self.which.run_on_screen(),
-            None => self.which.run(),
+        if let Some(number) = self.case
+            && let Some((_, case)) = gallery::cases().nth(usize::from(number) - 1)
+        {
+            return RunSpec::of(case).simulate().map_err(|error| error.to_string());
         }
+        // These differ only for `--strategy pinned-intent-key`, which the screens replace with `pinned-key`.
+        if self.format.shows_screen() { self.which.run_on_screen() } else { self.which.run() }
     }
 
     fn render(&self) -> Result<String, Failure> {
@@ -204,6 +212,7 @@ impl ExportArgs {
         })
     }
 
+    /// Opens the run in the TUI, without a terminal, and captures the screen as SVG, text or a recording.
     fn render_screen(&self, run: Trace) -> Result<String, String> {
         let appearance =
             Appearance { theme: self.theme.unwrap_or_default(), ascii: self.ascii, ..Appearance::default() };
@@ -211,13 +220,16 @@ impl ExportArgs {
         let size = (columns, rows);
         let screen = self.screen.unwrap_or(if self.matrix { Screen::Summary } else { Screen::Run });
         let title = run.title();
+
+        // A recording plays the whole run, so it starts at time zero.
         let at = if self.format == ExportFormat::Cast { Some(Time::ZERO) } else { self.at };
         let mut app = screen
             .try_open(run, at, appearance)
             .map_err(|why| format!("--screen {} cannot be drawn for this run. {why}", value_name(&screen)))?;
-        // The resolution of a map depends on the screen size.
+        // A map of outcomes is computed by a background task, at a resolution that depends on the screen's size.
         app.resized(size.into());
         app.finish_tasks();
+
         Ok(match self.format {
             ExportFormat::Svg if self.animate => svg::animation(&mut app, size, self.theme, &title)?,
             ExportFormat::Svg => svg::picture(&mut app, size, self.theme, &title),

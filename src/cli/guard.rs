@@ -13,7 +13,7 @@ use retryscope_outside::guard::{self, Options, Resolution, UnresolvedCall};
 use serde::Serialize;
 
 use super::input;
-use super::output::{Failure, print, warn};
+use super::output::{EXIT_OK, Failure, print, warn};
 use super::values::Format;
 use crate::report::json;
 
@@ -46,11 +46,11 @@ pub(super) struct GuardArgs {
     #[command(flatten)]
     options: Options,
     #[command(subcommand)]
-    review: Option<Review>,
+    command: Option<GuardSubcommand>,
 }
 
 #[derive(Debug, Subcommand)]
-enum Review {
+enum GuardSubcommand {
     /// List the calls whose outcome is not known
     List {
         /// Output format
@@ -80,15 +80,15 @@ struct Finding {
 
 pub(super) fn run(args: &GuardArgs) -> Result<u8, Failure> {
     let journal = guard::journal_path(args.journal.as_deref()).map_err(|error| error.to_string())?;
-    let text = match &args.review {
-        Some(Review::List { format }) => list(&journal, *format),
-        Some(Review::Resolve { ids, finding }) => resolve(&journal, ids, finding),
+    let text = match &args.command {
+        Some(GuardSubcommand::List { format }) => list(&journal, *format),
+        Some(GuardSubcommand::Resolve { ids, finding }) => resolve(&journal, ids, finding),
         None => {
             let signal = retryscope_platform::signals::record_termination();
             return Ok(guard::serve(&args.options, &journal, &signal).map_err(|error| error.to_string())?);
         }
     };
-    print(&text.map_err(|error| error.to_string())?).map(|()| 0)
+    print(&text.map_err(|error| error.to_string())?).map(|()| EXIT_OK)
 }
 
 fn list(journal: &Path, format: Format) -> Result<String, guard::Error> {
@@ -115,9 +115,15 @@ fn list(journal: &Path, format: Format) -> Result<String, guard::Error> {
 }
 
 fn describe(call: &UnresolvedCall) -> String {
-    let safe = |text: &str| fit(&Text::new(text), VALUE_COLUMNS_MAX, "...");
-    let mut text =
-        format!("{}  {}  {} ({})  {}\n", call.id, call.state, safe(&call.tool), safe(&call.server), call.sent_at);
+    let printable = |text: &str| fit(&Text::new(text), VALUE_COLUMNS_MAX, "...");
+    let mut text = format!(
+        "{}  {}  {} ({})  {}\n",
+        call.id,
+        call.state,
+        printable(&call.tool),
+        printable(&call.server),
+        call.sent_at
+    );
     let details = [
         ("arguments", Some(call.arguments.get())),
         ("key", call.key.as_ref().map(|key| key.get())),
@@ -125,7 +131,7 @@ fn describe(call: &UnresolvedCall) -> String {
     ];
     for (name, value) in details {
         if let Some(value) = value {
-            _ = writeln!(text, "    {name}: {}", safe(value));
+            _ = writeln!(text, "    {name}: {}", printable(value));
         }
     }
     text + "\n"
@@ -133,9 +139,9 @@ fn describe(call: &UnresolvedCall) -> String {
 
 fn resolve(journal: &Path, ids: &[i64], finding: &Finding) -> Result<String, guard::Error> {
     let resolution = if finding.applied { Resolution::Applied } else { Resolution::NotApplied };
-    let running = guard::resolve_all(journal, ids, resolution)?;
+    let unanswered_ids = guard::resolve_all(journal, ids, resolution)?;
     if finding.not_applied {
-        for id in running {
+        for id in unanswered_ids {
             warn(&format!("the server has not responded to call {id}, so it may still take effect"));
         }
     }

@@ -18,6 +18,7 @@ const COLUMNS_MAX: usize = 110;
 /// The most characters of description and possible values that fit on an option's line in `-h`.
 const SHORT_HELP_MAX: usize = 32;
 
+/// Each heading with the subcommands below it.
 const GROUPS: [(&str, &[&str]); 6] = [
     ("Learn", &["summary", "run", "cases", "challenge", "quiz", "notes"]),
     ("Test", &["explore", "lab", "probe", "check"]),
@@ -58,6 +59,7 @@ fn move_values_to_long_help(arg: Arg) -> Arg {
     if values.is_empty() || description.len() + names.len() <= SHORT_HELP_MAX {
         return arg;
     }
+
     let mut text = arg.get_long_help().map_or(description, ToString::to_string);
     text.push_str("\n\nPossible values:");
     if values.iter().all(|value| value.get_help().is_some()) {
@@ -72,11 +74,13 @@ fn move_values_to_long_help(arg: Arg) -> Arg {
 
 /// clap has one heading for all subcommands, so the groups are written into the template.
 fn template(command: &Command) -> String {
+    // `{header}` switches the style of a heading on, and `{header:#}` switches it off.
     let header = command.get_styles().get_header();
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     let list = subcommand_list(command);
-    for (plain, styled) in list.to_string().lines().zip(list.ansi().to_string().lines()) {
-        if let Some((heading, _)) = GROUPS.iter().find(|(_, names)| plain.starts_with(&format!("  {} ", names[0]))) {
+    for (unstyled, styled) in list.to_string().lines().zip(list.ansi().to_string().lines()) {
+        // A group's heading goes above the line of its first subcommand, such as "Learn:" above `summary`.
+        if let Some((heading, _)) = GROUPS.iter().find(|(_, names)| unstyled.starts_with(&format!("  {} ", names[0]))) {
             _ = writeln!(text, "\n{header}{heading}:{header:#}");
         }
         _ = writeln!(text, "{styled}");

@@ -1,4 +1,7 @@
 //! `import`: investigates a suspected duplicate in agent transcripts, traces and logs.
+//!
+//! The analysis of the logs gives *findings*, such as a write that was sent again after a timeout. The command lists
+//! them. It can also describe the run behind one finding, infer that run's retry policy, and save either to a file.
 
 mod explain;
 mod files;
@@ -21,7 +24,7 @@ use self::files::FileError;
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::import::{Import, import};
 use super::out::Out;
-use super::output::{Failure, print};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, print};
 use super::terminal::on_a_terminal;
 use super::values::{Format, LookOptions};
 use crate::import::{Analysis, Finding, Options, Selection, Summary};
@@ -121,10 +124,11 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
     if analysis.summary.files == 0 {
         return Err(file_problems.into());
     }
-    if let Some(problem) = nothing_to_judge(args, &analysis.summary) {
+    if let Some(problem) = no_writes_error(args, &analysis.summary) {
         return Err(format!("{file_problems}\n{problem}").trim_start().to_owned().into());
     }
 
+    // Choose the run to explain. `--finding` counts from 1. There may be a run even if there is no finding.
     if let Some(number) = args.finding
         && number.get() > analysis.findings.len()
     {
@@ -137,31 +141,31 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
     let explanation = analysis.run(index).map(|run| Explanation::new(run, kind));
     save(args, explanation.as_ref())?;
 
-    let shown = if args.describes_run(&analysis) { explanation.as_ref() } else { None };
-    let policy = shown.map(|shown| shown.policy(args.scenario_out.as_deref())).unwrap_or_default();
+    let described = if args.describes_run(&analysis) { explanation.as_ref() } else { None };
+    let policy = described.map(|run| run.describe_policy(args.scenario_out.as_deref())).unwrap_or_default();
     let has_run_to_open = explanation.is_some() && (args.show_run || !analysis.findings.is_empty());
-    let mut screen_status = 0;
-    match args.format {
-        Some(Format::Json) => print(&json(&analysis, &errors, explanation.as_ref()))?,
-        None if on_a_terminal() && !args.check && has_run_to_open => {
-            screen_status = screen::show(&analysis, requested_index, errors.len(), &args.display)?;
-            print(text(&analysis, &format!("\n{policy}")).trim_end_matches('\n'))?;
-            print("\n")?;
-        }
-        _ => {
-            let run = shown.map(|shown| format!("\n{}\n{policy}", shown.story())).unwrap_or_default();
-            print(&text(&analysis, &run))?;
-        }
+    let opens_screen = args.format.is_none() && on_a_terminal() && !args.check && has_run_to_open;
+    let mut screen_status = EXIT_OK;
+    if opens_screen {
+        screen_status = screen::show(&analysis, requested_index, errors.len(), &args.display)?;
+        // The screen has shown the run, so only the findings and the policy are printed after it closes.
+        print(text_report(&analysis, &format!("\n{policy}")).trim_end_matches('\n'))?;
+        print("\n")?;
+    } else if args.format == Some(Format::Json) {
+        print(&json_report(&analysis, &errors, explanation.as_ref()))?;
+    } else {
+        let description = described.map(|run| format!("\n{}\n{policy}", run.describe_events())).unwrap_or_default();
+        print(&text_report(&analysis, &description))?;
     }
 
     let fails_check = args.check && analysis.has_duplicates();
     if !errors.is_empty() {
-        // An unreadable file is always reported, but a duplicate in another file decides the status.
+        // `tell` prints the errors. If another file has a duplicate, that duplicate still decides the exit status.
         let error_status = Failure::from(file_problems).tell();
-        return Ok(if fails_check { 1 } else { error_status });
+        return Ok(if fails_check { EXIT_FAILED } else { error_status });
     }
     if fails_check {
-        return Ok(1);
+        return Ok(EXIT_FAILED);
     }
     if args.check && analysis.summary.is_incomplete() {
         let problem =
@@ -171,20 +175,21 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
     Ok(screen_status)
 }
 
-/// The findings and the description of a run. They fit the terminal, or the width in `COLUMNS`.
-fn text(analysis: &Analysis, run: &str) -> String {
-    const INDENT: &str = "    ";
-    let Some(columns) = output_columns().map(usize::from).filter(|columns| *columns > INDENT.len()) else {
-        return format!("{analysis}{run}");
+/// The findings, followed by the description of a run. Both are wrapped to the terminal, or to the width in `COLUMNS`.
+fn text_report(analysis: &Analysis, run_description: &str) -> String {
+    const HANGING_INDENT: &str = "    ";
+    let Some(columns) = output_columns().map(usize::from).filter(|columns| *columns > HANGING_INDENT.len()) else {
+        return format!("{analysis}{run_description}");
     };
 
+    // `Analysis` wraps its lines at the width in the format string.
     let mut text = format!("{analysis:columns$}");
-    for line in run.lines() {
+    for line in run_description.lines() {
         let words = line.trim_start();
-        let own_indent = &line[..line.len() - words.len()];
-        let wrap_at = if width(line) <= columns { columns } else { columns - INDENT.len() };
-        text += own_indent;
-        text += &wrap(words, wrap_at).join(&format!("\n{INDENT}"));
+        let first_indent = &line[..line.len() - words.len()];
+        let wrap_at = if width(line) <= columns { columns } else { columns - HANGING_INDENT.len() };
+        text += first_indent;
+        text += &wrap(words, wrap_at).join(&format!("\n{HANGING_INDENT}"));
         text.push('\n');
     }
     text
@@ -197,41 +202,49 @@ fn output_columns() -> Option<u16> {
     }
 }
 
-/// The error message if the logs have no write to judge. A transcript in which the agent only read is no error. A trace
-/// without a write, or a filter that matches nothing, suggests a wrong file or option.
-fn nothing_to_judge(args: &ImportArgs, summary: &Summary) -> Option<String> {
-    let is_filtered = !args.selection.calls.is_empty() || args.selection.trace.is_some();
-    let name = if summary.files == 1 { format!("{}: ", super::input::shown(&args.files[0])) } else { String::new() };
-    if summary.tasks > 0 || (summary.transcripts > 0 && !is_filtered) {
-        None
-    } else if is_filtered {
-        let options = match (args.selection.calls.is_empty(), &args.selection.trace) {
-            (true, _) => "--trace selects",
-            (false, None) => "--match selects",
-            (false, Some(_)) => "--match and --trace select",
-        };
-        Some(format!("{name}found no call that {options}"))
-    } else if summary.spans > 0 {
-        Some(format!(
-            "{name}found no call that may write in {}; --match selects other spans",
-            counted(summary.spans, "span")
-        ))
-    } else {
-        Some(format!("{name}found no call"))
+/// The error message if the logs have no call that writes, which suggests a wrong file or a wrong filter.
+fn no_writes_error(args: &ImportArgs, summary: &Summary) -> Option<String> {
+    if summary.tasks > 0 {
+        return None;
     }
+    let has_match = !args.selection.calls.is_empty();
+    let has_trace = args.selection.trace.is_some();
+    // An agent may well only read, so an unfiltered transcript without writes is no error.
+    if summary.transcripts > 0 && !has_match && !has_trace {
+        return None;
+    }
+
+    let problem = if has_match && has_trace {
+        "found no call that --match and --trace select".to_owned()
+    } else if has_match {
+        "found no call that --match selects".to_owned()
+    } else if has_trace {
+        "found no call that --trace selects".to_owned()
+    } else if summary.spans > 0 {
+        format!("found no call that may write in {}; --match selects other spans", counted(summary.spans, "span"))
+    } else {
+        "found no call".to_owned()
+    };
+    Some(if summary.files == 1 { format!("{}: {problem}", super::input::shown(&args.files[0])) } else { problem })
 }
 
+/// Writes the run to `--out`, and its inferred scenario to `--scenario-out`.
 fn save(args: &ImportArgs, explanation: Option<&Explanation>) -> Result<(), Failure> {
-    // Both files are created before either is written.
+    if args.out.is_none() && args.scenario_out.is_none() {
+        return Ok(());
+    }
+
+    // Both files are created before either is written, so that a bad path leaves neither behind.
     let record_file = args.out.as_deref().map(Out::create).transpose()?;
     let scenario_file = args.scenario_out.as_deref().map(Out::create).transpose()?;
-    let no_run = || Failure::from("there is no run to save, because no call may write".to_owned());
-    let run = || explanation.map(|explanation| &explanation.run).ok_or_else(no_run);
+    let Some(Explanation { run, .. }) = explanation else {
+        return Err("there is no run to save, because no call may write".to_owned().into());
+    };
     if let Some(file) = record_file {
-        file.write(&record::to_text(&run()?.trace))?;
+        file.write(&record::to_text(&run.trace))?;
     }
     if let Some(file) = scenario_file {
-        file.write(&report::json::pretty(&run()?.proposal.scenario))?;
+        file.write(&report::json::pretty(&run.proposal.scenario))?;
     }
     Ok(())
 }
@@ -247,7 +260,7 @@ struct ImportJson<'a> {
     errors: &'a [FileError],
 }
 
-fn json(analysis: &Analysis, errors: &[FileError], explanation: Option<&Explanation>) -> String {
+fn json_report(analysis: &Analysis, errors: &[FileError], explanation: Option<&Explanation>) -> String {
     let run = explanation.map(|explanation| &explanation.run);
     let fields = ImportJson {
         timed: run.map(|run| run.is_timed),

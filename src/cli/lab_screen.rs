@@ -8,8 +8,8 @@ use retryscope_core::model::{Fault, Time};
 use retryscope_core::trace::Trace;
 
 use super::lab::{LabOptions, fault_free};
-use super::output::{Failure, print};
-use super::terminal::{appearance, exporting, run};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, print};
+use super::terminal::{self, appearance, exporting};
 use crate::lab::Lab;
 use crate::lab::child::Output;
 use crate::lab::engine::Setup;
@@ -20,10 +20,49 @@ use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
 use crate::tui::live::Feed;
 
-/// In Windows PowerShell, `curl` is another command.
+/// In Windows PowerShell, `curl` is an alias of `Invoke-WebRequest`.
 const CURL: &str = if cfg!(windows) { "curl.exe" } else { "curl" };
 /// The sample command has no quotes, so that it pastes into any shell.
 const SAMPLE_OPTIONS: &str = "-m 3 --retry 1 -d amountCents=4900";
+
+/// Runs the TUI until the user quits, and returns the exit status.
+pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<RecordFile>) -> Result<u8, Failure> {
+    let display = &options.look;
+    // Capture signals first, so that Ctrl-C cannot end the lab and leave the client's process running.
+    let signals = Signals::capture();
+    let mut session = Session::start(lab, options.session.clone(), Output::Kept)?;
+    session.save = save;
+    let session = Rc::new(RefCell::new(session));
+
+    let feed = LabFeed { session: Rc::clone(&session), signals };
+    let trace = lab.engine.inspect(|live, _| live.trace().clone());
+    let mut app = App::showing(trace, LessonState::built_in(), appearance(display));
+    app.go_live(Box::new(feed));
+    let screen_status = terminal::run(exporting(app), display)?;
+
+    // The user has quit. Note whether the run reached its own end, and then end it without further waiting.
+    let mut session = session.borrow_mut();
+    session.poll_ended();
+    let was_over = session.is_ending();
+    session.engine.hurry();
+    let mut summary = RunSummary::new(&lab.engine, session.end());
+    if screen_status == EXIT_OK && was_over {
+        fault_free::confirm_client_can_complete(options, lab, &Signals::capture(), slice::from_mut(&mut summary))?;
+    }
+    let expected = setup.scenario.expect.as_ref();
+    print(&summary.text(expected))?;
+
+    if screen_status != EXIT_OK {
+        return Ok(screen_status);
+    }
+    if let Some(error) = session.trouble.take().or_else(|| summary.result.trouble.clone()) {
+        return Err(Failure::from(error));
+    }
+    // If the user quit in the middle of the run, or gave no client command, the verdict sets the exit status only on
+    // request, as with `--strict`.
+    let is_judged = (session.runs_client() && was_over) || lab.engine.options().demands_verdict();
+    Ok(if is_judged && summary.failure(expected).is_some() { EXIT_FAILED } else { EXIT_OK })
+}
 
 /// Gives the screen the lab's events and status text, and passes the user's commands to the lab.
 #[derive(Debug)]
@@ -33,12 +72,13 @@ struct LabFeed {
 }
 
 impl Feed for LabFeed {
-    fn catch_up(&mut self, trace: &mut Trace, run: &mut u32) -> Time {
+    /// Appends the lab's new events to `trace`, and returns the time to show.
+    fn catch_up(&mut self, trace: &mut Trace, run_number: &mut u32) -> Time {
         let mut session = self.session.borrow_mut();
         let is_over = session.poll_ended();
         // Pass on any signal that arrived before the TUI was listening.
         self.signals.reraise();
-        let now = session.engine.catch_up(trace, run);
+        let now = session.engine.catch_up(trace, run_number);
         // Stop the clock when the run has ended.
         if is_over { trace.end() } else { now }
     }
@@ -56,12 +96,14 @@ impl Feed for LabFeed {
         self.session.borrow().runs_client()
     }
 
+    /// The status text: the lab's address, with a countdown, the client's latest output or a hint on how to connect.
     fn says(&self) -> String {
         let session = self.session.borrow();
         let address = format!("The lab serves on {}", session.url);
         if let Some(left) = session.engine.countdown() {
             return format!("{address} (delayed request arrives in {} s)", left.as_ms().div_ceil(1000));
         }
+        // The lab knows the contract of its own mock, but not that of a real service.
         let is_mock = session.engine.inspect(|live, _| live.trace().knows_contract());
         match session.last_client_line() {
             Some(line) => format!("{address}   client: {line}"),
@@ -71,44 +113,11 @@ impl Feed for LabFeed {
         }
     }
 
+    /// The problem to show: an error of the lab, or else unreadable requests, or else requests that matched nothing.
     fn trouble(&self) -> Option<String> {
         let session = self.session.borrow();
         let engine = &session.engine;
         let trouble = session.trouble.clone().or_else(|| engine.error());
         trouble.or_else(|| engine.refused().message()).or_else(|| engine.unmatched_warning())
     }
-}
-
-/// Runs the TUI until the user quits, and returns the exit status.
-pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<RecordFile>) -> Result<u8, Failure> {
-    let display = &options.look;
-    // Capture signals first, so that one cannot orphan the client.
-    let signals = Signals::capture();
-    let mut session = Session::start(lab, options.session.clone(), Output::Kept)?;
-    session.save = save;
-    let session = Rc::new(RefCell::new(session));
-    let feed = LabFeed { session: Rc::clone(&session), signals };
-    let trace = lab.engine.inspect(|live, _| live.trace().clone());
-    let mut app = App::showing(trace, LessonState::built_in(), appearance(display));
-    app.go_live(Box::new(feed));
-    let status = run(exporting(app), display)?;
-    let mut session = session.borrow_mut();
-    session.poll_ended();
-    // If the user quit in the middle of the run, its verdict sets the exit status only on request, as with `--strict`.
-    let was_over = session.is_ending();
-    session.engine.hurry();
-    let mut summary = RunSummary::new(&lab.engine, session.end());
-    if status == 0 && was_over {
-        fault_free::check(options, lab, &Signals::capture(), slice::from_mut(&mut summary))?;
-    }
-    let expected = setup.scenario.expect.as_ref();
-    print(&summary.text(expected))?;
-    if status != 0 {
-        return Ok(status);
-    }
-    if let Some(error) = session.trouble.take().or_else(|| summary.result.trouble.clone()) {
-        return Err(Failure::from(error));
-    }
-    let is_judged = (session.runs_client() && was_over) || lab.engine.options().demands_verdict();
-    Ok(u8::from(is_judged && summary.failure(expected).is_some()))
 }

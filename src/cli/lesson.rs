@@ -17,7 +17,7 @@ use serde::Deserialize;
 
 use super::examples;
 use super::input::{self, Kind};
-use super::output::{Failure, print, print_json_file, warn, with_lf};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, print_json_file, warn, with_lf};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LessonSubcommand {
@@ -42,49 +42,54 @@ pub(super) enum LessonSubcommand {
 pub(super) fn run(command: &LessonSubcommand) -> Result<u8, Failure> {
     match command {
         LessonSubcommand::Check { file } => check(file),
-        LessonSubcommand::New { full: false, .. } => print_json_file(&with_lf(lesson::starter())).map(|()| 0),
+        LessonSubcommand::New { full: false, .. } => print_json_file(&with_lf(lesson::starter())).map(|()| EXIT_OK),
         LessonSubcommand::New { full: true, scenario } => {
-            print_json_file(&with_lf(&full_text(scenario.as_deref())?)).map(|()| 0)
+            print_json_file(&with_lf(&full_lesson_text(scenario.as_deref())?)).map(|()| EXIT_OK)
         }
     }
 }
 
-/// The built-in lesson, about the task of a scenario file if there is one.
-fn full_text(scenario: Option<&Path>) -> Result<String, String> {
-    let Some(file) = scenario else { return Ok(lesson::full_text(&Task::default())) };
-    let scenario = input::text(file)?;
-    let rewording = Rewording::read(&scenario).map_err(|errors| input::in_a(Kind::Scenario, file, errors))?;
-    let mut task = task(file, &scenario)?;
-    let in_file = |problem| format!("{}: {problem}", input::shown(file));
-    task.args =
-        task.args.patched(&rewording.first).map_err(|problem| in_file(format!("model-rewords.first: {problem}")))?;
+/// The text of the built-in lesson. With a scenario file, the lesson is about that file's task, such as an email.
+fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
+    let Some(file) = scenario_file else { return Ok(lesson::full_text(&Task::default())) };
+    let name = input::shown(file);
+    let scenario_text = input::text(file)?;
+    let rewording = Rewording::read(&scenario_text).map_err(|errors| input::in_a(Kind::Scenario, file, errors))?;
+    let mut task = parse_task(file, &scenario_text)?;
+    task.args = task
+        .args
+        .patched(&rewording.first_call)
+        .map_err(|problem| format!("{name}: model-rewords.first: {problem}"))?;
 
-    let OwnLesson { text, unused } = full_text_with_drift(&task, &rewording.retry);
-    for field in rewording.unused_fields(&unused) {
+    let OwnLesson { text, unused: unused_arguments } = full_text_with_drift(&task, &rewording.retry);
+    for path in rewording.ignored_paths(&unused_arguments) {
         let problem = "the lesson rewords one text of the task, and does not use this change";
-        warn(&in_file(format!("{}: {problem}", Text::new(&field))));
+        warn(&format!("{name}: {}: {problem}", Text::new(&path)));
     }
+
+    // Long arguments can make the generated lesson invalid.
     match lesson::from_str(&text) {
         Ok(_) => Ok(text),
         Err(errors) => {
             let problem = errors.into_iter().next().map(|error| error.message).unwrap_or_default();
-            Err(format!("{}: the task does not fit in a lesson ({problem}); shorten its arguments", input::shown(file)))
+            Err(format!("{name}: the task does not fit in a lesson ({problem}); shorten its arguments"))
         }
     }
 }
 
 /// The task of a scenario file. The other fields are not needed, so a file may omit them.
-fn task(file: &Path, text: &str) -> Result<Task, String> {
+fn parse_task(file: &Path, text: &str) -> Result<Task, String> {
     #[derive(Deserialize)]
     struct WithTask {
         #[serde(default, deserialize_with = "present")]
         task: Option<Task>,
     }
-    let read = json::Document::parse(text).map_err(json::Errors::from).and_then(|document| document.read());
-    match read {
+
+    let parsed = json::Document::parse(text).map_err(json::Errors::from).and_then(|document| document.read());
+    match parsed {
         Ok(WithTask { task: Some(task) }) => Ok(task),
-        // A whole scenario has the default task. Anything else gets the errors of a scenario file.
-        Ok(WithTask { task: None }) => input::spec_in(file, text).map(|spec| spec.plain().task.clone()),
+        // Without a `task` field, the file must be a valid scenario, which then has the default task.
+        Ok(WithTask { task: None }) => input::parse_spec(file, text).map(|spec| spec.plain().task.clone()),
         Err(errors) => Err(input::in_a(Kind::Scenario, file, errors)),
     }
 }
@@ -92,7 +97,7 @@ fn task(file: &Path, text: &str) -> Result<Task, String> {
 /// `lesson check`: fails on errors. Advice on style is only a warning.
 pub fn check(file: &Path) -> Result<u8, Failure> {
     let text = input::text(file)?;
-    match checked(&text) {
+    match parse_strictly(&text) {
         Ok(lesson) => {
             for warning in lesson::warnings(&text) {
                 warn(&format!("{}: {warning}", input::shown(file)));
@@ -100,15 +105,16 @@ pub fn check(file: &Path) -> Result<u8, Failure> {
             let chapters = lesson.chapters.len();
             let beats = lesson.beats.len();
             let questions = lesson.beats.iter().filter(|beat| beat.question.is_some()).count();
-            let all = format!("chapters={chapters}, beats={beats}, questions={questions}");
-            print(&format!("{}: valid, {all}\n", input::shown(file))).map(|()| 0)
+            let counts = format!("chapters={chapters}, beats={beats}, questions={questions}");
+            print(&format!("{}: valid, {counts}\n", input::shown(file))).map(|()| EXIT_OK)
         }
-        Err(errors) => print(&(input::in_a(Kind::Lesson, file, errors) + "\n")).map(|()| 1),
+        Err(errors) => print(&(input::in_a(Kind::Lesson, file, errors) + "\n")).map(|()| EXIT_FAILED),
     }
 }
 
-/// Parses a lesson more strictly than opening it does: a `mark` that highlights no cell of the summary is an error.
-fn checked(text: &str) -> Result<lesson::Lesson, json::Errors> {
+/// Parses a lesson, and also rejects each *idle* `mark` field, which highlights no cell of the summary. The walkthrough
+/// accepts idle marks, because earlier releases did.
+fn parse_strictly(text: &str) -> Result<lesson::Lesson, json::Errors> {
     let mut errors = idle_marks(text);
     match lesson::from_str(text) {
         Ok(lesson) if errors.is_empty() => return Ok(lesson),

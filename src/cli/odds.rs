@@ -1,4 +1,6 @@
 //! `odds`: computes the probability of each outcome. An interrupted search prints its partial result.
+//!
+//! The input is the *chances* of the faults, such as 0.01 for a lost request. The report has one row for each policy.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,7 +13,7 @@ use retryscope_core::search::odds::USUAL_CUT;
 use retryscope_outside::internal::{odds_json, odds_policy, odds_text};
 
 use super::interrupt::INTERRUPTED;
-use super::output::{Failure, print};
+use super::output::{EXIT_OK, Failure, print};
 use super::progress::Progress;
 use super::values::{Format, named, named_strategy, policy};
 use super::{input, interrupt, progress};
@@ -61,33 +63,36 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
         }
     };
 
+    // Start the search threads.
     progress::share(args.jobs)?;
     let stop = interrupt::flag()?;
-    let shown = args.file().map(input::shown);
-    let file = shown.as_deref();
+    let file_name = args.file().map(input::shown);
+    let file = file_name.as_deref();
     let rows = progress::shown(file.unwrap_or("odds"), |progress| args.rows(&specs, &chances, progress, &stop))?;
 
+    // All policies have the same contract, and a file gives only one policy.
+    let first_spec = &specs[0];
     let partial = stop.load(Ordering::Relaxed);
     let odds = report::odds::OddsReport {
         file,
-        contract: &specs[0].settings().contract.name,
+        contract: &first_spec.settings().contract.name,
         chances: &chances,
         assumed: args.odds.is_none(),
         rows: &rows,
         partial,
     };
-    let setup = if file.is_some() { Some(specs[0].setup()) } else { None };
+    let setup = if file.is_some() { Some(first_spec.setup()) } else { None };
     let text = match args.format {
         Format::Text => odds_text(&odds, setup.as_ref()),
         Format::Json => odds_json(&odds, setup.as_ref()),
     };
     print(&text)?;
-    Ok(if partial { INTERRUPTED } else { 0 })
+    Ok(if partial { INTERRUPTED } else { EXIT_OK })
 }
 
 impl OddsArgs {
     /// The probabilities for each policy, until `stop` is set. Without `--samples`, all combinations of faults are
-    /// enumerated, except those less likely than `USUAL_CUT`.
+    /// enumerated, except those whose probability is below the threshold `USUAL_CUT`.
     fn rows(
         &self,
         specs: &[RunSpec],
@@ -103,13 +108,17 @@ impl OddsArgs {
             progress.say((rows.len(), specs.len()));
 
             let strategy = &spec.settings().strategy;
-            let policy = odds_policy(spec);
-            if let Some(runs) = self.samples {
-                rows.push(Row { policy, ..Row::sampled(strategy, spec.sample(chances, runs, self.seed, stop)) });
-            } else if let Some(odds) = spec.odds_in_time(chances, USUAL_CUT, stop) {
-                let odds = odds.map_err(|error| input::of(self.file(), &format!("{}: {error}", strategy.name)))?;
-                rows.push(Row { policy, ..Row::exact(strategy, odds) });
-            }
+            let row = if let Some(runs) = self.samples {
+                Row::sampled(strategy, spec.sample(chances, runs, self.seed, stop))
+            } else {
+                match spec.odds_in_time(chances, USUAL_CUT, stop) {
+                    Some(Ok(odds)) => Row::exact(strategy, odds),
+                    Some(Err(error)) => return Err(input::of(self.file(), &format!("{}: {error}", strategy.name))),
+                    // Ctrl-C came before the first result.
+                    None => continue,
+                }
+            };
+            rows.push(Row { policy: odds_policy(spec), ..row });
         }
         Ok(rows)
     }
@@ -118,12 +127,15 @@ impl OddsArgs {
         self.file.as_deref().or(self.scenario.as_deref())
     }
 
+    /// The policies to compare: the file's, or one for each strategy. There is always at least one.
     fn specs(&self) -> Result<Vec<RunSpec>, String> {
         if let Some(file) = self.file() {
             return Ok(vec![input::spec(file)?]);
         }
         let strategies = if self.strategy.is_empty() { Strategy::presets().to_vec() } else { self.strategy.clone() };
-        let each = strategies.into_iter();
-        each.map(|strategy| policy(Some(strategy), Fault::preset("none"), self.contract.as_ref())).collect()
+        strategies
+            .into_iter()
+            .map(|strategy| policy(Some(strategy), Fault::preset("none"), self.contract.as_ref()))
+            .collect()
     }
 }

@@ -7,34 +7,6 @@ use std::path::{Path, PathBuf};
 
 use retryscope_outside::internal::files::{new_file, problem};
 
-/// Replaces a file atomically through a temporary file beside it. Symlinks and permissions are preserved.
-pub(super) fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
-    let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
-    let (temporary, mut file) = create_temporary(&path)?;
-    // Set the permissions before writing any content.
-    let written = fs::metadata(&path).map_or(Ok(()), |found| file.set_permissions(found.permissions()));
-    let written = written.and_then(|()| file.write_all(text.as_bytes()));
-    drop(file);
-    let written = written.and_then(|()| fs::rename(&temporary, &path));
-    if written.is_err() {
-        remove_file(&temporary).ok();
-    }
-    written
-}
-
-/// A new file beside `path`. Another may be left from a crash, or be somebody else's.
-fn create_temporary(path: &Path) -> io::Result<(PathBuf, File)> {
-    const NAMES_MAX: u32 = 100;
-    for number in 0..NAMES_MAX {
-        let temporary = path.with_extension(format!("{}-{number}.new", std::process::id()));
-        match File::create_new(&temporary) {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-            result => return result.map(|file| (temporary, file)),
-        }
-    }
-    Err(io::ErrorKind::AlreadyExists.into())
-}
-
 #[derive(Debug)]
 pub(super) struct Out {
     path: PathBuf,
@@ -47,16 +19,14 @@ pub(super) struct Out {
 impl Out {
     /// Creates a file, which must not exist.
     pub(super) fn create(path: &Path) -> Result<Self, String> {
-        Self::at(path, new_file(path, ""), true).map_err(|error| problem(path, &error))
+        Self::create_empty(path).map_err(|error| problem(path, &error))
     }
 
     /// Creates a file, or with `force` opens an existing one for replacement.
     pub(super) fn open(path: &Path, force: bool) -> Result<Self, String> {
-        let opened = match new_file(path, "") {
-            Err(error) if force && error.kind() == ErrorKind::AlreadyExists => {
-                Self::at(path, OpenOptions::new().write(true).create(true).truncate(false).open(path), false)
-            }
-            created => Self::at(path, created, true),
+        let opened = match Self::create_empty(path) {
+            Err(error) if force && error.kind() == ErrorKind::AlreadyExists => Self::open_existing(path),
+            result => result,
         };
         opened.map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists => {
@@ -66,8 +36,14 @@ impl Out {
         })
     }
 
-    fn at(path: &Path, file: io::Result<File>, remove_on_drop: bool) -> io::Result<Self> {
-        Ok(Self { path: path.to_owned(), file: file?, remove_on_drop })
+    fn create_empty(path: &Path) -> io::Result<Self> {
+        Ok(Self { path: path.to_owned(), file: new_file(path, "")?, remove_on_drop: true })
+    }
+
+    /// The file keeps its old content until [`Self::write`].
+    fn open_existing(path: &Path) -> io::Result<Self> {
+        let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
+        Ok(Self { path: path.to_owned(), file, remove_on_drop: false })
     }
 
     pub(super) fn write(mut self, text: &str) -> Result<(), String> {
@@ -77,7 +53,7 @@ impl Out {
     }
 
     fn replace_content(&mut self, text: &str) -> io::Result<()> {
-        if self.file.metadata().is_ok_and(|found| found.is_file()) {
+        if self.file.metadata().is_ok_and(|metadata| metadata.is_file()) {
             match write_atomically(&self.path, text) {
                 Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ResourceBusy) => {}
                 result => return result,
@@ -94,8 +70,41 @@ impl Out {
 impl Drop for Out {
     fn drop(&mut self) {
         // Never remove a symlink, such as `/dev/stdout`.
-        if self.remove_on_drop && self.path.symlink_metadata().is_ok_and(|found| found.is_file()) {
+        if self.remove_on_drop && self.path.symlink_metadata().is_ok_and(|metadata| metadata.is_file()) {
             remove_file(&self.path).ok();
         }
     }
+}
+
+/// Replaces a file atomically through a temporary file beside it. Symlinks and permissions are preserved.
+pub(super) fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
+    let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let (temporary, file) = create_temporary(&path)?;
+    let result = write_with_permissions_of(&path, file, text).and_then(|()| fs::rename(&temporary, &path));
+    if result.is_err() {
+        remove_file(&temporary).ok();
+    }
+    result
+}
+
+/// Writes and closes `file`. If `original` exists, `file` gets its permissions before it has any content.
+fn write_with_permissions_of(original: &Path, mut file: File, text: &str) -> io::Result<()> {
+    if let Ok(metadata) = fs::metadata(original) {
+        file.set_permissions(metadata.permissions())?;
+    }
+    file.write_all(text.as_bytes())
+}
+
+/// Creates a file beside `path`, such as `out.4711-0.new` in process 4711. If that name is taken, perhaps by a file
+/// left from a crash, the next number is tried.
+fn create_temporary(path: &Path) -> io::Result<(PathBuf, File)> {
+    const NAMES_MAX: u32 = 100;
+    for number in 0..NAMES_MAX {
+        let temporary = path.with_extension(format!("{}-{number}.new", std::process::id()));
+        match File::create_new(&temporary) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            result => return result.map(|file| (temporary, file)),
+        }
+    }
+    Err(io::ErrorKind::AlreadyExists.into())
 }

@@ -6,6 +6,12 @@ use std::io::{self, ErrorKind, Write};
 use retryscope_outside::internal::files;
 use retryscope_platform::terminal::may_recode_output;
 
+pub(super) const EXIT_OK: u8 = 0;
+/// A check failed, or the output could not be written.
+pub(super) const EXIT_FAILED: u8 = 1;
+/// The arguments or files are invalid, or too large to give a verdict.
+pub(super) const EXIT_BAD_INPUT: u8 = 2;
+
 /// The reason that a command did not finish.
 #[derive(Debug)]
 pub enum Failure {
@@ -31,21 +37,24 @@ impl Failure {
             Self::Usage(error) if error.use_stderr() => {
                 // A failure to write to standard error cannot be reported.
                 let _ = error.print();
-                2
+                EXIT_BAD_INPUT
             }
-            // Help and version come this way too, and go to standard output.
-            Self::Usage(help) => written(help.print()).map_or_else(Self::tell, |()| 0),
+            // clap also returns `--help` and `--version` as errors. Their text goes to standard output.
+            Self::Usage(help) => match written(help.print()) {
+                Ok(()) => EXIT_OK,
+                Err(failure) => failure.tell(),
+            },
             Self::Input(problems) => {
                 problems.lines().for_each(print_error);
-                2
+                EXIT_BAD_INPUT
             }
             Self::Output(error) => {
                 print_error(&format!("the output cannot be written: {}", files::reason(&error)));
-                1
+                EXIT_FAILED
             }
             Self::Screen(problem) => {
                 print_error(&problem);
-                1
+                EXIT_FAILED
             }
         }
     }
@@ -57,12 +66,13 @@ pub fn print(text: &str) -> Result<(), Failure> {
     written(out.write_all(text.as_bytes()).and_then(|()| out.flush()))
 }
 
-/// Prints a JSON file for the user to save. If a shell may decode it with a code page, it is written in ASCII.
+/// Prints a JSON file for the user to save. Windows PowerShell 5.1 decodes redirected output with a legacy code page,
+/// which garbles UTF-8. If that may happen, only ASCII is printed: `é` becomes `\u00e9`.
 pub(super) fn print_json_file(json: &str) -> Result<(), Failure> {
     if !may_recode_output() {
         return print(json);
     }
-    // JSON has other characters only inside strings, where an escape means the same.
+    // JSON has non-ASCII characters only inside strings, where an escape means the same.
     let mut ascii = String::with_capacity(json.len());
     for unit in json.encode_utf16() {
         match u8::try_from(unit) {
@@ -92,7 +102,7 @@ pub fn warn(warning: &str) {
 }
 
 /// Prints advice to standard error, so that standard output keeps its format.
-pub(super) fn help(advice: &str) {
+pub(super) fn print_advice(advice: &str) {
     let _ = writeln!(io::stderr(), "\nhelp: {advice}");
 }
 

@@ -18,11 +18,13 @@ pub fn man() -> String {
     command.build();
     let mut page = section(&command, Man::render).replace(".SH EXTRA\n", ".SH EXAMPLES AND EXIT STATUS\n");
     for sub in command.get_subcommands() {
-        // There is one page for all commands.
+        // `clap_mangen` refers to pages such as `retryscope-run(1)`, but this one page covers all commands.
         let name = sub.get_name();
         page = page.replace(&format!("retryscope\\-{name}(1)"), &format!("retryscope {name}"));
     }
-    for (name, sub) in leaves(&command) {
+
+    // Each command gets one section, so the headings (`.SH`) inside it are removed, or become paragraphs (`.PP`).
+    for (name, sub) in runnable_subcommands(&command) {
         let name = name.to_uppercase();
         let options = section(sub, Man::render_options_section).replace(".SH OPTIONS\n", "");
         let examples = section(sub, Man::render_extra_section).replace(".SH EXTRA\n", ".PP\n");
@@ -32,16 +34,17 @@ pub fn man() -> String {
     page
 }
 
-/// All runnable subcommands, with their full names.
-fn leaves(command: &Command) -> Vec<(String, &Command)> {
+/// The subcommands at any depth, with their full names, such as `lesson check`.
+fn runnable_subcommands(command: &Command) -> Vec<(String, &Command)> {
     let mut all = Vec::new();
     for sub in command.get_subcommands() {
         let name = sub.get_name();
-        // Some commands also run without a subcommand.
+        // `challenge` runs with or without a subcommand, but `lesson` needs one.
         if !sub.is_subcommand_required_set() {
             all.push((name.to_owned(), sub));
         }
-        all.extend(leaves(sub).into_iter().map(|(leaf, sub)| (format!("{name} {leaf}"), sub)));
+        let nested = runnable_subcommands(sub).into_iter();
+        all.extend(nested.map(|(child_name, child)| (format!("{name} {child_name}"), child)));
     }
     all
 }
@@ -60,7 +63,7 @@ mod tests {
     #[test]
     fn the_ends_of_the_help_texts_fit_any_terminal() {
         let command = program::command();
-        let all = leaves(&command).into_iter().map(|(_, leaf)| leaf).chain([&command]);
+        let all = runnable_subcommands(&command).into_iter().map(|(_, leaf)| leaf).chain([&command]);
         for text in all.filter_map(|command| command.get_after_help().map(ToString::to_string)) {
             let lines: Vec<&str> = text.lines().collect();
             let long = lines.iter().find(|line| line.starts_with("  ") && line.len() > 80);

@@ -20,10 +20,12 @@ pub(super) fn parse(command: Command, args: impl IntoIterator<Item = OsString>) 
         args.push("--help".into());
     }
 
-    // The full parser would take a misspelled subcommand for a file. One without that argument suggests the right name.
+    // The full parser would read `retryscope sumary` as a file to open. A parser that has only the subcommands rejects
+    // that word, and suggests `summary`.
     if let Some(word) = subcommand_word(&args) {
-        let subcommands = Command::new("retryscope").subcommands(command.get_subcommands());
-        if let Err(error) = subcommands.try_get_matches_from([&args[0], word])
+        let program_name = &args[0];
+        let subcommands_only = Command::new("retryscope").subcommands(command.get_subcommands());
+        if let Err(error) = subcommands_only.try_get_matches_from([program_name, word])
             && error.kind() == ErrorKind::InvalidSubcommand
         {
             return Err(sanitize(error));
@@ -47,7 +49,7 @@ fn sanitize(mut error: Error) -> Error {
         let value = match value {
             ContextValue::String(raw) => ContextValue::String(quote(&raw)),
             ContextValue::Strings(raw) => ContextValue::Strings(raw.iter().map(|raw| quote(raw)).collect()),
-            // Drop a tip that repeats an unsafe argument.
+            // Drop a tip that repeats an argument with control or invisible characters.
             ContextValue::StyledStrs(tips) if tips.iter().any(|tip| tip.to_string().contains(is_hidden)) => {
                 ContextValue::None
             }

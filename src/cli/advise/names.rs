@@ -8,7 +8,7 @@ use retryscope_core::internal::advise::{RETENTION, retention_answer};
 use retryscope_core::model::json::quote;
 
 /// A question's ID, and its alias.
-const QUESTIONS: &[(&str, &str)] = &[
+const QUESTION_ALIASES: &[(&str, &str)] = &[
     (RETENTION, "retention"),
     ("running", "concurrent"),
     ("looks", "verify"),
@@ -18,7 +18,7 @@ const QUESTIONS: &[(&str, &str)] = &[
 ];
 
 /// A question's ID, an answer's ID, and that answer's alias.
-const ANSWERS: &[(&str, &str, &str)] = &[
+const ANSWER_ALIASES: &[(&str, &str, &str)] = &[
     (RETENTION, "30m", "not-sure"),
     ("repeat", "answer", "replay"),
     ("running", "waits", "wait"),
@@ -40,11 +40,11 @@ const ANSWERS: &[(&str, &str, &str)] = &[
 ];
 
 pub(super) fn question_name(question: &Question) -> &str {
-    QUESTIONS.iter().find(|(id, _)| *id == question.id).map_or(&question.id, |(_, alias)| alias)
+    QUESTION_ALIASES.iter().find(|(id, _)| *id == question.id).map_or(&question.id, |(_, alias)| alias)
 }
 
 pub(super) fn answer_name<'a>(question: &Question, answer: &'a Answer) -> &'a str {
-    let row = ANSWERS.iter().find(|(question_id, id, _)| *question_id == question.id && *id == answer.id);
+    let row = ANSWER_ALIASES.iter().find(|(question_id, id, _)| *question_id == question.id && *id == answer.id);
     row.map_or(&answer.id, |(.., alias)| alias)
 }
 
@@ -57,10 +57,11 @@ pub(super) fn choices(question: &Question) -> Vec<&str> {
 }
 
 /// Reads `QUESTION=ANSWER`, each given by its ID or its alias.
-pub(super) fn parse(all: &[Question], argument: &str) -> Result<Answer, String> {
+pub(super) fn parse(questions: &[Question], argument: &str) -> Result<Answer, String> {
     let (name, value) = argument.split_once('=').unwrap_or((argument, ""));
-    let Some(question) = all.iter().find(|question| question.id == name || question_name(question) == name) else {
-        let allowed = all.iter().map(question_name).collect::<Vec<_>>().join(", ");
+    let Some(question) = questions.iter().find(|question| question.id == name || question_name(question) == name)
+    else {
+        let allowed = questions.iter().map(question_name).collect::<Vec<_>>().join(", ");
         return Err(format!("--answer: found {}, allowed: {allowed}, as QUESTION=ANSWER", quote(name)));
     };
 
@@ -68,6 +69,7 @@ pub(super) fn parse(all: &[Question], argument: &str) -> Result<Answer, String> 
     if let Some(answer) = listed {
         return Ok(answer.clone());
     }
+    // The question of how long the service keeps keys also accepts times that are not listed, such as `7m`.
     if question.id == RETENTION
         && let Ok(answer) = retention_answer(value)
     {
@@ -100,6 +102,6 @@ mod tests {
                 }
             }
         }
-        assert_eq!(aliases, QUESTIONS.len() + ANSWERS.len(), "an alias names no question or answer");
+        assert_eq!(aliases, QUESTION_ALIASES.len() + ANSWER_ALIASES.len(), "an alias names no question or answer");
     }
 }

@@ -4,7 +4,7 @@
 
 use std::path::PathBuf;
 
-// A type alias would break `use Asked::All`, so this deprecation only shows in the documentation.
+// Rust does not warn about a deprecated re-export. A type alias would warn, but would break `use Asked::All`.
 #[deprecated = "use `FaultSelector`"]
 pub use FaultSelector as Asked;
 use clap::Args;

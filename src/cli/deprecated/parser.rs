@@ -200,13 +200,18 @@ impl Cli {
 impl Screen {
     /// The lesson file to present, or `None` for the built-in lesson.
     pub fn lesson(&self) -> Option<&Path> {
-        let is_lesson = |(file, kind)| (kind == Kind::Lesson).then_some(file);
-        self.lesson.as_deref().or_else(|| self.which.file().and_then(is_lesson))
+        if let Some(file) = &self.lesson {
+            return Some(file);
+        }
+        match self.which.file() {
+            Some((file, Kind::Lesson)) => Some(file),
+            _ => None,
+        }
     }
 
     /// Whether the options select a run instead of the lesson.
     pub fn asks_for_a_run(&self) -> bool {
-        current(self).asks_for_a_run()
+        walkthrough_args(self).asks_for_a_run()
     }
 
     pub const fn asks_for_the_matrix(&self) -> bool {
@@ -214,7 +219,7 @@ impl Screen {
     }
 }
 
-fn current(options: &Screen) -> WalkthroughArgs {
+fn walkthrough_args(options: &Screen) -> WalkthroughArgs {
     WalkthroughArgs {
         which: options.which.clone(),
         matrix: options.matrix,
@@ -230,5 +235,5 @@ fn current(options: &Screen) -> WalkthroughArgs {
 
 #[deprecated = "run the program, or call `cli::main`"]
 pub fn open(options: &Screen) -> Result<u8, Failure> {
-    walkthrough(&current(options))
+    walkthrough(&walkthrough_args(options))
 }

@@ -1,4 +1,8 @@
 //! Describes an imported run, and checks its inferred policy by simulating it.
+//!
+//! The importer infers a scenario, the *proposal*, that could have produced the log. If the log shows two charges in
+//! two attempts, and a simulation of the proposal does too, the proposal *reproduces* the log. A log may hold several
+//! tasks, so the comparison uses `task_trace`, which has only the events of the task in question.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -16,7 +20,7 @@ use crate::report;
 
 pub(super) struct Explanation {
     pub run: ImportedRun,
-    logged: LoggedEffects,
+    logged_effects: LoggedEffects,
     /// The run of the inferred scenario. `None` if it cannot be simulated.
     simulated: Option<Trace>,
 }
@@ -25,7 +29,7 @@ pub(super) struct Explanation {
 #[derive(Clone, Copy)]
 enum LoggedEffects {
     Counted(usize),
-    /// The log allows more than one, but does not show how many.
+    /// There may be more than one effect, but the log does not show how many.
     PossibleDuplicate,
     Unknown,
 }
@@ -40,12 +44,12 @@ impl LoggedEffects {
         }
     }
 
-    /// The number of effects that a simulation should have had, if it misses what the log says.
-    fn missed_by(self, simulated: &Trace) -> Option<usize> {
+    /// The number of effects that the simulation should have had. `None` if the simulation agrees with the log.
+    fn unmet_count(self, simulated: &Trace) -> Option<usize> {
         match self {
-            Self::Counted(count) => (count != effect_count(simulated)).then_some(count),
-            Self::PossibleDuplicate => (effect_count(simulated) < 2).then_some(2),
-            Self::Unknown => None,
+            Self::Counted(count) if effect_count(simulated) != count => Some(count),
+            Self::PossibleDuplicate if effect_count(simulated) < 2 => Some(2),
+            Self::Counted(_) | Self::PossibleDuplicate | Self::Unknown => None,
         }
     }
 }
@@ -53,29 +57,29 @@ impl LoggedEffects {
 impl Explanation {
     /// `finding` is the kind of the run's finding, if it has one.
     pub(super) fn new(mut run: ImportedRun, finding: Option<FindingKind>) -> Self {
-        let logged = LoggedEffects::of(&run.task_trace, finding);
+        let logged_effects = LoggedEffects::of(&run.task_trace, finding);
         let simulated = RunSpec::of(run.proposal.scenario.clone()).simulate().ok();
         if let Some(simulated) = &simulated
-            && let Some(effects) = logged.missed_by(simulated)
+            && let Some(effects) = logged_effects.unmet_count(simulated)
         {
             run.proposal.scenario.expect = Some(expectation(effects, &run.task_trace, simulated));
         }
-        Self { run, logged, simulated }
+        Self { run, logged_effects, simulated }
     }
 
     /// The run as text. Without timestamps, its events are numbered instead.
-    pub(super) fn story(&self) -> String {
+    pub(super) fn describe_events(&self) -> String {
         if self.run.is_timed { report::story::text(&self.run.trace) } else { numbered_story(&self.run.trace) }
     }
 
     /// The inferred policy, how well it reproduces the log, and what to do next.
-    pub(super) fn policy(&self, saved_to: Option<&Path>) -> String {
+    pub(super) fn describe_policy(&self, saved_to: Option<&Path>) -> String {
         let mut text = String::from("Inferred policy:\n");
         for setting in &self.run.proposal.parts {
             _ = writeln!(text, "  {setting}");
         }
         if let Some(simulated) = &self.simulated {
-            text += &self.comparison(simulated);
+            text += &self.describe_comparison(simulated);
         }
         _ = match saved_to.map(input::shown) {
             Some(file) => writeln!(text, "Saved to {file}. Test it against every fault: retryscope explore {file}"),
@@ -84,11 +88,12 @@ impl Explanation {
         text
     }
 
-    fn comparison(&self, simulated: &Trace) -> String {
+    fn describe_comparison(&self, simulated: &Trace) -> String {
         let logged = &self.run.task_trace;
         let has_report = logged.tally().reports.iter().any(Option::is_some);
 
-        // To the simulator, a redelivered job is one attempt with the same number of requests.
+        // A job that was delivered twice is two attempts in the log, but one attempt with two requests in the
+        // simulation. So it is enough if either count agrees.
         let has_same_calls =
             attempt_count(logged) == attempt_count(simulated) || request_count(logged) == request_count(simulated);
         let has_same_outcome = !has_report || logged.worst() == simulated.worst();
@@ -98,13 +103,13 @@ impl Explanation {
         let counts = format!("{effects} in {}", counted(attempt_count(simulated), "attempt"));
         let result = if has_report { format!("{counts}, {}", simulated.worst()) } else { counts };
 
-        let missed = self.logged.missed_by(simulated);
-        let mut text = match self.logged {
+        let unmet_count = self.logged_effects.unmet_count(simulated);
+        let mut text = match self.logged_effects {
             LoggedEffects::Counted(_) if is_reproduced => format!("A simulation reproduces the log: {result}.\n"),
             LoggedEffects::Counted(_) => {
                 format!("A simulation differs from the log: {result}. The scenario lacks some cause.\n")
             }
-            LoggedEffects::PossibleDuplicate if missed.is_none() => {
+            LoggedEffects::PossibleDuplicate if unmet_count.is_none() => {
                 format!("A simulation reproduces the possible duplicate: {result}.\n")
             }
             LoggedEffects::PossibleDuplicate => {
@@ -114,7 +119,7 @@ impl Explanation {
                 format!("A simulation gives {result}. The log does not show the effects, so it cannot confirm that.\n")
             }
         };
-        if let Some(count) = missed {
+        if let Some(count) = unmet_count {
             let expected = logged.scenario().task.effect().counted(count);
             _ = writeln!(text, "The scenario expects {expected}, so retryscope check fails until it gives that.");
         }
@@ -130,7 +135,7 @@ fn request_count(trace: &Trace) -> usize {
     trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. })).count()
 }
 
-/// The effects of the run itself, without any from before it.
+/// Counts the effects of the run's own requests. A ledger entry without a request existed before the run.
 fn effect_count(trace: &Trace) -> usize {
     trace.ledger().iter().filter(|charge| charge.request.is_some()).count()
 }

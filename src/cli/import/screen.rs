@@ -2,8 +2,8 @@
 
 use retryscope_core::model::number::counted;
 
-use crate::cli::output::Failure;
-use crate::cli::terminal::{appearance, exporting, run};
+use crate::cli::output::{EXIT_OK, Failure};
+use crate::cli::terminal::{self, appearance, exporting};
 use crate::cli::values::LookOptions;
 use crate::import::{Analysis, Finding, FindingKind};
 use crate::tui::app::App;
@@ -11,30 +11,37 @@ use crate::tui::findings::{FindingEntry, FindingList, Severity};
 use crate::tui::lesson::LessonState;
 use crate::tui::theme::Appearance;
 
-/// `opened` is the finding whose run is open at the start. Returns the exit status.
+/// Starts on the run of the finding with index `initial_finding`, or else on the list. Returns the exit status.
 pub(super) fn show(
     analysis: &Analysis,
-    opened: Option<usize>,
+    initial_finding: Option<usize>,
     unreadable_files: usize,
     options: &LookOptions,
 ) -> Result<u8, Failure> {
-    let open = |index: usize, look: Appearance| {
-        Some(exporting(App::showing(analysis.run(index)?.trace, LessonState::built_in(), look)))
+    // The list calls this when the user chooses a finding.
+    let open_run = |index: usize, look: Appearance| {
+        let trace = analysis.run(index)?.trace;
+        Some(exporting(App::showing(trace, LessonState::built_in(), look)))
     };
-    let summary = &analysis.summary;
     if analysis.findings.is_empty() {
-        return open(0, appearance(options)).map_or(Ok(0), |program| run(program, options));
+        return match open_run(0, appearance(options)) {
+            Some(run_screen) => terminal::run(run_screen, options),
+            None => Ok(EXIT_OK),
+        };
     }
+
+    let summary = &analysis.summary;
     let unreadable = format!("{} unreadable", counted(unreadable_files, "file"));
     let title = if unreadable_files > 0 { format!("{unreadable}; {summary}") } else { summary.to_string() };
-    let mut list = FindingList::new(title, analysis.findings.iter().map(entry).collect(), appearance(options), open);
-    if let Some(index) = opened {
+    let entries = analysis.findings.iter().map(list_entry).collect();
+    let mut list = FindingList::new(title, entries, appearance(options), open_run);
+    if let Some(index) = initial_finding {
         list.open(index);
     }
-    run(list, options)
+    terminal::run(list, options)
 }
 
-fn entry(finding: &Finding) -> FindingEntry {
+fn list_entry(finding: &Finding) -> FindingEntry {
     let severity = match finding.kind {
         FindingKind::Duplicate => Severity::Duplicate,
         FindingKind::PossibleDuplicate => Severity::Possible,

@@ -6,10 +6,12 @@ use crate::lab::engine::Engine;
 
 /// In a log file, the seconds between lines.
 const LOG_INTERVAL_S: u64 = 10;
+/// On a terminal, each line is padded to this width, so that it erases the previous line.
+const LINE_COLUMNS: usize = 66;
 
 #[derive(Debug, Default)]
 pub(crate) struct Countdown {
-    /// The seconds that were left at the last update.
+    /// The seconds that were left at the last update. `None` if the lab was not waiting.
     shown_s: Option<u64>,
 }
 
@@ -21,12 +23,16 @@ impl Countdown {
         if previous == left_s {
             return;
         }
+
         let line = left_s.map(|left| format!("Waiting {left} s for a delayed request (--time-scale shortens this)"));
         let line = line.unwrap_or_default();
         if stderr().is_terminal() {
-            _ = write!(stderr(), "{line:<66}\r");
-        } else if left_s.is_some_and(|left| previous.is_none() || left.is_multiple_of(LOG_INTERVAL_S)) {
-            _ = writeln!(stderr(), "{line}");
+            _ = write!(stderr(), "{line:<LINE_COLUMNS$}\r");
+        } else if let Some(left) = left_s {
+            let has_just_started = previous.is_none();
+            if has_just_started || left.is_multiple_of(LOG_INTERVAL_S) {
+                _ = writeln!(stderr(), "{line}");
+            }
         }
     }
 }

@@ -12,20 +12,23 @@ use crate::lab::Lab;
 use crate::lab::session::Signals;
 use crate::lab::summary::RunSummary;
 
-/// If the client gave up in any of `runs`, and has not been seen to complete, runs it once more without a fault. Those
-/// runs fail unless it completes then. The extra run is not listed.
+/// If the client gave up in any of `runs`, and has not been seen to complete, runs it once more without a fault. If the
+/// client does not complete even then, the runs in which it gave up are marked as failed. The extra run is not listed.
 ///
 /// A proxy skips the extra run, which would write to a real service. The runs then keep a warning about that.
-pub(in crate::cli) fn check(
+pub(in crate::cli) fn confirm_client_can_complete(
     options: &LabOptions,
     lab: &Lab,
     signals: &Signals,
     runs: &mut [RunSummary],
 ) -> Result<(), Failure> {
-    let may_run = !options.is_proxy() && !options.session.client.is_empty() && signals.status().is_none();
+    let has_client_command = !options.session.client.is_empty();
+    let is_interrupted = signals.status().is_some();
+    let may_run = has_client_command && !options.is_proxy() && !is_interrupted;
     if !may_run || !runs.iter().any(needs_fault_free_run) {
         return Ok(());
     }
+
     _ = writeln!(stderr(), "Running the client once more, to check that it completes without a fault.");
     start_fault_free_run(&lab.engine);
     let fault_free = run_client(options, lab, signals)?;

@@ -1,4 +1,8 @@
 //! The MCP options of `lab`, and the commands `lab --mcp-stdio` and `lab --watch`.
+//!
+//! With `--mcp-stdio`, an MCP client starts the lab as its server. The lab mocks a server, or forwards to the real one
+//! whose command follows `--`. The client owns the lab's standard output, so `--watch` shows the run in another
+//! terminal.
 
 use std::io::{Write as _, stderr, stdout};
 use std::thread;
@@ -9,11 +13,11 @@ use retryscope_core::trace::feed::Feed as _;
 
 use super::countdown::Countdown;
 use super::{LabFormat, LabOptions};
-use crate::cli::output::{Failure, print, written};
-use crate::cli::terminal::{appearance, exporting, on_a_terminal, run};
+use crate::cli::output::{EXIT_FAILED, EXIT_OK, Failure, print, written};
+use crate::cli::terminal::{self, appearance, exporting, on_a_terminal};
 use crate::lab::engine::{LossMode, Setup};
 use crate::lab::event_log::EventLog;
-use crate::lab::mcp::proxy::executions;
+use crate::lab::mcp::proxy::executions as executions_report;
 use crate::lab::mcp::proxy::stdio::ServerProcess;
 use crate::lab::mcp::{Annotations, CountTool, Errors, Settings};
 use crate::lab::save::RecordFile;
@@ -83,14 +87,14 @@ impl McpOptions {
 
 /// Serves MCP on standard input and output, so all other output goes to standard error.
 pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Failure> {
-    // Capture signals first, so that one cannot orphan the server.
+    // Capture signals first, so that Ctrl-C cannot end the lab and leave the server's process running.
     let signals = Signals::capture();
     let expected = setup.scenario.expect.clone();
-    let server = if options.is_proxy() {
-        Some(ServerProcess::start(&options.session.client, options.patterns.clone())?)
-    } else {
-        None
-    };
+
+    // The command after `--` is normally a client, but here it is the server.
+    let server_command = &options.session.client;
+    let server =
+        if options.is_proxy() { Some(ServerProcess::start(server_command, options.patterns.clone())?) } else { None };
     let lab = StdioLab::open_with(setup, server, options.engine_options()?)
         .map_err(|error| format!("cannot start the lab: {}", cause(&error)))?;
     let record = options.out.as_deref().map(|file| RecordFile::begin(file, &lab.engine)).transpose()?;
@@ -99,6 +103,7 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
         Some(problem) => writeln!(stderr(), "--watch is unavailable: {problem}"),
     };
 
+    // The server is already running, so the session has no command to start.
     let session = SessionOptions { client: Vec::new(), ..options.session.clone() };
     let mut countdown = Countdown::default();
     let result = lab.run_with(&session, &signals, record, || {
@@ -115,7 +120,7 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
         if let Some(failure) = summary.strict_failure(expected.as_ref()) {
             parts.push(format!("Failed {failure}.\n"));
         }
-        parts.push(executions(&lab.engine));
+        parts.push(executions_report(&lab.engine));
         parts.push(summary.advice_text(expected.as_ref()));
         parts.concat()
     } else {
@@ -123,12 +128,13 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
     };
     _ = write!(stderr(), "{report}");
 
-    // A desktop client takes a non-zero status for a crash, so the verdict sets it only on request.
+    // A desktop MCP client treats a non-zero exit status as a crash. So a failed run exits with 1 only on request, as
+    // with `--strict` or `--expect`.
     let has_failed = lab.engine.options().demands_verdict() && summary.failure(expected.as_ref()).is_some();
     if let Some(error) = summary.result.trouble {
         return Err(error.into());
     }
-    Ok(signals.status().unwrap_or(u8::from(has_failed)))
+    Ok(signals.status().unwrap_or(if has_failed { EXIT_FAILED } else { EXIT_OK }))
 }
 
 /// Follows the latest stdio lab: in the TUI, or as an event log with `--format` or without a terminal.
@@ -137,8 +143,9 @@ pub(super) fn watch(options: &LabOptions) -> Result<u8, Failure> {
     if options.format.is_none() && on_a_terminal() {
         let mut app = App::showing(trace, LessonState::built_in(), appearance(&options.look));
         app.go_live(Box::new(lab));
-        return run(exporting(app), &options.look);
+        return terminal::run(exporting(app), &options.look);
     }
+
     let signals = Signals::capture();
     let is_json = options.format == Some(LabFormat::Json);
     if !is_json {
@@ -146,11 +153,12 @@ pub(super) fn watch(options: &LabOptions) -> Result<u8, Failure> {
     }
     let mut log = EventLog::new(is_json, stdout(), trace.scenario().clone());
     loop {
-        let printed = log.follow(|trace, run| lab.catch_up(trace, run));
+        let printed = log.follow(|trace, run_number| lab.catch_up(trace, run_number));
         let is_over = printed.is_err() || lab.ended().is_some() || signals.status().is_some();
+        // A closed pipe, as with `| head`, ends the loop but is no error.
         written(printed)?;
         if is_over {
-            return Ok(signals.status().unwrap_or(0));
+            return Ok(signals.status().unwrap_or(EXIT_OK));
         }
         thread::sleep(POLL_INTERVAL);
     }

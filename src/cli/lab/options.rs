@@ -1,4 +1,9 @@
 //! The options of `lab`, and their conversion into the lab's configuration.
+//!
+//! The lab is either a *mock* of a service, or a *proxy* for a real service, the *upstream*. A mock knows its own
+//! effects. A proxy learns them from a *count*, such as `--count "GET /orders"`, or infers them from the responses.
+
+mod fault_list;
 
 use std::net::IpAddr;
 use std::num::NonZeroU32;
@@ -9,11 +14,9 @@ use std::time::Duration;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, ArgGroup, Args, ValueEnum};
 use retryscope_core::model::contract::Keys;
-use retryscope_core::model::fault::RequestDelivery;
 use retryscope_core::model::json::quote;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
 use retryscope_core::sim::live::{CALLS_MAX, FaultSchedule};
-use retryscope_outside::internal::lab::early_reset::for_early_reset;
 use retryscope_outside::internal::lab::{CommandOptions, ContractChoice, breaks_response, mask_command};
 
 use super::mcp::McpOptions;
@@ -25,13 +28,15 @@ use crate::lab::session::SessionOptions;
 use crate::lab::upstream::{self, Address, Count, Header, Pattern, Upstream, address, header};
 use crate::lab::{faults, scale};
 
+// The headings of the options in `--help`.
 const MAIN: &str = "Main options";
 const FAULTS: &str = "Faults";
 const SERVICE: &str = "Service";
 const VERDICT: &str = "Verdict";
 const MCP: &str = "MCP";
 const RUN: &str = "Run and output";
-const ALL: &str = "all";
+
+const ALL_FAULTS: &str = "all";
 
 // `--help` prints one line per option. The paragraphs below each first line appear in the man page.
 #[derive(Debug, Args)]
@@ -41,7 +46,7 @@ const ALL: &str = "all";
 pub struct LabOptions {
     /// Run the client once per listed fault, or "all"
     #[arg(long, value_name = "FAULT,...", value_delimiter = ',', conflicts_with = "fault", requires = "client")]
-    #[arg(value_parser = PossibleValuesParser::new(faults::names().chain([ALL])))]
+    #[arg(value_parser = PossibleValuesParser::new(faults::names().chain([ALL_FAULTS])))]
     #[arg(help_heading = MAIN)]
     faults: Vec<String>,
     /// Number of effects that the client intends
@@ -206,6 +211,11 @@ pub enum LabFormat {
     Junit,
 }
 
+/// The first preset, `none`.
+fn no_fault() -> Fault {
+    Fault::presets()[0].clone()
+}
+
 fn fault_parser() -> impl TypedValueParser<Value = Fault> {
     PossibleValuesParser::new(faults::names()).map(|name| faults::named(&name).expect("clap has checked the name"))
 }
@@ -226,10 +236,6 @@ fn text_or_file(argument: &str) -> Result<String, String> {
     Ok(input::text(Path::new(file))?.trim_end_matches(['\r', '\n']).to_owned())
 }
 
-fn copies_request(fault: &Fault) -> bool {
-    fault.plan.calls.iter().any(|call| matches!(call.request, RequestDelivery::Copied { .. }))
-}
-
 fn number_in(range: RangeInclusive<f64>) -> impl Fn(&str) -> Result<f64, String> + Clone {
     move |text| {
         let number = text.parse().ok().filter(|number| range.contains(number));
@@ -240,7 +246,9 @@ fn number_in(range: RangeInclusive<f64>) -> impl Fn(&str) -> Result<f64, String>
 impl LabOptions {
     /// Whether the lab forwards to a real service instead of mocking one.
     pub(super) const fn is_proxy(&self) -> bool {
-        self.upstream.is_some() || (self.mcp_stdio && !self.session.client.is_empty())
+        // With `--mcp-stdio`, the command after `--` is a server, although its field is called `client`.
+        let has_stdio_server = self.mcp_stdio && !self.session.client.is_empty();
+        self.upstream.is_some() || has_stdio_server
     }
 
     /// Checks the combinations that clap cannot express.
@@ -273,66 +281,6 @@ impl LabOptions {
         Ok(self.mcp.validate(self, self.lost.unwrap_or_default())?)
     }
 
-    /// The runs of `--faults`: each fault once, and under `all` once more with a reset if it loses a message.
-    pub(super) fn table_runs(&self, setup: &Setup) -> Vec<Setup> {
-        let selected = self.selected_faults();
-        let run = |fault, lost| {
-            let scenario = Scenario { fault: scale::fault(fault, setup.time_scale), ..setup.scenario.clone() };
-            Setup { scenario, lost, ..setup.clone() }
-        };
-        let mut runs: Vec<Setup> = selected.iter().map(|fault| run(fault.clone(), setup.lost)).collect();
-        if self.lost.is_none() && self.faults.iter().any(|name| name == ALL) {
-            runs.extend(selected.iter().filter_map(faults::for_reset).map(|fault| run(fault, LossMode::Reset)));
-        }
-        runs
-    }
-
-    /// The extra runs of `--faults all` for an MCP client whose responses were streamed. They break the connection
-    /// before the response begins, because many clients do not resend after a later break.
-    pub(super) fn early_reset_runs(&self, setups: &[Setup]) -> Vec<Setup> {
-        if !self.faults.iter().any(|name| name == ALL) {
-            return Vec::new();
-        }
-        let lost = match self.lost {
-            None => LossMode::Reset,
-            Some(lost @ (LossMode::Reset | LossMode::Session)) => lost,
-            Some(LossMode::Hold | LossMode::Resume) => return Vec::new(),
-        };
-        let repeat = |setup: &Setup| {
-            let fault = for_early_reset(&setup.scenario.fault)?;
-            Some(Setup { scenario: Scenario { fault, ..setup.scenario.clone() }, lost, ..setup.clone() })
-        };
-        setups.iter().take(self.selected_faults().len()).filter_map(repeat).collect()
-    }
-
-    fn selected_faults(&self) -> Vec<Fault> {
-        let mut selected = Vec::new();
-        for name in &self.faults {
-            for fault in faults::all() {
-                let is_in_all = name == ALL && !(self.at_most_once && copies_request(fault));
-                if (is_in_all || name == fault.name.as_str()) && !selected.contains(fault) {
-                    selected.push(fault.clone());
-                }
-            }
-        }
-        // A client that always gives up has no duplicates either. Add the first preset, `none`, to see it work.
-        if self.at_most_once && !selected.is_empty() && !selected.iter().any(|fault| fault.plan.is_empty()) {
-            selected.insert(0, Fault::presets()[0].clone());
-        }
-        selected
-    }
-
-    /// Names the faults that `--at-most-once` has removed from `--faults all`.
-    pub(super) fn omitted_faults_notice(&self) -> Option<String> {
-        let selected = self.selected_faults();
-        let omitted = faults::all().iter().filter(|fault| !selected.contains(fault));
-        let names: Vec<&str> = omitted.map(|fault| fault.name.as_str()).collect();
-        (self.faults.iter().any(|name| name == ALL) && !names.is_empty()).then(|| {
-            let reason = "Without keys, no client can make a copy of its request harmless.";
-            format!("Not run under --at-most-once: {}.\n{reason}\n", names.join(", "))
-        })
-    }
-
     pub(super) fn setup(&self) -> Result<Setup, String> {
         let when = match (self.every, self.probability) {
             (Some(n), _) => FaultSchedule::Every(n),
@@ -350,20 +298,24 @@ impl LabOptions {
         let mut scenario = if let Some(file) = &self.scenario {
             input::scenario(file)?
         } else {
-            let fault = self.fault.clone().unwrap_or_else(|| Fault::presets()[0].clone());
-            // A scenario needs a strategy, but the real client does the retrying.
+            let fault = self.fault.clone().unwrap_or_else(no_fault);
             let contract = self.contract.clone().unwrap_or_else(|| self.default_contract());
-            Scenario { contract, ..Scenario::new(Strategy::presets()[0].clone(), fault) }
+            // A scenario needs a strategy, but the real client does the retrying.
+            let unused_strategy = Strategy::presets()[0].clone();
+            Scenario { contract, ..Scenario::new(unused_strategy, fault) }
         };
-        // A real network has its own latency, and a real service its own contract.
+
+        // Latency is simulated only with a scenario file, and never on top of the real network to `--upstream`.
         if self.scenario.is_none() || self.upstream.is_some() {
             scenario.network.latency = SimDuration::ZERO;
         }
+        // A real service treats keys in its own way, so its contract is only a placeholder.
         if self.is_proxy() {
             scenario.contract = Contract { name: Text::new("upstream"), ..Contract::default() };
         }
         if self.is_proxy() || self.any_path.is_some() {
-            scenario.task.effect = Some(upstream::effect(if self.mcp_stdio { "execution" } else { "charge" }));
+            let effect_noun = if self.mcp_stdio { "execution" } else { "charge" };
+            scenario.task.effect = Some(upstream::effect(effect_noun));
         }
         // The lab simulates no other agents.
         scenario.others.clear();
@@ -398,6 +350,7 @@ impl LabOptions {
             options.any_path_writes = parse_patterns(&self.patterns)?;
         }
 
+        // `Options` has no public fields for these settings.
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
             error_body: self.error_body.as_deref().map(text_or_file).transpose()?,
@@ -419,11 +372,15 @@ impl LabOptions {
     pub(super) fn upstream(&self) -> Result<Option<Upstream>, String> {
         let Some(address) = self.upstream.clone() else { return Ok(None) };
         let every_post = ["POST /*".to_owned()];
-        let patterns = parse_patterns(if self.patterns.is_empty() { &every_post } else { &self.patterns })?;
-        let pointer = self.pointer.as_deref().unwrap_or_default();
-        let count = self.count.as_deref().map(|request| Count::new(&text_or_file(request)?, pointer)).transpose()?;
-        let count = count.map(|count| Count { headers: self.count_header.clone(), ..count });
-        Ok(Some(Upstream { address, struck: patterns, count, key: self.key.clone() }))
+        let write_patterns = parse_patterns(if self.patterns.is_empty() { &every_post } else { &self.patterns })?;
+        let count = match &self.count {
+            Some(request) => {
+                let count = Count::new(&text_or_file(request)?, self.pointer.as_deref().unwrap_or_default())?;
+                Some(Count { headers: self.count_header.clone(), ..count })
+            }
+            None => None,
+        };
+        Ok(Some(Upstream { address, struck: write_patterns, count, key: self.key.clone() }))
     }
 
     /// The client's command line, safe to print.

@@ -8,16 +8,17 @@ use retryscope_core::model::json::{Document, Errors};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-#[derive(Default)]
+const DRIFT_PATH: &str = "strategy.drift.args";
+
 pub(super) struct Rewording {
     /// The arguments to add or replace in the first call.
-    pub(super) first: Map<String, Value>,
+    pub(super) first_call: Map<String, Value>,
     /// The arguments to add or replace in a retry.
     pub(super) retry: Map<String, Value>,
     /// The path of `retry` in the file, such as `strategy.drift.args`.
-    path: String,
-    /// The fields of a `drift` that `model-rewords` overrides.
-    overridden: Vec<String>,
+    retry_path: String,
+    /// If the file has both fields, the paths of the arguments in `strategy.drift`, which have no effect.
+    overridden_paths: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -37,23 +38,25 @@ impl Rewording {
     pub(super) fn read(text: &str) -> Result<Self, Errors> {
         let document = Document::parse(text)?;
         let file: Value = document.read()?;
-        let mut drift = Self::default();
-        if file.pointer("/strategy/drift").is_some_and(|drift| !drift.is_null()) {
-            drift.retry = document.read_at::<Drift>("strategy.drift")?.args;
-            "strategy.drift.args".clone_into(&mut drift.path);
-        }
+        let has_drift = file.pointer("/strategy/drift").is_some_and(|drift| !drift.is_null());
+        let drift = if has_drift { document.read_at::<Drift>("strategy.drift")?.args } else { Map::new() };
 
-        let mut entries = file.get("whatIf").and_then(Value::as_array).into_iter().flatten();
-        let Some(index) = entries.position(|entry| entry.get("model-rewords").is_some()) else { return Ok(drift) };
+        let mut circumstances = file.get("whatIf").and_then(Value::as_array).into_iter().flatten();
+        let Some(index) = circumstances.position(|entry| entry.get("model-rewords").is_some()) else {
+            let retry_path = DRIFT_PATH.to_owned();
+            return Ok(Self { first_call: Map::new(), retry: drift, retry_path, overridden_paths: Vec::new() });
+        };
+
         let path = format!("whatIf[{index}].model-rewords");
         let ModelRewords { first, retry } = document.read_at(&path)?;
-        let overridden = drift.unused_fields(&drift.retry.keys().cloned().collect::<Vec<_>>());
-        Ok(Self { first, retry, path: path + ".retry", overridden })
+        let overridden_paths = drift.keys().map(|name| format!("{DRIFT_PATH}.{name}")).collect();
+        Ok(Self { first_call: first, retry, retry_path: path + ".retry", overridden_paths })
     }
 
-    /// The paths to warn about: those of the retry's `unused` arguments, and any overridden ones. For example, `memo`
-    /// gives `strategy.drift.args.memo`.
-    pub(super) fn unused_fields(&self, unused: &[String]) -> Vec<String> {
-        unused.iter().map(|name| format!("{}.{name}", self.path)).chain(self.overridden.iter().cloned()).collect()
+    /// The paths of the fields that have no effect on the lesson: the retry's `unused_arguments`, and any overridden
+    /// drift. For example, an unused `memo` gives `strategy.drift.args.memo`.
+    pub(super) fn ignored_paths(&self, unused_arguments: &[String]) -> Vec<String> {
+        let unused_paths = unused_arguments.iter().map(|name| format!("{}.{name}", self.retry_path));
+        unused_paths.chain(self.overridden_paths.iter().cloned()).collect()
     }
 }

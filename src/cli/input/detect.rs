@@ -1,0 +1,90 @@
+//! Guesses the kind of a JSON file from its top-level field names.
+//!
+//! | Fields | Possible kinds |
+//! |---|---|
+//! | `strategy` | A scenario |
+//! | `data`, `strategy` | A log (`Kind::Trace`) or a scenario |
+//! | `type` | A log |
+//! | `type`, `strategy` | A scenario, because `type` is only a weak sign of a log |
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::io::Read;
+
+use serde::Deserializer as _;
+use serde::de::{IgnoredAny, MapAccess, SeqAccess, Visitor};
+
+use super::Kind;
+
+/// The kinds that the fields suggest, in the order of those fields. Empty if no field is recognised.
+pub(in crate::cli) fn possible_kinds(json: impl Read) -> Vec<Kind> {
+    let mut fields = TopLevelFields::default();
+    // Callers pass only the start of a long file, so ignore errors and use the names that were read until then.
+    _ = serde_json::Deserializer::from_reader(json).deserialize_any(&mut fields);
+    let has_field = |field: &str| fields.names.iter().any(|name| name == field);
+    if has_field("scenario") && has_field("verdict") {
+        return vec![Kind::Result];
+    }
+
+    let kinds: Vec<Kind> = fields.names.iter().filter_map(|name| kind_with_field(name)).collect();
+    let is_log = kinds.is_empty() && WEAK_LOG_FIELDS.into_iter().any(has_field);
+    if is_log { vec![Kind::Trace] } else { kinds }
+}
+
+/// The kind of file that a top-level field identifies.
+fn kind_with_field(name: &str) -> Option<Kind> {
+    match name {
+        "strategy" | "fault" => Some(Kind::Scenario),
+        "run" => Some(Kind::Record),
+        "chapters" => Some(Kind::Lesson),
+        "ask" => Some(Kind::Challenge),
+        "resourceSpans" | "resource_spans" | "batches" | "data" | "log" | "event" => Some(Kind::Trace),
+        _ => None,
+    }
+}
+
+/// Fields of transcripts and traces with very common names. They count only if no other field is recognised.
+const WEAK_LOG_FIELDS: [&str; 12] = [
+    "role",
+    "type",
+    "messages",
+    "traj",
+    "simulations",
+    "input",
+    "observations",
+    "post",
+    "run_type",
+    "traceId",
+    "spans",
+    "result",
+];
+
+/// The field names of a JSON object, as far as it could be read.
+#[derive(Default)]
+struct TopLevelFields {
+    names: Vec<String>,
+}
+
+impl<'de> Visitor<'de> for &mut TopLevelFields {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    /// A log may be an array of entries. No other kind is an array, so only its first entry's log fields count.
+    fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<(), A::Error> {
+        let first: Option<BTreeMap<String, IgnoredAny>> = elements.next_element()?;
+        let names = first.unwrap_or_default().into_keys();
+        self.names.extend(names.filter(|name| WEAK_LOG_FIELDS.contains(&name.as_str())));
+        Ok(())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
+        while let Some(name) = members.next_key()? {
+            self.names.push(name);
+            members.next_value::<IgnoredAny>()?;
+        }
+        Ok(())
+    }
+}

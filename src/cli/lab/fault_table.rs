@@ -1,0 +1,94 @@
+//! `lab --faults`: runs the client once under each fault, and prints a table of the results.
+//!
+//! The run without a fault is the *baseline*, which shows how many effects the client intends. It therefore runs first,
+//! but keeps its place in the table: `--faults lost-ack,none` runs `none` first, and prints it second.
+
+use std::io::{Write as _, stderr};
+
+use retryscope_outside::internal::lab::client_start_error;
+use retryscope_outside::internal::lab::early_reset::{has_streamed_call, stop_streaming};
+
+use super::{LabFormat, LabOptions, fault_free, run_client};
+use crate::cli::output::{EXIT_FAILED, EXIT_OK, Failure, print};
+use crate::lab::engine::Setup;
+use crate::lab::session::Signals;
+use crate::lab::summary::RunSummary;
+use crate::lab::{Lab, table};
+
+/// Each of `setups` configures the lab for one row of the table. Returns the exit status.
+pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Failure> {
+    let signals = &Signals::capture();
+
+    let baseline_index = setups.iter().position(|setup| setup.scenario.fault.plan.is_empty());
+    let mut queue: Vec<Setup> = setups.iter().filter(|setup| !setup.scenario.fault.plan.is_empty()).cloned().collect();
+    if let Some(index) = baseline_index {
+        queue.insert(0, setups[index].clone());
+    }
+
+    // This is not a `for` loop, because the queue can grow.
+    let mut runs: Vec<RunSummary> = Vec::new();
+    while let Some(setup) = queue.get(runs.len()) {
+        _ = writeln!(stderr(), "{} of {}: {}", runs.len() + 1, queue.len(), setup.scenario.fault.name);
+        lab.engine.reset(Some(setup.clone()));
+        if baseline_index.is_some()
+            && let Some(baseline) = runs.first()
+        {
+            lab.engine.compare_with(baseline);
+        }
+        runs.push(run_client(options, lab, signals)?);
+        if let Some(status) = signals.status() {
+            return Ok(status);
+        }
+        if let Some(error) = client_start_error(&lab.engine) {
+            return Err(error.into());
+        }
+
+        // Many MCP clients resend a call only if its connection broke before the response began. If responses were
+        // streamed, the resets came after the headers. So after the last planned run, add runs with an earlier reset.
+        let was_last_planned = runs.len() == setups.len();
+        if was_last_planned && has_streamed_call(&lab.engine) {
+            queue.extend(options.early_reset_runs(setups));
+            let has_extra_runs = queue.len() > setups.len();
+            if has_extra_runs {
+                stop_streaming(&lab.engine);
+            }
+        }
+    }
+
+    fault_free::confirm_client_can_complete(options, lab, signals, &mut runs)?;
+    if let Some(status) = signals.status() {
+        return Ok(status);
+    }
+
+    // Move the baseline back from the front to where the user listed it.
+    if let Some(index) = baseline_index {
+        runs[..=index].rotate_left(1);
+    }
+    print_table(options, &runs)?;
+    if let Some(error) = runs.iter().find_map(|run| run.result.trouble.clone()) {
+        return Err(error.into());
+    }
+    // The `expect` field of a scenario file does not apply to the rows of a table.
+    let expected = None;
+    let has_failed = runs.iter().any(|run| run.failure(expected).is_some());
+    Ok(if has_failed { EXIT_FAILED } else { EXIT_OK })
+}
+
+fn print_table(options: &LabOptions, runs: &[RunSummary]) -> Result<(), Failure> {
+    let format = options.format.unwrap_or(LabFormat::Text);
+    let render = match format {
+        LabFormat::Text => table::text,
+        LabFormat::Json => table::json,
+        LabFormat::Markdown => table::markdown,
+        LabFormat::Junit => table::junit,
+    };
+    print(&render(&options.client_command(), runs))?;
+
+    if let Some(notice) = options.omitted_faults_notice() {
+        match format {
+            LabFormat::Text | LabFormat::Markdown => print(&format!("\n{notice}"))?,
+            LabFormat::Json | LabFormat::Junit => _ = write!(stderr(), "{notice}"),
+        }
+    }
+    Ok(())
+}
