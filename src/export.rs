@@ -44,9 +44,7 @@ pub fn file_stem(scenario: &Scenario) -> String {
     let name = without_escapes(&name);
 
     let mut stem = String::from("retryscope");
-    // A combining accent belongs to its letter.
-    let is_gap = |c: char| !c.is_alphanumeric() && width(c.encode_utf8(&mut [0; 4])) > 0;
-    let words = name.split(is_gap).filter(|word| !word.is_empty());
+    let words = name.split(separates_words).filter(|word| !word.is_empty());
     for word in words {
         if stem.len() + word.len() >= STEM_MAX {
             break;
@@ -57,15 +55,20 @@ pub fn file_stem(scenario: &Scenario) -> String {
     stem
 }
 
+/// A character without width, such as a combining accent, belongs to the letter before it.
+fn separates_words(character: char) -> bool {
+    !character.is_alphanumeric() && width(character.encode_utf8(&mut [0; 4])) > 0
+}
+
 /// Drops the escapes that replace invisible characters, such as `\u{200d}`.
 fn without_escapes(name: &str) -> String {
     let mut parts = name.split("\\u{");
-    let mut plain = parts.next().unwrap_or_default().to_owned();
+    let mut visible = parts.next().unwrap_or_default().to_owned();
     for part in parts {
         let after_escape = part.split_once('}').map_or(part, |(_, rest)| rest);
-        plain.push_str(after_escape);
+        visible.push_str(after_escape);
     }
-    plain
+    visible
 }
 
 /// The maximum length of a file stem, in bytes.

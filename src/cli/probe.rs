@@ -1,4 +1,6 @@
 //! The `probe` command: reads `@FILE` arguments, runs the probe and saves its outputs.
+//!
+//! The probe tests how a real service treats idempotency keys. Each of its tests, such as `replay`, is a *check*.
 
 mod files;
 
@@ -6,6 +8,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use clap::Args;
 use retryscope_core::trace::record;
@@ -55,17 +58,18 @@ pub(super) struct ProbeArgs {
 }
 
 pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
-    let probe = Probe::new(files::read(args.options.clone())?).map_err(|error| files::locate(&error, &args.options))?;
+    let options = files::expand(args.options.clone())?;
+    let probe = Probe::new(options).map_err(|error| files::message_with_file_name(&error, &args.options))?;
     if args.dry_run {
         return print(&probe.dry_run(args.format)).map(|()| 0);
     }
 
     // Open the outputs first, so that a bad path costs no writes to the service.
-    let records = args.out.as_deref().map(|dir| open_records(dir, &probe, args.force)).transpose()?;
-    let scenario = args.scenario_out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
+    let record_files = args.out.as_deref().map(|dir| open_records(dir, &probe, args.force)).transpose()?;
+    let scenario_file = args.scenario_out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
 
     let stop = interrupt::flag()?;
-    status(&probe.announcement());
+    print_status(&probe.announcement());
     let mut display = ProgressDisplay::new(args.format);
     let result = probe.run_with_progress(|progress| display.show(progress), &stop);
     display.clear();
@@ -79,61 +83,78 @@ pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
     };
 
     print(&report.render(args.format))?;
-    if let Some((dir, records)) = args.out.as_deref().zip(records) {
-        save_records(dir, records, &report)?;
+    if let Some((dir, files)) = args.out.as_deref().zip(record_files) {
+        save_records(dir, files, &report)?;
     }
-    if let Some((file, out)) = args.scenario_out.as_deref().zip(scenario) {
+    if let Some((file, out)) = args.scenario_out.as_deref().zip(scenario_file) {
         out.write(&json::pretty(&report.scenario()))?;
-        status(&format!("Saved the contract. Check a retry policy with: retryscope explore {}", input::shown(file)));
+        print_status(&format!(
+            "Saved the contract. Check a retry policy with: retryscope explore {}",
+            input::shown(file)
+        ));
         if !report.passed() {
             warn("a contract cannot express every defect; its assumptions are in contract.source.unsaid");
         }
     }
-    Ok(u8::from(!report.passed()))
+    if report.passed() { Ok(0) } else { Ok(1) }
 }
 
 /// Progress goes to stderr, so that stdout holds only the report.
-fn status(line: &str) {
+fn print_status(line: &str) {
     _ = writeln!(io::stderr(), "{line}");
 }
 
-/// Rewrites one line on a terminal. In a log, it prints a line per check, beside a text report only.
-struct ProgressDisplay {
-    is_terminal: bool,
-    is_logged: bool,
-    check: Option<Check>,
-    line: String,
+/// Shows which check is running.
+enum ProgressDisplay {
+    /// On a terminal, one line is rewritten in place.
+    Terminal { visible_line: String },
+    /// In a log, each check gets one line.
+    Log { last_check: Option<Check> },
+    /// A log gets no progress if the report has a format other than text.
+    Hidden,
 }
 
 impl ProgressDisplay {
     fn new(format: Format) -> Self {
-        Self {
-            is_terminal: io::stderr().is_terminal(),
-            is_logged: format == Format::Text,
-            check: None,
-            line: String::new(),
+        if io::stderr().is_terminal() {
+            Self::Terminal { visible_line: String::new() }
+        } else if format == Format::Text {
+            Self::Log { last_check: None }
+        } else {
+            Self::Hidden
         }
     }
 
     fn show(&mut self, Progress { check, number, total, remaining, .. }: Progress) {
-        let estimate = remaining.map(|left| match left.as_secs() + 1 {
-            seconds @ ..120 => format!(", about {seconds} s left"),
-            seconds => format!(", about {} min left", (seconds + 30) / 60),
-        });
-        let line = format!("  {number} of {total}: {check}{}", estimate.unwrap_or_default());
-        let is_new_check = self.check.replace(check) != Some(check);
-        if self.is_terminal && line != self.line {
-            _ = write!(io::stderr(), "\r{line:width$}", width = self.line.len());
-            self.line = line;
-        } else if !self.is_terminal && self.is_logged && is_new_check {
-            status(&line);
+        let estimate = remaining.map(describe_remaining).unwrap_or_default();
+        let line = format!("  {number} of {total}: {check}{estimate}");
+        match self {
+            Self::Terminal { visible_line } if line != *visible_line => {
+                _ = write!(io::stderr(), "\r{line:width$}", width = visible_line.len());
+                *visible_line = line;
+            }
+            Self::Log { last_check } if *last_check != Some(check) => {
+                print_status(&line);
+                *last_check = Some(check);
+            }
+            _ => {}
         }
     }
 
     fn clear(self) {
-        if !self.line.is_empty() {
-            _ = write!(io::stderr(), "\r{}\r", " ".repeat(self.line.len()));
+        if let Self::Terminal { visible_line } = self
+            && !visible_line.is_empty()
+        {
+            _ = write!(io::stderr(), "\r{}\r", " ".repeat(visible_line.len()));
         }
+    }
+}
+
+/// Rounds up to seconds, or from two minutes on to the nearest minute.
+fn describe_remaining(remaining: Duration) -> String {
+    match remaining.as_secs() + 1 {
+        seconds @ ..120 => format!(", about {seconds} s left"),
+        seconds => format!(", about {} min left", (seconds + 30) / 60),
     }
 }
 
@@ -148,12 +169,13 @@ fn open_records(dir: &Path, probe: &Probe, force: bool) -> Result<BTreeMap<Check
 }
 
 fn save_records(dir: &Path, mut files: BTreeMap<Check, Out>, report: &Report) -> Result<(), String> {
+    // The message suggests one record to open, preferably that of a failed check.
     let example = report.first_failure().or(files.keys().next().copied()).unwrap_or(Check::Replay);
     for (check, trace) in report.traces() {
         if let Some(file) = files.remove(&check) {
             file.write(&record::to_text(&trace))?;
         }
     }
-    status(&format!("Saved the records. Open one with: retryscope {}", input::shown(&record_path(dir, example))));
+    print_status(&format!("Saved the records. Open one with: retryscope {}", input::shown(&record_path(dir, example))));
     Ok(())
 }

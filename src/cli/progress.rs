@@ -1,4 +1,6 @@
 //! A progress bar on standard error, shown only on a terminal and erased afterwards.
+//!
+//! This module also starts the thread pool on which long computations run.
 
 use std::io::{IsTerminal, Write, stderr};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -11,37 +13,41 @@ use retryscope_core::model::text::cause;
 
 const REFRESH_INTERVAL: Duration = Duration::from_millis(200);
 
-const COLUMNS: usize = 30;
+const BAR_COLUMNS: usize = 30;
 
 #[derive(Debug, Default)]
 pub struct Progress {
     done: AtomicUsize,
-    of: AtomicUsize,
+    total: AtomicUsize,
 }
 
 impl Progress {
     /// Sets the number of finished items and the total.
-    pub fn say(&self, (done, of): (usize, usize)) {
+    pub fn say(&self, (done, total): (usize, usize)) {
         self.done.store(done, Ordering::Relaxed);
-        self.of.store(of, Ordering::Relaxed);
+        self.total.store(total, Ordering::Relaxed);
     }
 
     /// `explore [######------] 20 %, 3 s`. The bar is omitted if the total is unknown.
     fn line(&self, label: &str, secs: u64) -> String {
         let done = self.done.load(Ordering::Relaxed);
-        let of = self.of.load(Ordering::Relaxed);
-        let Some(percent) = (done * 100).checked_div(of) else { return format!("{label}, {secs} s") };
-        let full = (done * COLUMNS / of).min(COLUMNS);
-        format!("{label} [{}{}] {percent} %, {secs} s", "#".repeat(full), "-".repeat(COLUMNS - full))
+        let total = self.total.load(Ordering::Relaxed);
+        let Some(percent) = (done * 100).checked_div(total) else { return format!("{label}, {secs} s") };
+        let filled = (done * BAR_COLUMNS / total).min(BAR_COLUMNS);
+        format!("{label} [{}{}] {percent} %, {secs} s", "#".repeat(filled), "-".repeat(BAR_COLUMNS - filled))
     }
 }
 
-/// Starts the global thread pool with `jobs` threads (default: one per core). Only the first must start successfully.
+/// Starts the global thread pool with `jobs` threads (default: one per core).
+///
+/// It fails only if the first thread cannot start. If a later thread cannot, the pool works without it.
 pub fn share(jobs: Option<u16>) -> Result<(), String> {
     let start = |thread: ThreadBuilder| {
         let is_first = thread.index() == 0;
-        let started = thread::Builder::new().spawn(|| thread.run());
-        started.map(drop).or_else(|error| if is_first { Err(error) } else { Ok(()) })
+        match thread::Builder::new().spawn(|| thread.run()) {
+            Err(error) if is_first => Err(error),
+            _ => Ok(()),
+        }
     };
     let pool = ThreadPoolBuilder::new().num_threads(jobs.map_or(0, usize::from)).spawn_handler(start);
     pool.build_global().map_err(|error| format!("the threads cannot be started: {}", cause(&error)))
@@ -54,13 +60,14 @@ pub fn shown<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
         return work(&progress);
     }
     thread::scope(|scope| {
-        let (working, over) = mpsc::channel::<()>();
+        // Nothing is sent. Dropping the sender wakes the drawing thread and ends it.
+        let (stop_sender, stop_receiver) = mpsc::channel::<()>();
         let progress = &progress;
         // If the thread cannot start, the work runs without a progress bar.
         _ = thread::Builder::new().spawn_scoped(scope, move || {
             let started = Instant::now();
             let mut width = 0;
-            while over.recv_timeout(REFRESH_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+            while stop_receiver.recv_timeout(REFRESH_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 let line = progress.line(label, started.elapsed().as_secs());
                 write!(stderr(), "\r{line:<width$}").and_then(|()| stderr().flush()).ok();
                 width = line.len();
@@ -70,7 +77,7 @@ pub fn shown<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
             }
         });
         let result = work(progress);
-        drop(working);
+        drop(stop_sender);
         result
     })
 }

@@ -1,4 +1,5 @@
-//! Files that the TUI saves into the current directory. Each function returns a status message.
+//! Files that the TUI saves into the current directory. A save returns a sentence for the screen, whether it
+//! succeeds or fails.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -12,7 +13,7 @@ use super::input;
 use crate::export::{file_stem, page};
 use crate::report;
 
-/// The number of numbered file names to try.
+/// If a file exists already, the new file gets a number in its name. At most this many names are tried.
 pub(super) const NAMES_MAX: u32 = 100;
 
 /// Saves a run as an HTML page.
@@ -20,14 +21,14 @@ pub(super) fn run(run: &Trace, ascii: bool) -> Result<String, String> {
     let not_exported = |reason| format!("This run was not exported: {reason}.");
     let page = page::run(run, ascii).map_err(not_exported)?;
     let path = write_new(&file_stem(run.scenario()), "html", &page).map_err(not_exported)?;
-    Ok(format!("Exported as a web page: {}", with_directory(&path)))
+    Ok(format!("Exported as a web page: {}", name_and_directory(&path)))
 }
 
 /// Saves a scenario file.
 pub(super) fn scenario(spec: &RunSpec) -> Result<String, String> {
     let path = write_new(&file_stem(spec.settings()), "json", &report::json::pretty(spec))
         .map_err(|reason| format!("This scenario was not saved: {reason}."))?;
-    Ok(format!("Saved as a scenario: {}", with_directory(&path)))
+    Ok(format!("Saved as a scenario: {}", name_and_directory(&path)))
 }
 
 /// Saves the recommended scenario and a checklist that refers to it.
@@ -36,7 +37,7 @@ pub(super) fn advice(advice: &SpecAdvice) -> Result<String, String> {
     let scenario = write_new("retries", "json", &report::json::pretty(&advice.recommended())).map_err(not_saved)?;
     let scenario = scenario.to_string_lossy();
     let checklist = write_new("retries", "md", &advice_report::markdown(advice, &scenario)).map_err(not_saved)?;
-    Ok(format!("Saved {scenario} and {}.", with_directory(&checklist)))
+    Ok(format!("Saved {scenario} and {}.", name_and_directory(&checklist)))
 }
 
 /// Writes a file under the first unused name, and returns that name.
@@ -51,7 +52,8 @@ pub(super) fn write_new(stem: &str, extension: &str, content: &str) -> Result<Pa
     }
 }
 
-pub(super) fn with_directory(name: &Path) -> String {
+/// For example, `retries.json in /home/ada/talk`.
+pub(super) fn name_and_directory(name: &Path) -> String {
     let directory = std::env::current_dir().unwrap_or_else(|_| PathBuf::from("."));
     format!("{} in {}", name.display(), input::shown(&directory))
 }

@@ -14,10 +14,9 @@ use retryscope_core::model::text::wrap;
 pub use super::deprecated::quiz::{QuizCommand, QuizOptions, open};
 use super::out::Out;
 use super::output::{Failure, print};
-use super::quiz_results::read;
-use super::room;
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
+use super::{quiz_results, room};
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
 
@@ -65,7 +64,8 @@ pub enum Form {
 }
 
 impl Form {
-    const fn text(self) -> &'static str {
+    /// A quiz is written and run as a lesson that has only questions.
+    const fn lesson_source(self) -> &'static str {
         let [pre_test, post_test] = lesson::quizzes();
         match self {
             Self::A => pre_test,
@@ -76,9 +76,12 @@ impl Form {
 
 pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     if let Some(QuizSubcommand::Compare { before, after }) = &options.command {
-        return print(&comparison::text(&read(before)?, &read(after)?)).map(|()| 0);
+        let before = quiz_results::read(before)?;
+        let after = quiz_results::read(after)?;
+        return print(&comparison::text(&before, &after)).map(|()| 0);
     }
-    let quiz = lesson::from_str(options.form.text()).map_err(|errors| errors.to_string())?;
+
+    let quiz = lesson::from_str(options.form.lesson_source()).map_err(|errors| errors.to_string())?;
     let printed = handout(&quiz, options.answers);
     let appearance = appearance(&options.display);
     let mut app = App::with_lesson(LessonState::quiz(quiz), appearance).map_err(|error| error.to_string())?;
@@ -89,8 +92,11 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
         }
         return print(&printed).map(|()| 0);
     }
+
     // Create and discard the file now, so that an unwritable path fails before anyone answers.
-    options.out.as_deref().map(Out::create).transpose()?;
+    if let Some(path) = &options.out {
+        drop(Out::create(path)?);
+    }
     app.analysis.quiz_out.clone_from(&options.out);
     terminal::run_walkthrough(&mut exporting(app), &options.display)
 }

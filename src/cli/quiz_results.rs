@@ -1,9 +1,11 @@
 //! The file that `quiz --out` or a workshop writes, and `quiz compare` reads.
+//!
+//! It counts the answers to each question. A quiz runs as a lesson of questions, so its state is a `LessonState`. A
+//! workshop has two quizzes, which it saves as `quiz-before.json` and `quiz-after.json`.
 
 use std::fs::{self, DirEntry, Metadata};
-use std::io;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use retryscope_core::model::{Text, json};
 use retryscope_outside::internal::files;
@@ -15,14 +17,14 @@ use serde::{Deserialize, Serialize};
 
 use super::input;
 use super::out::write_atomically;
-use super::quick_save::{NAMES_MAX, with_directory, write_new};
+use super::quick_save::{NAMES_MAX, name_and_directory, write_new};
 use crate::report::json::pretty;
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
 
 const FIRST_QUIZ_STEM: &str = "quiz-before";
-/// An older first quiz belongs to another workshop.
-const COMPARED_WITHIN: Duration = Duration::from_secs(12 * 3_600);
+/// A saved first quiz that is older than this is taken to belong to another workshop.
+const FIRST_QUIZ_AGE_MAX: Duration = Duration::from_secs(12 * 3_600);
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -45,9 +47,10 @@ pub(super) struct QuestionResult {
 
 impl QuizResults {
     fn of(quiz: &LessonState) -> Self {
-        let items = quiz.items().zip(quiz_results(quiz)).map(|((beat, ..), QuestionScore { right, of })| {
-            QuestionResult { about: beat.title.clone(), answered: of, right }
-        });
+        let topics = quiz.items().map(|(beat, _question, _poll)| beat.title.clone());
+        let items = topics
+            .zip(quiz_results(quiz))
+            .map(|(about, QuestionScore { right, of: answered })| QuestionResult { about, answered, right });
         Self { title: quiz.lesson.title.clone(), unfinished: !is_quiz_finished(quiz), items: items.collect() }
     }
 
@@ -61,7 +64,8 @@ impl QuizResults {
     /// The score of each item.
     pub(super) fn scores(&self) -> Vec<QuestionScore> {
         let answers = self.items.iter().map(|item| QuestionScore { right: item.right, of: item.answered });
-        question_scores(answers, !self.unfinished)
+        let is_finished = !self.unfinished;
+        question_scores(answers, is_finished)
     }
 }
 
@@ -69,7 +73,7 @@ impl QuizResults {
 pub(super) fn save(app: &App) -> Result<String, String> {
     let Some(path) = &app.analysis.quiz_out else { return save_workshop(app) };
     let results = QuizResults::of(app.lesson_state());
-    // Starting the quiz again and paging through it must not erase what the room answered.
+    // Starting the quiz again and paging through it must not erase the audience's answers.
     if results.items.iter().all(|item| item.answered == 0) && path.exists() {
         return Ok(format!("There are no new answers, so {} is unchanged.", input::shown(path)));
     }
@@ -95,12 +99,15 @@ fn save_workshop(app: &App) -> Result<String, String> {
         files.push(file.map_err(|reason| format!("The results were not saved: {reason}."))?);
     }
 
-    let located = |file: &Path| if file.is_absolute() { input::shown(file).to_string() } else { with_directory(file) };
     Ok(match &files[..] {
         [] => String::new(),
-        [only] => format!("Saved {}.", located(only)),
-        [first, .., last] => format!("Saved {} and {}.", input::shown(first), located(last)),
+        [only] => format!("Saved {}.", describe_location(only)),
+        [first, .., last] => format!("Saved {} and {}.", input::shown(first), describe_location(last)),
     })
+}
+
+fn describe_location(file: &Path) -> String {
+    if file.is_absolute() { input::shown(file).to_string() } else { name_and_directory(file) }
 }
 
 /// The fallback if the current folder cannot be written. Returns an absolute path.
@@ -113,13 +120,8 @@ fn write_to_state_dir(stem: &str, content: &str) -> Option<PathBuf> {
 
 /// The newest `quiz-before*.json` of the last 12 hours in the current folder. Files that cannot be read are skipped.
 pub(super) fn recent_first_quiz() -> Option<EarlierQuiz> {
-    let if_recent = |entry: io::Result<DirEntry>| {
-        let name = entry.ok()?.file_name().into_string().ok()?;
-        name.strip_prefix(FIRST_QUIZ_STEM)?.strip_suffix(".json")?;
-        let modified = fs::metadata(&name).ok().filter(Metadata::is_file)?.modified().ok()?;
-        (modified.elapsed().unwrap_or_default() <= COMPARED_WITHIN).then_some((modified, name))
-    };
-    let mut files: Vec<_> = fs::read_dir(".").ok()?.filter_map(if_recent).collect();
+    let mut files: Vec<_> =
+        fs::read_dir(".").ok()?.flatten().filter_map(|entry| as_recent_first_quiz(&entry)).collect();
     files.sort_unstable();
 
     files.into_iter().rev().find_map(|(_, name)| {
@@ -133,8 +135,20 @@ pub(super) fn recent_first_quiz() -> Option<EarlierQuiz> {
     })
 }
 
-/// The topics of the previous set of questions, which were renamed once. Results are matched by title, and saved files
-/// may have either.
+/// The modification time and the name of the file, if it is a recent `quiz-before*.json`.
+fn as_recent_first_quiz(entry: &DirEntry) -> Option<(SystemTime, String)> {
+    let name = entry.file_name().into_string().ok()?;
+    let stem = name.strip_suffix(".json")?;
+    if !stem.starts_with(FIRST_QUIZ_STEM) {
+        return None;
+    }
+    let modified = fs::metadata(&name).ok().filter(Metadata::is_file)?.modified().ok()?;
+    let age = modified.elapsed().unwrap_or_default();
+    if age <= FIRST_QUIZ_AGE_MAX { Some((modified, name)) } else { None }
+}
+
+/// The former and the current name of each topic in an older set of questions. Saved files may have either name, and
+/// results are matched by topic, so [`read`] replaces the former names.
 const RENAMED_TOPICS: [(&str, &str); 6] = [
     ("What silence tells", "Timeouts"),
     ("What a look-up tells", "Lookups"),
@@ -145,13 +159,15 @@ const RENAMED_TOPICS: [(&str, &str); 6] = [
 ];
 
 pub(super) fn read(file: &Path) -> Result<QuizResults, String> {
-    let check = |results: &QuizResults| {
+    let check_counts = |results: &QuizResults| {
         let Some(n) = results.items.iter().position(|item| item.right > item.answered) else { return Ok(()) };
         let QuestionResult { right, answered, .. } = results.items[n];
         let message = format!("found {right}, allowed: at most {answered}, the number who answered");
         Err(json::Error::at_path(format!("items[{n}].right"), message).into())
     };
-    let mut results = json::checked(&input::text(file)?, check).map_err(|errors| input::in_file(file, errors))?;
+    let mut results =
+        json::checked(&input::text(file)?, check_counts).map_err(|errors| input::in_file(file, errors))?;
+
     for item in &mut results.items {
         if let Some((_, current)) = RENAMED_TOPICS.iter().find(|(former, _)| item.about.as_str() == *former) {
             item.about = Text::new(current);

@@ -1,4 +1,10 @@
-//! `--room`: a whole workshop around a lesson, voting for a quiz, or seats for the challenges.
+//! `--room`: starts the *room*, a web server that the audience's phones join.
+//!
+//! | Command | Function | The phones |
+//! |---|---|---|
+//! | `retryscope --room` | `open_resumable_workshop` | Follow the talk, vote, play and take two quizzes |
+//! | `retryscope quiz --room` | [`open`] | Vote on each question |
+//! | `retryscope challenge --room` | `open_seats` | Play the game, each in its own seat |
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -19,6 +25,7 @@ use crate::room::{Room, address};
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
 
+// The *reach* of an address is a sentence for the screen that says who can connect to it.
 const ONLY_LOOPBACK: &str = "Only this machine can connect. Use --bind 0.0.0.0 to let phones join.";
 const NO_NETWORK: &str = "This computer is on no network, so phones cannot join yet.";
 const VOTING_REACH: &str = "Anyone on this network can join. Voting is anonymous.";
@@ -44,13 +51,14 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     }
     require_terminal()?;
     let (room, listener) = listen(options, Room::bind)?;
-    prepare(&room, app)?;
+    connect_to_app(&room, app)?;
     room.serve(listener).map_err(|error| not_started(&error))
 }
 
-/// Like [`open`], for a lesson. It resumes a workshop that was interrupted, and saves this one until
-/// [`close_workshop`].
-pub(super) fn open_lasting_workshop(
+/// Like [`open`], for a lesson. If an earlier workshop was interrupted, it is resumed.
+///
+/// The returned `Memory` keeps the workshop's state on disk. Pass it to [`close_workshop`] at the end.
+pub(super) fn open_resumable_workshop(
     options: &RoomOptions,
     is_short: bool,
     app: &mut App,
@@ -59,7 +67,7 @@ pub(super) fn open_lasting_workshop(
         return Ok(None);
     }
     let (room, listener) = listen(options, Room::bind)?;
-    prepare(&room, app)?;
+    connect_to_app(&room, app)?;
 
     set_earlier_quiz(app, quiz_results::recent_first_quiz());
     let memory = Memory::open(&room, app, StartOptions { is_short, bind: options.bind });
@@ -67,7 +75,7 @@ pub(super) fn open_lasting_workshop(
     Ok(memory)
 }
 
-/// Removes the workshop's state if it is over, and otherwise keeps that for the next start.
+/// Removes the workshop's state if the workshop is over. Otherwise it saves the state for the next start.
 pub(super) fn close_workshop(memory: Memory, app: &App) {
     let (result, failure) = if has_ended_for_good(app) {
         (memory.discard(), "the next start resumes this workshop, because its state cannot be removed")
@@ -83,7 +91,7 @@ pub(super) fn require_terminal() -> Result<(), String> {
     if on_a_terminal() { Ok(()) } else { Err("--room needs a terminal to show the lesson in".to_owned()) }
 }
 
-fn prepare(room: &Room, app: &mut App) -> Result<(), String> {
+fn connect_to_app(room: &Room, app: &mut App) -> Result<(), String> {
     let mut phones = phones_of(room);
     if app.lesson_state().is_quiz() {
         number_questions(room, app.lesson_state());
@@ -103,7 +111,7 @@ fn not_started(error: &io::Error) -> String {
 /// Starts the server for seats, which get the app's challenges.
 pub(super) fn open_seats(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     let room = listen(options, |address| SeatRoom::open(address, app.challenges()))?;
-    let JoinAddress { url, reach } = join_addresses(room.address(), SEATS_REACH).swap_remove(0);
+    let JoinAddress { url, reach } = best_join_address(room.address(), SEATS_REACH);
     host(app, room.audience(url, reach));
     Ok(())
 }
@@ -122,24 +130,29 @@ fn listen<T>(options: &RoomOptions, open: impl FnOnce(SocketAddr) -> io::Result<
 fn phones_of(room: &Room) -> Phones {
     let bound = room.address();
     if bound.ip().is_unspecified() {
+        // With `--bind 0.0.0.0`, the address to show can change during the talk, so the screen looks it up itself.
         return phones_with_addresses(room.clone(), move || join_addresses(bound, VOTING_REACH));
     }
-    let JoinAddress { url, reach } = join_addresses(bound, VOTING_REACH).swap_remove(0);
+    let JoinAddress { url, reach } = best_join_address(bound, VOTING_REACH);
     Phones::new(room.clone(), url, reach)
 }
 
-/// At least one address, the best first. Each has a sentence for the screen about who can connect. That is `reach` if
-/// other devices can, and otherwise a warning.
+fn best_join_address(bound: SocketAddr, reach: &'static str) -> JoinAddress {
+    join_addresses(bound, reach).swap_remove(0)
+}
+
+/// The addresses to show for a server that listens on `bound`: at least one, and the best first. If no other device
+/// can connect, a warning replaces `reach`.
 fn join_addresses(bound: SocketAddr, reach: &'static str) -> Vec<JoinAddress> {
-    let at = |address: SocketAddr, reach| JoinAddress { url: format!("http://{address}"), reach };
+    let join_at = |address: SocketAddr, reach| JoinAddress { url: format!("http://{address}"), reach };
     if !bound.ip().is_unspecified() {
-        return vec![at(bound, if bound.ip().is_loopback() { ONLY_LOOPBACK } else { reach })];
+        return vec![join_at(bound, if bound.ip().is_loopback() { ONLY_LOOPBACK } else { reach })];
     }
 
     let candidates = address::candidates(bound);
     if candidates.is_empty() {
         let loopback: IpAddr = if bound.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() };
-        return vec![at(SocketAddr::new(loopback, bound.port()), NO_NETWORK)];
+        return vec![join_at(SocketAddr::new(loopback, bound.port()), NO_NETWORK)];
     }
-    candidates.into_iter().map(|address| at(address, reach)).collect()
+    candidates.into_iter().map(|address| join_at(address, reach)).collect()
 }

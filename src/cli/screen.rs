@@ -33,6 +33,8 @@ use crate::tui::lesson::LessonState;
 use crate::tui::notes_view::{self, NotesView};
 use crate::tui::presenter::{NotesFolder, Presenter};
 
+const PRINTED_NOTES_COLUMNS: usize = 78;
+
 /// The options that the program takes without a subcommand.
 #[derive(Debug, Args)]
 #[command(mut_arg("file", |file| file.help("Scenario, recorded run, log, lesson or challenge")))]
@@ -83,6 +85,7 @@ impl WalkthroughArgs {
         names_preset || has_file_of_run || self.at.is_some() || self.asks_for_the_matrix()
     }
 
+    /// Whether the options select the summary, which is also called the matrix.
     pub(super) const fn asks_for_the_matrix(&self) -> bool {
         self.matrix || !self.sets.strategies.is_empty() || !self.sets.faults.is_empty()
     }
@@ -115,22 +118,29 @@ fn open_lesson_or_run(args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Re
     let selected_run = if args.asks_for_a_run() { Some(args.which.run_on_screen()?) } else { None };
     let selected_spec = selected_run.as_ref().map(|run| run.spec().clone());
     let app = first_screen(args, lesson, selected_run)?;
+
     if args.room.room {
         room::require_terminal()?;
     }
-    if on_a_terminal() {
-        return present(app, args, file);
-    }
+    if on_a_terminal() { present(app, args, file) } else { print_without_terminal(args, file, selected_spec) }
+}
 
-    // Without a terminal, a recorded run is printed as it is. Any other run gives the summary its settings.
+/// Prints a recorded run event by event. For anything else it prints the summary, whose runs take their settings, such
+/// as the contract, from the selected run.
+fn print_without_terminal(
+    args: &WalkthroughArgs,
+    file: Option<(&Path, Kind)>,
+    selected_spec: Option<RunSpec>,
+) -> Result<u8, Failure> {
     if let Some((_, Kind::Record)) = file {
         return commands::run(&args.which, Format::Text);
     }
     let base = match selected_spec {
         None => args.sets.base_run(None)?,
         Some(spec) if file.is_some() => spec,
-        // The screen turns the preset `pinned-intent-key` into `pinned-key`, but the printed summary keeps it.
-        Some(_) => args.which.presets()?,
+        // `selected_spec` was made for the screen, where `--strategy pinned-intent-key` becomes `pinned-key`. The
+        // printed summary uses the strategy as it was typed.
+        Some(_) => args.which.spec_from_presets()?,
     };
     print(&commands::summary_around(&args.sets, &base, SummaryFormat::Text)?)?;
     Ok(0)
@@ -161,34 +171,35 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
 /// Connects the app to the room, the speaker's notes and the scenario file, and runs it until the user quits.
 fn present(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
     let mut runtime = exporting(app);
-    let memory = room::open_lasting_workshop(&args.room, args.short, app_of(&mut runtime))?;
+    let saved_workshop = room::open_resumable_workshop(&args.room, args.short, app_of(&mut runtime))?;
 
     // The talk still works if the notes cannot be shared.
     let presenter = NotesFolder::of_this_user().and_then(Presenter::register).ok();
     runtime = runtime.with_presenter(presenter);
 
+    // Reload a scenario whenever the user saves its file. Standard input (`-`) cannot be read again.
     if let Some((file, Kind::Scenario)) = file
         && file.as_os_str() != "-"
     {
-        // The file is read again whenever the user saves it, so errors need not name it.
+        // The user has just saved this file, so errors need not name it.
         let read = |file: &Path| RunSpec::from_json(&input::text(file)?).map_err(|errors| errors.to_string());
         runtime = with_watched_spec(runtime, file, read);
     }
 
     let status = run_walkthrough(&mut runtime, &args.display);
-    if let Some(memory) = memory {
-        room::close_workshop(memory, app_of(&mut runtime));
+    if let Some(saved_workshop) = saved_workshop {
+        room::close_workshop(saved_workshop, app_of(&mut runtime));
     }
     status
 }
 
 /// Opens the presenter notes, or prints them without a terminal.
 pub fn notes(options: &LookOptions) -> Result<u8, Failure> {
-    let place = NotesFolder::of_this_user().map_err(|error| Failure::Screen(error.to_string()))?;
+    let folder = NotesFolder::of_this_user().map_err(|error| Failure::Screen(error.to_string()))?;
     if on_a_terminal() {
-        return run(NotesView::new(place, appearance(options)), options);
+        return run(NotesView::new(folder, appearance(options)), options);
     }
-    let lines = notes_view::lines(place.latest_notes().as_ref(), 78);
+    let lines = notes_view::lines(folder.latest_notes().as_ref(), PRINTED_NOTES_COLUMNS);
     let lines: Vec<String> = lines.into_iter().map(|(_, line)| line).collect();
     print(&format!("{}\n", lines.join("\n").trim_end())).map(|()| 0)
 }

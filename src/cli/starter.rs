@@ -40,7 +40,8 @@ struct StarterFile {
     text: &'static str,
 }
 
-/// Lists a language's files. A path is that of the asset too, unless `from` names another.
+/// Embeds a language's files. `embed!("python": "a.py", "b.py" from "c.py",)` takes the exercise's `a.py` from
+/// `assets/starter/python/a.py`, and its `b.py` from `assets/starter/python/c.py`.
 macro_rules! embed {
     (@text $language:literal $path:literal) => {
         include_str!(concat!("../../assets/starter/", $language, "/", $path))
@@ -141,11 +142,13 @@ fn write_exercise(language: Language, directory: &Path) -> Result<(), Failure> {
             format!("{existing}: the file already exists, so nothing was written; choose a new directory").into()
         );
     }
-    // Create every file before writing any: those that stay empty are removed again.
+
+    // Create every file before writing any. If one cannot be created, dropping the unwritten `Out`s removes the others.
     let outputs = paths.iter().map(|path| create(path)).collect::<Result<Vec<Out>, Failure>>()?;
     for (output, file) in outputs.into_iter().zip(files) {
         output.write(&with_lf(file.text))?;
     }
+
     let extension = language.extension();
     print(&format!(
         "\

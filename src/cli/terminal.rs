@@ -22,13 +22,24 @@ pub(super) fn exporting(mut app: App) -> Runtime {
     if app.screen != Screen::Challenges {
         app.analysis.challenges = LazyCell::new(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
     }
-    Runtime::new(app, |app, save| match (save, screen::scenario_to_save(app)) {
-        (SaveRequest::Progress, _) => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
-        (SaveRequest::Quiz, _) => quiz_results::save(app),
-        (SaveRequest::Advice, _) => screen::advice_to_save(app).as_ref().map_or(Ok(String::new()), quick_save::advice),
-        (SaveRequest::Scenario, Some(run)) => quick_save::scenario(&run),
-        (SaveRequest::Page | SaveRequest::Scenario, _) => quick_save::run(app.trace(), app.look.ascii),
-    })
+    Runtime::new(app, save)
+}
+
+/// Writes the file that the TUI asks for. Returns a sentence for the screen, which is empty if there is nothing to say.
+fn save(app: &App, request: SaveRequest) -> Result<String, String> {
+    match request {
+        SaveRequest::Progress => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
+        SaveRequest::Quiz => quiz_results::save(app),
+        SaveRequest::Page => quick_save::run(app.trace(), app.look.ascii),
+        SaveRequest::Advice => match screen::advice_to_save(app) {
+            Some(advice) => quick_save::advice(&advice),
+            None => Ok(String::new()),
+        },
+        SaveRequest::Scenario => match screen::scenario_to_save(app) {
+            Some(spec) => quick_save::scenario(&spec),
+            None => quick_save::run(app.trace(), app.look.ascii),
+        },
+    }
 }
 
 /// Runs a TUI and returns its exit status.
@@ -39,6 +50,7 @@ pub(super) fn run(mut program: impl Program, options: &LookOptions) -> Result<u8
 /// Runs the TUI that can show a lesson, and returns its exit status.
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
     let status = run_with(options, |choice| screen::run_walkthrough(runtime, choice))?;
+    // Ctrl-C saves an open quiz and quits at once, so no screen has shown the result of that save.
     match screen::save_at_interrupt(screen::app_of(runtime)) {
         Some(Ok(saved)) => print(&format!("{saved}\n"))?,
         Some(Err(problem)) => warn(problem),
@@ -47,6 +59,7 @@ pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> R
     Ok(status)
 }
 
+/// Starts the thread pool, and then calls `run`, telling it whether the theme may follow the terminal.
 fn run_with(options: &LookOptions, run: impl FnOnce(ThemeChoice) -> Result<u8, tui::Error>) -> Result<u8, Failure> {
     progress::share(None).map_err(Failure::Screen)?;
     let choice = if options.theme.is_some() { ThemeChoice::Fixed } else { ThemeChoice::Automatic };
@@ -72,6 +85,7 @@ fn initial_theme() -> Theme {
 /// Whether `TERM` names a terminal with fewer than 256 colours. Plain `xterm` and `screen` do not count: Docker and
 /// tmux set them in terminals that have 256.
 fn has_few_colours(term: &str) -> bool {
+    // For example, `vt100` has the family `vt`, and `xterm-16color` states its colours.
     let mut parts = term.split('-');
     let family = parts.next().unwrap_or_default().trim_end_matches(|c: char| c.is_ascii_digit());
     match parts.find(|part| part.ends_with("color")) {

@@ -1,7 +1,10 @@
 //! Options shared by several commands.
 //!
 //! [`Which`] selects one run, from a file or from presets. [`SetOptions`] selects the strategies and faults of a
-//! summary, and [`LookOptions`] the theme.
+//! summary, and [`LookOptions`] the theme. A *preset* is a built-in strategy, fault or contract, such as `lost-ack`.
+//!
+//! The released types `Strategy` and `Scenario` cannot hold a pinned or hashed key, so newer types wrap them. A
+//! `Policy` is a strategy with its key, and a `RunSpec` is a scenario with its key and its circumstances.
 
 use std::path::{Path, PathBuf};
 
@@ -103,7 +106,7 @@ impl Which {
         match self.file() {
             Some((file, Kind::Record)) => input::record(file),
             Some((file, _)) => input::run(file),
-            None => self.presets()?.simulate().map_err(|error| error.to_string()),
+            None => self.spec_from_presets()?.simulate().map_err(|error| error.to_string()),
         }
     }
 
@@ -113,11 +116,13 @@ impl Which {
         if self.file().is_some() {
             return self.run();
         }
-        let presets = self.presets()?;
-        presets.with_column(&presets.plain().strategy).simulate().map_err(|error| error.to_string())
+        let spec = self.spec_from_presets()?;
+        let chosen_strategy = &spec.plain().strategy;
+        spec.with_column(chosen_strategy).simulate().map_err(|error| error.to_string())
     }
 
-    pub(super) fn presets(&self) -> Result<RunSpec, String> {
+    /// The run that `--strategy`, `--fault` and `--contract` select.
+    pub(super) fn spec_from_presets(&self) -> Result<RunSpec, String> {
         policy(self.strategy.clone(), self.fault.clone(), self.contract.as_ref())
     }
 }
@@ -142,7 +147,8 @@ impl SetOptions {
             return Strategy::presets().to_vec();
         }
 
-        // `all` keeps its meaning from earlier releases, so it has neither `pinned-key` nor `hashed-key`.
+        // `all` keeps its meaning from earlier releases, so it is expanded here to the names of `Strategy`. Those of
+        // `Policy` would add `pinned-key` and `hashed-key`.
         let mut names = Vec::new();
         for name in &self.strategies {
             if name == ALL {
@@ -151,19 +157,27 @@ impl SetOptions {
                 names.push(name.clone());
             }
         }
-        each_once::<Policy>(&names).into_iter().map(|policy| policy.strategy).collect()
+        distinct_presets::<Policy>(&names).into_iter().map(|policy| policy.strategy).collect()
     }
 
-    /// The run whose settings all cells of a summary share, if there is no file. It prefers a *plain* strategy: one
-    /// without a pinned or hashed key. Any other base turns `pinned-intent-key` into `pinned-key`, so `--strategies
-    /// hashed-key,pinned-intent-key` would give other runs than the reverse order.
+    /// The selected faults without duplicates, or the main four.
+    pub fn faults(&self) -> Vec<Fault> {
+        if self.faults.is_empty() { Fault::presets().to_vec() } else { distinct_presets(&self.faults) }
+    }
+
+    /// The run whose settings all cells of a summary share, if there is no file.
+    ///
+    /// It prefers the first *plain* strategy, which has neither a pinned nor a hashed key. A base with such a key would
+    /// turn the column `pinned-intent-key` into `pinned-key`. The runs of `--strategies hashed-key,pinned-intent-key`
+    /// would then depend on the order of the names.
     pub(super) fn base_run(&self, contract: Option<Contract>) -> Result<RunSpec, String> {
-        let first = RunSpec::of_presets(self.around(contract, None)?);
-        let plain = self.strategies().iter().map(|strategy| first.with_preset(strategy)).find(RunSpec::is_plain);
-        Ok(plain.unwrap_or(first))
+        let first_run = RunSpec::of_presets(self.around(contract, None)?);
+        let strategies = self.strategies();
+        let first_plain_run = strategies.iter().map(|strategy| first_run.with_preset(strategy)).find(RunSpec::is_plain);
+        Ok(first_plain_run.unwrap_or(first_run))
     }
 
-    /// The base scenario of a summary: the file's, or a preset under `contract`.
+    /// The base scenario of a summary: the one in `file`, or else the first strategy and fault under `contract`.
     pub fn around(&self, contract: Option<Contract>, file: Option<&Path>) -> Result<Scenario, String> {
         if let Some(file) = file {
             return input::scenario(file);
@@ -171,11 +185,6 @@ impl SetOptions {
         let strategy = self.strategies().swap_remove(0);
         let fault = self.faults().swap_remove(0);
         Ok(Scenario { contract: contract.unwrap_or_default(), ..Scenario::new(strategy, fault) })
-    }
-
-    /// The selected faults without duplicates, or the main four.
-    pub fn faults(&self) -> Vec<Fault> {
-        if self.faults.is_empty() { Fault::presets().to_vec() } else { each_once(&self.faults) }
     }
 }
 
@@ -186,17 +195,17 @@ pub(super) fn name_or_all<T: Preset>() -> PossibleValuesParser {
 }
 
 /// Resolves preset names in order, without duplicates.
-pub(super) fn each_once<T: Preset>(names: &[String]) -> Vec<T> {
-    let mut found = Vec::new();
+pub(super) fn distinct_presets<T: Preset>(names: &[String]) -> Vec<T> {
+    let mut presets = Vec::new();
     for name in names {
         for preset in T::known() {
             let is_named = name == ALL || preset.name() == name;
-            if is_named && !found.contains(preset) {
-                found.push(preset.clone());
+            if is_named && !presets.contains(preset) {
+                presets.push(preset.clone());
             }
         }
     }
-    found
+    presets
 }
 
 /// A parser for the names of all strategies. A `Strategy` cannot hold a pinned or hashed key, so

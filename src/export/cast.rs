@@ -24,18 +24,18 @@ pub fn cast(app: &mut App, (columns, rows): (u16, u16), title: &str) -> Result<S
     for frame in frames {
         frame.show(app);
         at_ms = frame.start_ms();
-        let begin = if at_ms == 0 { HIDE_CURSOR } else { "" };
-        let written = canvas.update(|screen| view::draw(screen, app));
-        if !written.is_empty() {
-            lines.push(event(at_ms, &format!("{begin}{written}")));
+        let prefix = if at_ms == 0 { HIDE_CURSOR } else { "" };
+        let output = canvas.update(|screen| view::draw(screen, app));
+        if !output.is_empty() {
+            lines.push(output_event(at_ms, &format!("{prefix}{output}")));
         }
     }
-    // A final update holds the last frame on screen and restores the cursor.
-    lines.push(event(at_ms + LAST_FRAME_MS, &format!("{SHOW_CURSOR}\u{1b}[{rows};{columns}H")));
+    // A final update holds the last frame on screen and shows the cursor again, in the bottom right corner.
+    lines.push(output_event(at_ms + LAST_FRAME_MS, &format!("{SHOW_CURSOR}\u{1b}[{rows};{columns}H")));
     Ok(lines.join("\n") + "\n")
 }
 
-fn event(at_ms: u32, written: &str) -> String {
-    let written = serde_json::to_string(written).expect("text is JSON");
-    format!("[{}.{:03}, \"o\", {written}]", at_ms / 1_000, at_ms % 1_000)
+fn output_event(at_ms: u32, output: &str) -> String {
+    let output = serde_json::to_string(output).expect("text is JSON");
+    format!("[{}.{:03}, \"o\", {output}]", at_ms / 1_000, at_ms % 1_000)
 }

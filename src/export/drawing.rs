@@ -1,11 +1,14 @@
 //! A screen as vector shapes, for SVG images and HTML pages.
 //!
 //! Lines, blocks and arrowheads become paths, so they join up in any font and at any scale. The rest stays text, which
-//! is stretched to the width of its cells.
+//! is stretched to the width of its cells. For example, `──▶ sent` becomes a line, a triangle and the label "sent".
+//!
+//! Positions are in SVG units from the top left corner. A [`Picture`] is the grid of cells that the TUI has drawn.
 
 mod figures;
 pub(crate) mod live;
 mod palette;
+mod piece;
 mod text;
 
 use figures::Figures;
@@ -18,8 +21,8 @@ use crate::tui::theme::rgb::Rgb;
 /// The width of a cell, in the units of a drawing. It is the advance of a typical monospace font of size 20.
 pub(super) const CELL_WIDTH: i32 = 12;
 
-/// The classes of the shapes. Text is bold (`b`), underlined (`u`) or centred (`m`), and the other letters stand for
-/// the pens in `Shape::style_classes`. Colours come from a [`Palette`].
+/// The CSS classes of the shapes. Text is bold (`b`), underlined (`u`) or centred (`m`), and the other letters stand
+/// for the pens in `Shape::style_classes`. Colours come from a [`Palette`].
 pub(super) const STYLE: &str = "\
 text{fill:currentColor;font-family:ui-monospace,Menlo,'DejaVu Sans Mono','Cascadia Mono',Consolas,monospace;white-space:pre}
 .b{font-weight:700}.u{text-decoration:underline}.m{text-anchor:middle}
@@ -32,7 +35,7 @@ text{fill:currentColor;font-family:ui-monospace,Menlo,'DejaVu Sans Mono','Cascad
 pub(super) struct Format {
     pub(super) columns: u16,
     pub(super) rows: u16,
-    /// A multiple of 4, so that quadrants and dashes come out even.
+    /// A multiple of 4, so that quarter blocks such as `▘` and the dashes of `┊` divide a row evenly.
     pub(super) row_height: i32,
 }
 
@@ -49,7 +52,7 @@ impl Format {
         i32::from(self.rows) * self.row_height
     }
 
-    /// Taller rows get taller letters of the same width.
+    /// Taller rows get taller letters of the same width: size 20 in a row of 24, and size 22 in a row of 28.
     pub(super) const fn font_size(self) -> i32 {
         8 + self.row_height / 2
     }
@@ -58,7 +61,12 @@ impl Format {
 /// Shapes sort in the order in which they are painted.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Shape {
-    Path { pen: Pen, colour: Rgb, data: String },
+    /// `data` is the `d` attribute of an SVG path.
+    Path {
+        pen: Pen,
+        colour: Rgb,
+        data: String,
+    },
     Text(Label),
 }
 
@@ -69,12 +77,22 @@ pub(super) enum Pen {
     Chip,
     /// A background that touches another.
     Tile,
+    /// A fill with crisp edges, as for `█`.
     Block,
+    /// A translucent fill, as for `▒`.
     Shade,
-    Light,
-    Dashed,
-    Heavy,
+    LightLine,
+    DashedLine,
+    HeavyLine,
+    /// A fill with smooth edges, as for `▶`.
     Solid,
+}
+
+/// The corners of a background that has no other background beside it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Corners {
+    Round,
+    Square,
 }
 
 impl Shape {
@@ -95,25 +113,25 @@ impl Shape {
 
     /// Its classes in [`STYLE`], each with a leading space.
     fn style_classes(&self) -> String {
-        let own = match self {
+        let classes = match self {
             Self::Text(label) => &label.classes(),
             Self::Path { pen, .. } => match pen {
                 Pen::Chip => " g",
                 Pen::Tile | Pen::Block => " k",
                 Pen::Shade => " s",
-                Pen::Light => " l",
-                Pen::Dashed => " d",
-                Pen::Heavy => " h",
+                Pen::LightLine => " l",
+                Pen::DashedLine => " d",
+                Pen::HeavyLine => " h",
                 Pen::Solid => " f",
             },
         };
-        own.to_owned()
+        classes.to_owned()
     }
 }
 
 /// The shapes of a picture's first `format.rows` rows, in painting order. Cells get no background shape if it would
-/// have the colour `background`. With `has_chips`, a background that stands alone gets round corners.
-fn shapes(picture: &Picture, format: Format, background: Rgb, has_chips: bool) -> Vec<Shape> {
+/// have the colour `background`.
+fn shapes(picture: &Picture, format: Format, background: Rgb, corners: Corners) -> Vec<Shape> {
     let mut figures = Figures::new(format.row_height);
     let mut labels = text::Labels::default();
     for row in 0..format.rows {
@@ -124,15 +142,17 @@ fn shapes(picture: &Picture, format: Format, background: Rgb, has_chips: bool) -
             if style.ground != background {
                 figures.add_background(left, top, width, style.ground);
             }
-            if figures.add(symbol, left, top, style.text) {
-                labels.interrupt();
+            let is_figure = figures.try_add(symbol, left, top, style.text);
+            if is_figure {
+                labels.end_label();
             } else if symbol != " " {
                 labels.add(symbol, left, top + format.row_height / 2, width, style);
             }
             left += width;
         }
     }
-    let mut shapes = figures.into_shapes(has_chips);
+
+    let mut shapes = figures.into_shapes(corners);
     shapes.extend(labels.into_labels().into_iter().map(Shape::Text));
     shapes.sort();
     shapes

@@ -1,8 +1,12 @@
-//! The pictures of an HTML page. Each shape is stored once, and a frame lists its shapes for each size of window.
+//! The pre-rendered pictures of an HTML page, which `assets/export/stage.js` plays.
 //!
-//! `assets/export/stage.js` declares and reads this format.
-//!
-//! The *film* holds one *clip* for each run or lesson page. A clip is a list of *steps*, each a frame with its caption.
+//! ```text
+//! film            all pictures of one HTML file
+//!   shapes        every path and label, each stored once
+//!   clips         one animation for each run or lesson page
+//!     steps       one for each frame, with its time and caption
+//!       pictures  the indices of the frame's shapes, in each of three *formats* (sizes of window)
+//! ```
 
 use std::collections::HashMap;
 use std::ops::Not;
@@ -23,8 +27,80 @@ use crate::tui::theme::{StyleRole, Theme};
 pub const THEMES: [Theme; 2] = [Theme::Dark, Theme::Light];
 
 const FORMATS: usize = 3;
+const COMPRESSION_LEVEL: u8 = 6;
 
-/// The rows of the narrow and of the wide picture.
+pub(super) struct Film {
+    formats: [Format; FORMATS],
+    pub(super) palette: Palette,
+    /// The index of each shape.
+    shapes: HashMap<Shape, usize>,
+    /// The steps of each run or page.
+    clips: Vec<Vec<Step>>,
+}
+
+impl Film {
+    pub(super) fn new(rows: Rows) -> Self {
+        Self { formats: rows.formats(), palette: Palette::new(None), shapes: HashMap::new(), clips: Vec::new() }
+    }
+
+    /// Moves the app to a frame and captures it.
+    pub(super) fn capture(&mut self, app: &mut App, frame: Frame) -> Step {
+        let (role, caption) = caption_at(app, frame.position.at);
+        frame.show(app);
+        // The HTML page has its own slider. So the run screen is drawn one row taller, and its last row, which holds
+        // the progress bar, is cut off.
+        let pictures = self.formats.map(|format| {
+            let drawn_rows = if app.screen == Screen::Run { format.rows + 1 } else { format.rows };
+            let shapes = self.palette.draw(app, (format.columns, drawn_rows), format);
+            shapes.into_iter().map(|shape| self.intern(shape)).collect()
+        });
+
+        let tone = match role {
+            StyleRole::Good => "good",
+            StyleRole::Bad => "bad",
+            _ => "",
+        };
+        let is_event = !frame.is_between_ticks && !app.trace().events_at(frame.position.at).is_empty();
+        Step { pictures, caption, tone, is_event, ..Step::without_picture(frame) }
+    }
+
+    /// Stores a shape if it is new, and returns its index.
+    fn intern(&mut self, shape: Shape) -> usize {
+        let next = self.shapes.len();
+        *self.shapes.entry(shape).or_insert(next)
+    }
+
+    /// Adds a clip and returns its index.
+    pub(super) fn add_clip(&mut self, steps: Vec<Step>) -> usize {
+        self.clips.push(steps);
+        self.clips.len() - 1
+    }
+
+    /// JSON, deflated and in Base64. Consecutive frames are nearly identical, and browsers inflate them natively.
+    pub(super) fn packed(&self) -> String {
+        STANDARD.encode(compress_to_vec_zlib(self.json().to_string().as_bytes(), COMPRESSION_LEVEL))
+    }
+
+    pub(super) fn json(&self) -> Value {
+        let mut shapes: Vec<(&Shape, &usize)> = self.shapes.iter().collect();
+        shapes.sort_by_key(|(_, index)| **index);
+        let shapes = shapes.into_iter().map(|(shape, _)| {
+            let classes = shape.classes(&self.palette);
+            match shape {
+                Shape::Path { data, .. } => json!({ "classes": classes, "path": data }),
+                Shape::Text(label) => json!({
+                    "classes": classes, "text": label.text, "x": label.x(), "y": label.baseline, "length": label.length(),
+                }),
+            }
+        });
+        let formats = self.formats.map(
+            |format| json!({ "width": format.width(), "height": format.height(), "fontSize": format.font_size() }),
+        );
+        json!({ "formats": formats, "shapes": shapes.collect::<Vec<_>>(), "clips": self.clips })
+    }
+}
+
+/// The height of a picture in terminal rows, in a narrow and in a wide window.
 #[derive(Clone, Copy)]
 pub(super) struct Rows {
     narrow: u16,
@@ -32,16 +108,18 @@ pub(super) struct Rows {
 }
 
 impl Rows {
-    /// What a window has left beside a headline and a question, or beside a table.
-    pub(super) const SHARED: Self = Self { narrow: 26, wide: 21 };
-    /// What it has left below a caption.
-    pub(super) const ALONE: Self = Self { narrow: 31, wide: 23 };
+    /// For a picture that shares the window with a headline and a question, or with a table.
+    pub(super) const SHARED_WINDOW: Self = Self { narrow: 26, wide: 21 };
+    /// For a picture that has only a caption above it.
+    pub(super) const WHOLE_WINDOW: Self = Self { narrow: 31, wide: 23 };
 
     /// For a wide window, a narrow one, and one that is also short. A narrow picture has just enough columns for the
     /// labels of the 16 runs, and taller letters to stay legible.
     const fn formats(self) -> [Format; FORMATS] {
+        let wide = Format { columns: 96, rows: self.wide, row_height: 24 };
         let narrow = Format { columns: 52, rows: self.narrow, row_height: 28 };
-        [Format { columns: 96, rows: self.wide, row_height: 24 }, narrow, Format { rows: 19, ..narrow }]
+        let narrow_and_short = Format { rows: 19, ..narrow };
+        [wide, narrow, narrow_and_short]
     }
 }
 
@@ -52,16 +130,19 @@ impl Rows {
 pub(super) struct Step {
     /// The indices of the shapes, in each format.
     pictures: [Vec<usize>; FORMATS],
+    /// The simulated time.
     at_ms: u64,
+    /// The simulated time as text.
     clock: String,
-    /// The playing time at which it appears.
+    /// The real time from the start of playback until this step appears.
     start_ms: u32,
-    /// During playback, the caption of this simulated time is shown instead.
+    /// During playback, the caption of this simulated time replaces `caption`.
     #[serde(skip_serializing_if = "Option::is_none")]
     caption_at_ms: Option<u64>,
     pub(super) caption: String,
     /// The CSS class of the caption.
     pub(super) tone: &'static str,
+    /// Whether an event happens in this step, which gives it a mark on the timeline.
     #[serde(skip_serializing_if = "Not::not")]
     pub(super) is_event: bool,
     /// Whether a lesson page waits here for the speaker.
@@ -97,7 +178,7 @@ impl Step {
     }
 }
 
-/// A cell of a summary whose run is still going on.
+/// A cell of a summary whose run is still going on, such as "1 charge, no report yet".
 #[derive(PartialEq, Serialize)]
 pub(super) struct CellProgress {
     /// The CSS class of the cell.
@@ -105,72 +186,4 @@ pub(super) struct CellProgress {
     pub(super) count: usize,
     pub(super) noun: String,
     pub(super) status: String,
-}
-
-pub(super) struct Film {
-    formats: [Format; FORMATS],
-    pub(super) palette: Palette,
-    /// The index of each shape.
-    shapes: HashMap<Shape, usize>,
-    /// The steps of each run or page.
-    clips: Vec<Vec<Step>>,
-}
-
-impl Film {
-    pub(super) fn new(rows: Rows) -> Self {
-        Self { formats: rows.formats(), palette: Palette::new(None), shapes: HashMap::new(), clips: Vec::new() }
-    }
-
-    /// Moves the app to a frame and captures it.
-    pub(super) fn step(&mut self, app: &mut App, frame: Frame) -> Step {
-        let (role, caption) = caption_at(app, frame.position.at);
-        frame.show(app);
-        let pictures = self.formats.map(|format| {
-            // The page has a slider, which replaces the progress bar in the last row of the run screen.
-            let size = (format.columns, format.rows + u16::from(app.screen == Screen::Run));
-            let shapes = self.palette.draw(app, size, format);
-            shapes.into_iter().map(|shape| self.index(shape)).collect()
-        });
-        let tone = match role {
-            StyleRole::Good => "good",
-            StyleRole::Bad => "bad",
-            _ => "",
-        };
-        let is_event = !frame.is_between_ticks && !app.trace().events_at(frame.position.at).is_empty();
-        Step { pictures, caption, tone, is_event, ..Step::without_picture(frame) }
-    }
-
-    fn index(&mut self, shape: Shape) -> usize {
-        let next = self.shapes.len();
-        *self.shapes.entry(shape).or_insert(next)
-    }
-
-    /// Adds a clip and returns its index.
-    pub(super) fn add(&mut self, steps: Vec<Step>) -> usize {
-        self.clips.push(steps);
-        self.clips.len() - 1
-    }
-
-    /// JSON, deflated and in Base64. Consecutive frames are nearly identical, and browsers inflate them natively.
-    pub(super) fn packed(&self) -> String {
-        STANDARD.encode(compress_to_vec_zlib(self.json().to_string().as_bytes(), 6))
-    }
-
-    pub(super) fn json(&self) -> Value {
-        let mut shapes: Vec<(&Shape, &usize)> = self.shapes.iter().collect();
-        shapes.sort_by_key(|(_, index)| **index);
-        let shapes = shapes.into_iter().map(|(shape, _)| {
-            let classes = shape.classes(&self.palette);
-            match shape {
-                Shape::Path { data, .. } => json!({ "classes": classes, "path": data }),
-                Shape::Text(label) => json!({
-                    "classes": classes, "text": label.text, "x": label.x(), "y": label.baseline, "length": label.length(),
-                }),
-            }
-        });
-        let formats = self.formats.map(
-            |format| json!({ "width": format.width(), "height": format.height(), "fontSize": format.font_size() }),
-        );
-        json!({ "formats": formats, "shapes": shapes.collect::<Vec<_>>(), "clips": self.clips })
-    }
 }

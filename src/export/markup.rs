@@ -39,13 +39,16 @@ impl Element {
 
     /// Appends a lesson's sentence, in which pairs of backticks mark code.
     pub(super) fn prose(self, text: &str) -> Self {
-        let sentence = self.attribute("dir", "auto");
-        if !text.matches('`').count().is_multiple_of(2) {
+        let mut sentence = self.attribute("dir", "auto");
+        let has_unpaired_backtick = !text.matches('`').count().is_multiple_of(2);
+        if has_unpaired_backtick {
             return sentence.text(text);
         }
-        text.split('`').enumerate().fold(sentence, |sentence, (index, part)| {
-            if index % 2 == 0 { sentence.text(part) } else { sentence.child(element("code").text(part)) }
-        })
+        for (index, part) in text.split('`').enumerate() {
+            let is_code = index % 2 == 1;
+            sentence = if is_code { sentence.child(element("code").text(part)) } else { sentence.text(part) };
+        }
+        sentence
     }
 
     pub(super) fn child(self, child: Self) -> Self {
@@ -63,7 +66,7 @@ impl Element {
 impl Display for Element {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { name, attributes, content } = self;
-        // HTML allows the short form only inside SVG.
+        // HTML allows a self-closing tag only inside SVG.
         if *name == "path" {
             write!(f, "<{name}{attributes}/>")
         } else {

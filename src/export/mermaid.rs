@@ -2,10 +2,22 @@
 //!
 //! A message with normal latency is one arrow, drawn at its arrival. A lost, late or duplicated message passes through
 //! the network participant, so that other events can appear between its departure and arrival.
+//!
+//! The participants are `A` (agent), `W` (network), `S` (service) and `L` (ledger).
+//!
+//! | Statement | Meaning |
+//! |---|---|
+//! | `A->>S: text` | A message arrives on time. |
+//! | `A-)W: text`, and later `W->>S: text` | A message enters the network, and arrives late. |
+//! | `A-xW: text` | A message is lost. |
+//! | `Note over S: text` | Something happens in the service. |
+//!
+//! In a recording of a real client, a message is *unseen* if only its departure or only its arrival was observed. Only
+//! that half is drawn.
 
+use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::internal::steps;
-use retryscope_core::internal::{caveat, names};
+use retryscope_core::internal::{names, steps};
 use retryscope_core::model::Time;
 use retryscope_core::trace::story::key_words;
 use retryscope_core::trace::{Delivery, Event, EventKind, Message, OutcomeKind, Payload, Trace};
@@ -21,15 +33,16 @@ pub fn diagram(run: &Trace) -> String {
     ];
     // Add a note if the run has circumstances, or a pinned or hashed key.
     if !run.spec().is_plain() {
-        lines.push(format!("    Note over A,L: {}", escape(&run.spec().setup().to_string())));
+        lines.push(statement("Note over A,L", &run.spec().setup().to_string()));
     }
-    for event in run.events() {
-        if let Some((arrow, text)) = statement(run, event) {
-            lines.push(format!("    {arrow}: {}", escape(&text)));
-        }
-    }
-    lines.extend(conclusions(run).iter().map(|text| format!("    Note over A,L: {}", escape(text))));
+    lines.extend(run.events().iter().filter_map(|event| event_statement(run, event)));
+    lines.extend(conclusions(run).iter().map(|text| statement("Note over A,L", text)));
     lines.join("\n") + "\n"
+}
+
+/// One line of the diagram. `head` is an arrow, or the position of a note.
+fn statement(head: &str, text: &str) -> String {
+    format!("    {head}: {}", escape(text))
 }
 
 /// The closing notes: the effects, the report and the outcome of each agent.
@@ -39,36 +52,37 @@ fn conclusions(run: &Trace) -> Vec<String> {
     }
 
     let mut notes = Vec::new();
+    // A caveat, such as "a request still in flight", replaces the outcome.
     let caveat = caveat::of_run(run);
     let agents = run.agent_results();
     let tasks = run.scenario().tasks();
-    for (task, charges) in tasks.iter().zip(run.tally().charged_each(run.scenario())) {
+    for (task, count) in tasks.iter().zip(run.tally().charged_each(run.scenario())) {
         let prefix = if tasks.len() == 1 { String::new() } else { format!("{}: ", task.id) };
-        let charges = prefix + &task.effect().counted(charges);
+        let effects = prefix + &task.effect().counted(count);
         for agent in agents.iter().filter(|agent| *agent.task == task.id) {
             let who = if agents.len() == 1 { "the agent".to_owned() } else { format!("agent {}", agent.number) };
-            let outcome = match caveat {
-                Some(caveat) => caveat.labels()[0],
+            let outcome = match caveat.map(Caveat::labels) {
+                Some([long_label, _]) => long_label,
                 None => agent.kind.map_or("", OutcomeKind::words),
             };
-            notes.push(format!("{charges}, {who} reported {}: {outcome}", agent.said()));
+            notes.push(format!("{effects}, {who} reported {}: {outcome}", agent.said()));
         }
     }
     notes
 }
 
-/// The arrow or note for an event, and its label.
-fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
+/// The arrow or note for an event.
+fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
     let at = event.at;
-    let agent = match trace.agents().len() {
+    let agent_prefix = match trace.agents().len() {
         1 => String::new(),
         _ => format!("{}: ", event.agent),
     };
-    let note =
-        |participant: &str, words: String| Some((format!("Note over {participant}"), format!("{at} {agent}{words}")));
+    let note = |participant: &str, words: String| {
+        Some(statement(&format!("Note over {participant}"), &format!("{at} {agent_prefix}{words}")))
+    };
     let name = |message| trace.message_label(message);
 
-    // The participants are A (agent), W (network), S (service) and L (ledger).
     match event.what {
         EventKind::AttemptStarted { attempt, key, .. } => {
             note("A", format!("attempt {attempt}, {}", key_words(trace, key)))
@@ -78,7 +92,7 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
         EventKind::ArrivedToNobody(id) => Some(arrival(trace, trace.message(id), at, ", ignored")),
         EventKind::Committed { charge, request, .. } => {
             let noun = &trace.task_of(event.agent).effect().noun;
-            Some(("S->>L".to_owned(), format!("{at} {noun} {} for {}", trace.effect_id(charge), name(request))))
+            Some(statement("S->>L", &format!("{at} {noun} {} for {}", trace.effect_id(charge), name(request))))
         }
         EventKind::Stood { charge } => note("L", format!("{} already existed", trace.effect_id(charge))),
         EventKind::Replayed { charge: Some(charge), request } => {
@@ -123,40 +137,39 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
     }
 }
 
-const fn endpoints(message: &Message) -> (&'static str, &'static str) {
+const fn sender_and_receiver(message: &Message) -> (&'static str, &'static str) {
     if message.is_outbound() { ("A", "S") } else { ("S", "A") }
 }
 
 /// Whether a message is one arrow between the agent and the service, without a halt at the network participant.
 fn is_direct(trace: &Trace, message: &Message) -> bool {
-    let copy = matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
-    // A message is *unseen* if only one of its ends was observed, so only half of its way can be drawn.
-    !copy && trace.is_on_time(message) && !trace.is_unseen(message.id)
+    let is_copy = matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+    !is_copy && trace.is_on_time(message) && !trace.is_unseen(message.id)
 }
 
-fn departure(trace: &Trace, message: &Message) -> Option<(String, String)> {
-    let (from, _) = endpoints(message);
+fn departure(trace: &Trace, message: &Message) -> Option<String> {
+    let (from, _) = sender_and_receiver(message);
     let label = format!("{} {}", message.sent_at, label(trace, message));
     match message.delivery {
         Delivery::Lost if trace.is_unseen(message.id) => {
-            Some((format!("{from}-)W"), format!("{label}, then not seen")))
+            Some(statement(&format!("{from}-)W"), &format!("{label}, then not seen")))
         }
-        Delivery::Lost => Some((format!("{from}-xW"), format!("{label} is lost"))),
-        // If only the arrival was observed, there is no departure to draw.
+        Delivery::Lost => Some(statement(&format!("{from}-xW"), &format!("{label} is lost"))),
+        // These messages are drawn only at their arrival.
         Delivery::Arrives(_) if is_direct(trace, message) || trace.is_unseen(message.id) => None,
         Delivery::Arrives(at) => {
-            Some((format!("{from}-)W"), format!("{label}, takes {}", (at - message.sent_at).human())))
+            Some(statement(&format!("{from}-)W"), &format!("{label}, takes {}", (at - message.sent_at).human())))
         }
     }
 }
 
-fn arrival(trace: &Trace, message: &Message, at: Time, suffix: &str) -> (String, String) {
-    let (from, to) = endpoints(message);
+fn arrival(trace: &Trace, message: &Message, at: Time, suffix: &str) -> String {
+    let (from, to) = sender_and_receiver(message);
     let label = label(trace, message);
     if is_direct(trace, message) {
-        (format!("{from}->>{to}"), format!("{} to {at} {label}{suffix}", message.sent_at))
+        statement(&format!("{from}->>{to}"), &format!("{} to {at} {label}{suffix}", message.sent_at))
     } else {
-        (format!("W->>{to}"), format!("{at} {label} arrives{suffix}"))
+        statement(&format!("W->>{to}"), &format!("{at} {label} arrives{suffix}"))
     }
 }
 

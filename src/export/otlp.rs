@@ -17,6 +17,13 @@ use crate::report::json::pretty;
 /// The instant at which every run starts: 2000-01-01T00:00:00Z, in nanoseconds.
 const START_NS: u64 = 946_684_800_000_000_000;
 
+// From opentelemetry/proto/trace/v1/trace.proto.
+const SPAN_KIND_INTERNAL: u8 = 1;
+const SPAN_KIND_SERVER: u8 = 2;
+const SPAN_KIND_CLIENT: u8 = 3;
+const STATUS_CODE_OK: u8 = 1;
+const STATUS_CODE_ERROR: u8 = 2;
+
 pub fn trace(run: &Trace) -> String {
     let spans = spans(run);
     let scenario = serde_json::to_vec(run.spec()).expect("a scenario is plain JSON");
@@ -33,28 +40,34 @@ impl Ids {
         hex(&self.0[..16])
     }
 
-    fn span(&self, n: usize) -> String {
-        hex(&Sha256::new().chain_update(self.0).chain_update(n.to_be_bytes()).finalize()[..8])
+    fn span(&self, index: usize) -> String {
+        hex(&Sha256::new().chain_update(self.0).chain_update(index.to_be_bytes()).finalize()[..8])
     }
 }
 
+/// The spans of one actor, such as the agent, which appears as a service of its own.
 fn resource(spans: &[Span], actor: Actor, ids: &Ids) -> Value {
-    let own = spans.iter().enumerate().filter(|(_, span)| span.actor == actor);
-    let own: Vec<Value> = own.map(|(n, span)| span_json(n, span, ids)).collect();
+    let actor_spans = spans.iter().enumerate().filter(|(_, span)| span.actor == actor);
+    let actor_spans: Vec<Value> = actor_spans.map(|(index, span)| span_json(index, span, ids)).collect();
     json!({
         "resource": { "attributes": [attribute("service.name", actor.into_str())] },
-        "scopeSpans": [{ "scope": { "name": "retryscope" }, "spans": own }],
+        "scopeSpans": [{ "scope": { "name": "retryscope" }, "spans": actor_spans }],
     })
 }
 
-fn span_json(n: usize, span: &Span, ids: &Ids) -> Value {
-    // From opentelemetry/proto/trace/v1/trace.proto: a span's kind is 1 (internal), 2 (server) or 3 (client), and its
-    // status code is 1 (OK) or 2 (error).
+fn span_json(index: usize, span: &Span, ids: &Ids) -> Value {
     let kind = match span.actor {
-        Actor::Agent if span.parent.is_some() => 3,
-        Actor::Service => 2,
-        _ => 1,
+        // An agent's root span is its whole task. The children are its attempts and lookups.
+        Actor::Agent if span.parent.is_some() => SPAN_KIND_CLIENT,
+        Actor::Service => SPAN_KIND_SERVER,
+        _ => SPAN_KIND_INTERNAL,
     };
+    // An HTTP span is named after its request, so all attempts share a name. The attempt number is an attribute.
+    let name = match &span.asks {
+        Some((method, path)) => format!("{method} {path}"),
+        None => span.name.clone(),
+    };
+
     let mut attributes: Vec<Value> = span.facts.iter().map(|(key, value)| span_attribute(key, value)).collect();
     attributes.push(attribute("retryscope.actor", span.actor.into_str()));
     if let Some((method, path)) = &span.asks {
@@ -64,18 +77,18 @@ fn span_json(n: usize, span: &Span, ids: &Ids) -> Value {
     if let Some(status) = span.status {
         attributes.push(json!({ "key": "http.response.status_code", "value": { "intValue": status.to_string() } }));
     }
+
     let links: Vec<Value> =
-        span.links.iter().map(|n| json!({ "traceId": ids.trace(), "spanId": ids.span(*n) })).collect();
+        span.links.iter().map(|index| json!({ "traceId": ids.trace(), "spanId": ids.span(*index) })).collect();
     let status = match &span.error {
-        Some(error) => json!({ "code": 2, "message": error }),
-        None => json!({ "code": 1 }),
+        Some(error) => json!({ "code": STATUS_CODE_ERROR, "message": error }),
+        None => json!({ "code": STATUS_CODE_OK }),
     };
     json!({
         "traceId": ids.trace(),
-        "spanId": ids.span(n),
+        "spanId": ids.span(index),
         "parentSpanId": span.parent.map_or_else(String::new, |parent| ids.span(parent)),
-        // All attempts share a span name; the attempt number is an attribute.
-        "name": span.asks.as_ref().map_or_else(|| span.name.clone(), |(method, path)| format!("{method} {path}")),
+        "name": name,
         "kind": kind,
         "startTimeUnixNano": nanos(span.from.as_ms()),
         "endTimeUnixNano": nanos(span.to.as_ms()),

@@ -6,12 +6,14 @@
 
 mod clips;
 mod code;
+mod figure;
 mod lesson;
 mod link;
 mod outcomes;
 mod progress;
 mod question;
 mod runs;
+mod speech;
 mod stills;
 mod summary;
 
@@ -38,7 +40,7 @@ const SCRIPTS: [&str; 4] = [
     include_str!("../../assets/export/player.js"),
 ];
 
-/// Keys, and what they do.
+/// Rows of the keyboard help: keys with spaces between them, and what they do.
 type Keys = &'static [(&'static str, &'static str)];
 
 struct Page<'a> {
@@ -49,9 +51,9 @@ struct Page<'a> {
     description: &'a str,
     keys: &'a [Keys],
     sections: Vec<Element>,
-    /// Stays beside the text of every section.
+    /// An element that stays beside every section: the table of the 16 runs.
     aside: Option<Element>,
-    /// Follows the controls.
+    /// The runs as text, below the controls.
     transcript: Option<Element>,
 }
 
@@ -59,7 +61,7 @@ impl Page<'_> {
     fn html(self, film: &Film) -> String {
         // Browsers convert CRLF to LF before they check a hash, and a Windows checkout may embed CRLF.
         let [template, script, style] = [TEMPLATE, &SCRIPTS.concat(), STYLE].map(|asset| asset.replace("\r\n", "\n"));
-        let style = section_style() + &style + &film.palette.styles("[data-theme=light] ").concat();
+        let style = section_style() + &style + &film.palette.css_per_theme("[data-theme=light] ").concat();
         let keys = self.keys.concat().into_iter().flat_map(|(keys, action)| {
             [element("dt").children(keys.split(' ').map(|key| element("kbd").text(key))), element("dd").text(action)]
         });

@@ -15,24 +15,24 @@ use super::spans::{Actor, Span, spans};
 
 pub fn trace(run: &Trace) -> String {
     let spans = spans(run);
-    let threads = lanes(&spans);
-    let process = |actor: &Actor| {
-        let args = json!({ "name": actor.into_str() });
-        json!({ "ph": "M", "pid": pid(*actor), "name": "process_name", "args": args })
-    };
-    let mut events: Vec<Value> = Actor::VARIANTS.iter().map(process).collect();
-    for (n, span) in spans.iter().enumerate() {
-        events.push(slice(span, threads[n]));
-        if let Some(parent) = span.parent.filter(|parent| spans[*parent].actor != span.actor) {
-            let end = |ph: &str, of: usize| {
-                let pid = pid(spans[of].actor);
-                let tid = threads[of];
-                let ts = micros(span.from);
-                json!({ "ph": ph, "bp": "e", "pid": pid, "tid": tid, "id": n, "ts": ts, "name": "part", "cat": "part" })
-            };
-            events.extend([end("s", parent), end("f", n)]);
+    let tids = thread_ids(&spans);
+
+    let mut events: Vec<Value> = Actor::VARIANTS.iter().copied().map(process_event).collect();
+    for (index, span) in spans.iter().enumerate() {
+        events.push(span_event(span, tids[index]));
+        if let Some(parent) = span.parent
+            && spans[parent].actor != span.actor
+        {
+            // An arrow starts in the parent's thread, and finishes in this span's thread at the same time.
+            for (ph, endpoint) in [("s", parent), ("f", index)] {
+                events.push(json!({
+                    "ph": ph, "bp": "e", "pid": pid(spans[endpoint].actor), "tid": tids[endpoint],
+                    "id": index, "ts": micros(span.from), "name": "part", "cat": "part",
+                }));
+            }
         }
     }
+
     let lines: Vec<String> = events.iter().map(Value::to_string).collect();
     format!("{{\"displayTimeUnit\":\"ms\",\"traceEvents\":[\n{}\n]}}\n", lines.join(",\n"))
 }
@@ -46,25 +46,35 @@ const fn micros(at: Time) -> u64 {
 }
 
 /// Assigns each span a thread ID from 1: its parent's if they share an actor, otherwise the first free one.
-fn lanes(spans: &[Span]) -> Vec<usize> {
-    let mut lanes: Vec<usize> = Vec::new();
-    // The time until which each actor's threads are busy.
-    let mut taken = [const { Vec::<Time>::new() }; Actor::VARIANTS.len()];
+fn thread_ids(spans: &[Span]) -> Vec<usize> {
+    let mut tids: Vec<usize> = Vec::new();
+    // For each actor, the time until which each of its threads is busy.
+    let mut threads_by_actor = [const { Vec::<Time>::new() }; Actor::VARIANTS.len()];
     for span in spans {
-        if let Some(parent) = span.parent.filter(|parent| spans[*parent].actor == span.actor) {
-            lanes.push(lanes[parent]);
+        if let Some(parent) = span.parent
+            && spans[parent].actor == span.actor
+        {
+            tids.push(tids[parent]);
             continue;
         }
-        let taken = &mut taken[span.actor as usize];
-        let lane = taken.iter().position(|until| *until <= span.from).unwrap_or(taken.len());
-        taken.resize(taken.len().max(lane + 1), span.to);
-        taken[lane] = span.to;
-        lanes.push(lane + 1);
+
+        let busy_until = &mut threads_by_actor[span.actor as usize];
+        if let Some(free) = busy_until.iter().position(|until| *until <= span.from) {
+            busy_until[free] = span.to;
+            tids.push(free + 1);
+        } else {
+            busy_until.push(span.to);
+            tids.push(busy_until.len());
+        }
     }
-    lanes
+    tids
 }
 
-fn slice(span: &Span, lane: usize) -> Value {
+fn process_event(actor: Actor) -> Value {
+    json!({ "ph": "M", "pid": pid(actor), "name": "process_name", "args": { "name": actor.into_str() } })
+}
+
+fn span_event(span: &Span, tid: usize) -> Value {
     let mut args: Map<String, Value> =
         span.facts.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect();
     args.extend(span.error.as_ref().map(|error| ("error".to_owned(), json!(error))));
@@ -73,5 +83,5 @@ fn slice(span: &Span, lane: usize) -> Value {
     let pid = pid(span.actor);
     let name = &span.name;
     let cat = span.actor.into_str();
-    json!({ "ph": "X", "pid": pid, "tid": lane, "ts": ts, "dur": dur, "name": name, "cat": cat, "args": args })
+    json!({ "ph": "X", "pid": pid, "tid": tid, "ts": ts, "dur": dur, "name": name, "cat": cat, "args": args })
 }

@@ -1,7 +1,10 @@
 //! Samples a schedule into the frames of an export, which therefore has the same pace as the terminal.
 //!
-//! A *schedule* maps playing time to simulated time: messages cross slowly, and waits are *hurried*. A *tick* is one
-//! simulated second.
+//! *Playing time* is the real time since playback began. A *schedule* maps it to simulated time: messages cross slowly,
+//! and waits are *hurried*. A *tick* is one simulated second.
+//!
+//! There is a frame at each of the schedule's *boundaries*, where a movement, a wait or a caption starts. More frames
+//! fill the gaps evenly. If a message moves from 0 to 200 ms of playing time, the frames are at 0, 67, 133 and 200 ms.
 
 use std::time::Duration;
 
@@ -16,11 +19,12 @@ use crate::tui::view::caption_text;
 
 /// The longest time between two frames while a message moves. Every frame adds to the file's size.
 const INTERVAL: Duration = Duration::from_millis(75);
-/// The same in a wait, in which little moves.
+/// The longest time between two frames during a wait, in which little moves.
 const HURRIED_INTERVAL: Duration = Duration::from_millis(170);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Frame {
+    /// The playing time (`played`) and the simulated time (`at`) of the frame.
     pub(super) position: Position,
     /// Whether the clock shows the same time as in the previous frame.
     pub(super) is_between_ticks: bool,
@@ -38,7 +42,7 @@ impl Frame {
         self.position.left.is_zero()
     }
 
-    /// Makes the app draw this frame. The last one shows the finished run.
+    /// Makes the app draw this frame. The last frame ends playback, and shows the finished run.
     pub(super) fn show(self, app: &mut App) {
         if self.is_last() {
             show_position(app, None);
@@ -59,13 +63,15 @@ pub(super) fn caption_at(app: &mut App, at: Time) -> (StyleRole, String) {
 /// Which of the ticks in a wait get a frame.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ticks {
-    /// All that a reader can step through.
+    /// Each tick, so that a reader can step through the run. Only long waits are thinned out.
     Every,
+    /// Only as many as smooth playback needs.
     Sampled,
 }
 
 /// The frames of a whole run, at the pace of the run screen. Fails if the run has too many events.
 pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, String> {
+    // This also checks the number of events, so it is needed for `Ticks::Sampled` too.
     let clock_times = stops(trace)?;
     let schedule = Schedule::new(&[trace], Pace::RUN, Span::between(Time::ZERO, trace.end()));
     let mut required: Vec<Duration> = schedule.boundaries().collect();
@@ -75,7 +81,7 @@ pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, Stri
     Ok(sample(&schedule, required))
 }
 
-/// The frames of a lesson page. If its run has too many events, they are evenly spaced.
+/// The frames of a lesson page. If its run has too many events, the frames are evenly spaced.
 pub(super) fn page_frames(schedule: &Schedule) -> Vec<Frame> {
     let boundaries: Vec<Duration> = schedule.boundaries().collect();
     sample(schedule, if boundaries.len() <= STOPS_MAX { boundaries } else { Vec::new() })
@@ -86,13 +92,8 @@ fn sample(schedule: &Schedule, mut required: Vec<Duration>) -> Vec<Frame> {
     required.extend([Duration::ZERO, schedule.duration()].into_iter().chain(schedule.stop_time()));
     required.sort_unstable();
     required.dedup();
-
-    let times = required.windows(2).flat_map(|pair| {
-        let length = pair[1].saturating_sub(pair[0]);
-        let interval = if schedule.position(pair[0]).is_hurried { HURRIED_INTERVAL } else { INTERVAL };
-        let parts = u32::try_from(length.as_millis().div_ceil(interval.as_millis())).unwrap_or(u32::MAX).max(1);
-        (0..parts).map(move |part| pair[0] + length * part / parts)
-    });
+    let gaps = required.iter().zip(&required[1..]);
+    let times = gaps.flat_map(|(start, end)| evenly_spaced(schedule, *start, *end));
 
     let mut frames: Vec<Frame> = Vec::new();
     for played in times.chain([schedule.duration()]) {
@@ -109,6 +110,14 @@ fn sample(schedule: &Schedule, mut required: Vec<Duration>) -> Vec<Frame> {
         }
     }
     frames
+}
+
+/// The playing times of the frames from `start` up to, but not including, `end`.
+fn evenly_spaced(schedule: &Schedule, start: Duration, end: Duration) -> impl Iterator<Item = Duration> {
+    let length = end.saturating_sub(start);
+    let interval = if schedule.position(start).is_hurried { HURRIED_INTERVAL } else { INTERVAL };
+    let count = u32::try_from(length.as_millis().div_ceil(interval.as_millis())).unwrap_or(u32::MAX).max(1);
+    (0..count).map(move |index| start + length * index / count)
 }
 
 #[cfg(test)]

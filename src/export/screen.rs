@@ -1,4 +1,7 @@
 //! The screens that can be exported as an image.
+//!
+//! To reach one, the export starts an `App` without a terminal, and sends it the actions of the keys that a user would
+//! press.
 
 use std::fmt;
 
@@ -47,6 +50,7 @@ impl Screen {
             Self::Compare => &[Action::Compare],
             Self::Details => &[Action::Details],
             Self::Cases => &[Action::Cases],
+            // These are the first two tabs of the Evidence screen.
             Self::Search => &[Action::Evidence, Action::Nth(0)],
             Self::Map => &[Action::Evidence, Action::Nth(1)],
         }
@@ -66,13 +70,17 @@ impl Screen {
 
     /// Like [`Self::open`], but fails instead of staying on another screen.
     pub(crate) fn try_open(self, trace: Trace, at: Option<Time>, appearance: Appearance) -> Result<App, Unavailable> {
-        if trace.observed().is_some() && matches!(self, Self::WhatIf | Self::Search | Self::Map) {
+        let is_recording = trace.observed().is_some();
+        let simulates_variations = matches!(self, Self::WhatIf | Self::Search | Self::Map);
+        if is_recording && simulates_variations {
             return Err(Unavailable::Recorded);
         }
+
         let app = self.open(trace, at, appearance);
         if self.is_open_in(&app) {
             return Ok(app);
         }
+        // The app's status message explains why the screen did not open.
         Err(Unavailable::Refused(match app.told {
             Some(StatusMessage::Problem(why) | StatusMessage::News(why) | StatusMessage::Elsewhere(why)) => why,
             None => "It has nothing to show.".to_owned(),

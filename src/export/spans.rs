@@ -10,6 +10,9 @@
 //!         commit        Store
 //!         response      Transport
 //! ```
+//!
+//! Attempts and lookups are *client spans*, and the service's handling of either is a *server span*. The store is the
+//! ledger. Each event, in order, adds spans or completes an earlier span.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +25,7 @@ use retryscope_core::trace::{
 };
 use strum::{IntoStaticStr, VariantArray};
 
-/// The names of the attributes that are HTTP headers in OTLP. The public [`Span::facts`] holds only names.
+/// The names of the attributes that are HTTP headers in OTLP.
 pub(super) const IDEMPOTENCY_KEY: &str = "idempotency.key";
 pub(super) const REPLAYED: &str = "replayed";
 
@@ -44,6 +47,7 @@ pub struct Span {
     pub name: String,
     /// The HTTP method and path of a client or server span.
     pub asks: Option<(&'static str, String)>,
+    /// The HTTP status of the response.
     pub status: Option<u16>,
     pub from: Time,
     pub to: Time,
@@ -58,12 +62,12 @@ pub struct Span {
 
 /// All spans of a run, parents before children. The agents' task spans come first.
 pub fn spans(trace: &Trace) -> Vec<Span> {
-    let end = Snapshot::at(trace, trace.end());
-    let attempts = Box::new(end.attempts());
-    let lookups = Box::new(end.lookups());
+    let final_state = Snapshot::at(trace, trace.end());
+    let attempts = Box::new(final_state.attempts());
+    let lookups = Box::new(final_state.lookups());
     let mut builder = SpanBuilder { trace, attempts, lookups, spans: task_spans(trace), index: SpanIndex::default() };
     for event in trace.events() {
-        builder.read(event);
+        builder.on_event(event);
     }
     builder.spans
 }
@@ -73,8 +77,8 @@ fn task_spans(trace: &Trace) -> Vec<Span> {
     let mut spans = Vec::new();
     for (id, agent) in trace.agents().zip(trace.agent_results()) {
         // In a run that was observed instead of simulated, the client may have reported somewhere else.
-        let is_unheard = agent.report.is_none() && trace.misses_report();
-        let report = if is_unheard { "not known".to_owned() } else { agent.said() };
+        let is_report_unknown = agent.report.is_none() && trace.misses_report();
+        let report = if is_report_unknown { "not known".to_owned() } else { agent.said() };
         let outcome = match agent.kind {
             Some(kind) => kind.name().to_owned(),
             None => trace.incomplete_outcome().unwrap_or_default(),
@@ -92,9 +96,11 @@ fn task_spans(trace: &Trace) -> Vec<Span> {
 
 struct SpanBuilder<'a> {
     trace: &'a Trace,
-    /// The attempts not yet read, with their results.
+    /// The attempts that have no span yet, in order. Each says how it ended, which the event of its start cannot.
     attempts: Box<dyn Iterator<Item = Attempt> + 'a>,
+    /// Likewise for the lookups.
     lookups: Box<dyn Iterator<Item = Lookup> + 'a>,
+    /// The task spans come first, so an agent's index is also the index of its task span.
     spans: Vec<Span>,
     index: SpanIndex,
 }
@@ -102,12 +108,11 @@ struct SpanBuilder<'a> {
 /// Indices of the spans created so far.
 #[derive(Default)]
 struct SpanIndex {
-    /// The latest attempt of each agent.
-    attempts: BTreeMap<AgentId, usize>,
-    /// The transport of each message.
-    messages: Vec<usize>,
+    latest_attempts: BTreeMap<AgentId, usize>,
+    /// The transport span of each message, by the message's index.
+    transports: Vec<usize>,
     /// The service's handling of each request or lookup.
-    service: BTreeMap<MessageId, usize>,
+    servers: BTreeMap<MessageId, usize>,
     /// The span of each effect, in the order of the ledger.
     commits: Vec<usize>,
 }
@@ -115,7 +120,7 @@ struct SpanIndex {
 const CRASHED: &str = "the agent crashed";
 
 /// The error message of a response, if it is an error.
-fn error(answer: Response) -> Option<String> {
+fn error_message(answer: Response) -> Option<String> {
     match answer {
         Response::Success { .. } => None,
         Response::Refused(refusal) => Some(refusal.to_string()),
@@ -125,13 +130,16 @@ fn error(answer: Response) -> Option<String> {
 }
 
 impl SpanBuilder<'_> {
-    /// Adds a span. It may start after its parent ends, since real clients can call again after reporting.
+    /// Adds a span, and returns its index.
+    ///
+    /// A real client can call again after it has reported. If `to` is the end of its task, it then lies before `from`,
+    /// and the span gets no duration.
     fn add(&mut self, actor: Actor, name: String, (from, to): (Time, Time), parent: Option<usize>) -> usize {
         self.spans.push(Span { actor, name, from, to: to.max(from), parent, ..Span::default() });
         self.spans.len() - 1
     }
 
-    fn read(&mut self, event: &Event) {
+    fn on_event(&mut self, event: &Event) {
         let at = event.at;
         let agent = event.agent;
         match event.what {
@@ -139,13 +147,13 @@ impl SpanBuilder<'_> {
                 let span = self.add_attempt(agent, attempt, at, times_out_at);
                 self.describe_attempt(span, agent, attempt, key);
             }
-            EventKind::Sent(message) => self.sent(agent, &message),
-            EventKind::Arrived(id) => self.arrived(agent, id, at),
+            EventKind::Sent(message) => self.on_sent(agent, &message),
+            EventKind::Arrived(id) => self.on_arrived(agent, id, at),
             EventKind::ArrivedToNobody(id) => {
-                self.spans[self.index.messages[id.index()]].facts.push(("waited_for", "false".to_owned()));
+                self.spans[self.index.transports[id.index()]].facts.push(("waited_for", "false".to_owned()));
             }
             EventKind::Committed { charge, request, key, .. } => {
-                let span = self.store(format!("commit {charge}"), at, request);
+                let span = self.add_store_span(format!("commit {charge}"), at, request);
                 self.spans[span].facts = vec![("charge", charge.to_string())];
                 self.describe_key(span, key);
                 self.index.commits.push(span);
@@ -156,25 +164,30 @@ impl SpanBuilder<'_> {
             }
             EventKind::Replayed { charge, request } => {
                 let what = charge.map_or_else(|| "without effect".to_owned(), |charge| charge.to_string());
-                if let Some(service) = self.serving(request) {
-                    self.spans[service].facts.push((REPLAYED, "true".to_owned()));
+                if let Some(server) = self.server_span(request) {
+                    self.spans[server].facts.push((REPLAYED, "true".to_owned()));
                 }
-                let span = self.store(format!("replay {what}"), at, request);
+                let span = self.add_store_span(format!("replay {what}"), at, request);
                 self.spans[span].links.extend(charge.map(|charge| self.index.commits[charge.index()]));
             }
             EventKind::Read { lookup, found, lag } => {
-                let span = self.store("read".to_owned(), at, lookup);
+                let span = self.add_store_span("read".to_owned(), at, lookup);
                 let found = found.map_or_else(|| "nothing".to_owned(), |charge| charge.to_string());
                 self.spans[span].facts = vec![("found", found)];
                 if !lag.is_zero() {
                     self.spans[span].facts.push(("lag", lag.to_string()));
                 }
             }
-            EventKind::ReadFailed { lookup } => self.fail(lookup, at, "the ledger cannot be read".to_owned()),
-            EventKind::Refused { refusal, request } => self.fail(request, at, refusal.to_string()),
-            EventKind::Failed { request, .. } => self.fail(request, at, "server error".to_owned()),
-            EventKind::ServiceCrashed { request, .. } => self.fail(request, at, "the service crashed".to_owned()),
-            EventKind::Unheard { message } => self.fail(message, at, "the service is down".to_owned()),
+            EventKind::ReadFailed { lookup } => {
+                self.fail_server_span(lookup, at, "the ledger cannot be read".to_owned());
+            }
+            EventKind::Refused { refusal, request } => self.fail_server_span(request, at, refusal.to_string()),
+            EventKind::Failed { request, .. } => self.fail_server_span(request, at, "server error".to_owned()),
+            EventKind::ServiceCrashed { request, .. } => {
+                self.fail_server_span(request, at, "the service crashed".to_owned());
+            }
+            EventKind::Unheard { message } => self.fail_server_span(message, at, "the service is down".to_owned()),
+            // The other events add nothing. Each macro expands to a pattern for a group of events.
             attempt_event!() | agent_event!() | any_event!(Held | Began | Ended) => {}
         }
     }
@@ -183,7 +196,7 @@ impl SpanBuilder<'_> {
     fn add_attempt(&mut self, agent: AgentId, attempt: u32, start: Time, times_out_at: Option<Time>) -> usize {
         let task_end = self.spans[agent.index()].to;
         let (end, status, error) = match self.attempts.next().and_then(|attempt| attempt.ended) {
-            Some((at, AttemptEnd::Answered(answer))) => (at, answer.status(), error(answer)),
+            Some((at, AttemptEnd::Answered(answer))) => (at, answer.status(), error_message(answer)),
             Some((at, AttemptEnd::TimedOut)) => (at, None, Some(format!("attempt {attempt} timed out"))),
             Some((at, AttemptEnd::Abandoned)) => (at, None, Some(CRASHED.to_owned())),
             // The trace has no end for this attempt.
@@ -191,7 +204,7 @@ impl SpanBuilder<'_> {
         };
 
         let span = self.add(Actor::Agent, format!("attempt {attempt}"), (start, end), Some(agent.index()));
-        let previous = self.index.attempts.insert(agent, span);
+        let previous = self.index.latest_attempts.insert(agent, span);
         self.spans[span].status = status;
         self.spans[span].error = error;
         self.spans[span].links.extend(previous);
@@ -212,65 +225,68 @@ impl SpanBuilder<'_> {
         let span = self.add(Actor::Agent, name, (start, end), Some(agent.index()));
         self.spans[span].status = status;
         self.spans[span].error = error.map(str::to_owned);
-        self.spans[span].asks = Some(self.path("GET", agent));
+        self.spans[span].asks = Some(self.method_and_path("GET", agent));
         span
     }
 
     /// The HTTP method and path that represent an agent's call or lookup.
-    fn path(&self, method: &'static str, agent: AgentId) -> (&'static str, String) {
+    fn method_and_path(&self, method: &'static str, agent: AgentId) -> (&'static str, String) {
         (method, format!("/{}", self.trace.task_of(agent).tool))
     }
 
-    fn sent(&mut self, agent: AgentId, message: &Message) {
+    /// Adds the transport span of a message. A lookup gets its client span here too.
+    fn on_sent(&mut self, agent: AgentId, message: &Message) {
         let at = message.sent_at;
         let id = message.id;
-        let end = self.trace.end();
+        let run_end = self.trace.end();
         let (name, parent) = match message.payload {
             Payload::Request { copy_of: Some(original), .. } => {
-                (format!("copy {id} of {original}"), self.attempt(agent))
+                (format!("copy {id} of {original}"), self.latest_attempt_span(agent))
             }
-            Payload::Request { .. } => (format!("request {id}"), self.attempt(agent)),
-            Payload::Notice { notice: Notice::Progress, .. } => (format!("progress {id}"), self.attempt(agent)),
-            Payload::Notice { notice: Notice::Cancel, .. } => (format!("cancel {id}"), self.attempt(agent)),
-            Payload::Response { to, .. } => (format!("response {id} to {to}"), self.serving(to)),
-            Payload::Finding { to, .. } | Payload::LookupFailed { to } => {
-                (format!("finding {id} to {to}"), self.serving(to))
+            Payload::Request { .. } => (format!("request {id}"), self.latest_attempt_span(agent)),
+            Payload::Notice { notice: Notice::Progress, .. } => {
+                (format!("progress {id}"), self.latest_attempt_span(agent))
+            }
+            Payload::Notice { notice: Notice::Cancel, .. } => (format!("cancel {id}"), self.latest_attempt_span(agent)),
+            Payload::Response { to: request, .. } => (format!("response {id} to {request}"), self.server_span(request)),
+            Payload::Finding { to: lookup, .. } | Payload::LookupFailed { to: lookup } => {
+                (format!("finding {id} to {lookup}"), self.server_span(lookup))
             }
             Payload::Lookup { attempt, .. } => (format!("lookup {id}"), Some(self.add_lookup(agent, attempt, at))),
         };
 
         // A response ends the service's work on its request.
-        if let Some(service) = message.answers().and_then(|to| self.serving(to)) {
-            self.spans[service].to = at;
+        if let Some(server) = message.answers().and_then(|request| self.server_span(request)) {
+            self.spans[server].to = at;
             if let Payload::Response { answer, .. } = message.payload {
-                self.spans[service].status = answer.status();
+                self.spans[server].status = answer.status();
             }
         }
 
-        let to = message.arrives_at().unwrap_or(at).min(end);
+        let to = message.arrives_at().unwrap_or(at).min(run_end);
         let span = self.add(Actor::Transport, name, (at, to), parent);
         if let Payload::Request { copy_of: Some(original), .. } = message.payload {
-            self.spans[span].links.push(self.index.messages[original.index()]);
+            self.spans[span].links.push(self.index.transports[original.index()]);
         }
         self.spans[span].facts = vec![("message", id.number().to_string())];
         self.spans[span].error = match message.delivery {
             // A message is *unseen* if only one of its ends was observed, which does not prove that it was lost.
             Delivery::Lost if !self.trace.is_unseen(id) => Some("lost on the way".to_owned()),
-            Delivery::Arrives(arrives) if arrives > end => Some("never landed".to_owned()),
+            Delivery::Arrives(arrives) if arrives > run_end => Some("never landed".to_owned()),
             Delivery::Lost | Delivery::Arrives(_) => None,
         };
-        self.index.messages.push(span);
+        self.index.transports.push(span);
     }
 
-    fn arrived(&mut self, agent: AgentId, id: MessageId, at: Time) {
+    fn on_arrived(&mut self, agent: AgentId, id: MessageId, at: Time) {
         match self.trace.message(id).payload {
             Payload::Request { key, attempt, .. } => {
-                let span = self.serve(&self.trace.task_of(agent).effect().noun, id, at);
+                let span = self.add_server_span(&self.trace.task_of(agent).effect().noun, id, at);
                 self.describe_attempt(span, agent, attempt, key);
             }
             Payload::Lookup { .. } => {
-                let span = self.serve("find", id, at);
-                self.spans[span].asks = Some(self.path("GET", agent));
+                let span = self.add_server_span("find", id, at);
+                self.spans[span].asks = Some(self.method_and_path("GET", agent));
             }
             // The result is already on the attempt's or lookup's span.
             Payload::Response { .. }
@@ -281,34 +297,34 @@ impl SpanBuilder<'_> {
     }
 
     /// Starts a server span. Its end is set when the response is sent.
-    fn serve(&mut self, name: &str, id: MessageId, at: Time) -> usize {
-        let parent = self.index.messages[id.index()];
+    fn add_server_span(&mut self, name: &str, id: MessageId, at: Time) -> usize {
+        let parent = self.index.transports[id.index()];
         let span = self.add(Actor::Service, format!("{name} for {id}"), (at, at), Some(parent));
-        self.index.service.insert(id, span);
+        self.index.servers.insert(id, span);
         span
     }
 
-    fn store(&mut self, name: String, at: Time, request: MessageId) -> usize {
-        self.add(Actor::Store, name, (at, at), self.serving(request))
+    fn add_store_span(&mut self, name: String, at: Time, request: MessageId) -> usize {
+        self.add(Actor::Store, name, (at, at), self.server_span(request))
     }
 
     /// Marks the server span of a message as failed. If there is none, it adds one without duration.
-    fn fail(&mut self, id: MessageId, at: Time, error: String) {
-        let span = self.serving(id).unwrap_or_else(|| self.serve("nothing", id, at));
+    fn fail_server_span(&mut self, id: MessageId, at: Time, error: String) {
+        let span = self.server_span(id).unwrap_or_else(|| self.add_server_span("nothing", id, at));
         self.spans[span].error = Some(error);
     }
 
-    fn attempt(&self, agent: AgentId) -> Option<usize> {
-        self.index.attempts.get(&agent).copied()
+    fn latest_attempt_span(&self, agent: AgentId) -> Option<usize> {
+        self.index.latest_attempts.get(&agent).copied()
     }
 
-    fn serving(&self, id: MessageId) -> Option<usize> {
-        self.index.service.get(&id).copied()
+    fn server_span(&self, id: MessageId) -> Option<usize> {
+        self.index.servers.get(&id).copied()
     }
 
     /// Adds an attempt's attributes. With several agents they include the task, so that readers can filter by it.
     fn describe_attempt(&mut self, span: usize, agent: AgentId, attempt: u32, key: Option<Key>) {
-        self.spans[span].asks = Some(self.path("POST", agent));
+        self.spans[span].asks = Some(self.method_and_path("POST", agent));
         self.spans[span].facts = vec![("attempt", attempt.to_string())];
         if self.trace.agents().len() > 1 {
             self.spans[span].facts.push(("task", self.trace.task_of(agent).id.to_string()));

@@ -8,7 +8,7 @@ use retryscope_core::trace::Trace;
 
 pub const STOPS_MAX: usize = 2_000;
 /// The most frames between two events. A longer wait is sampled evenly.
-const BETWEEN_MAX: usize = 60;
+const TICKS_PER_WAIT_MAX: usize = 60;
 
 /// The start, every instant at which something happens, and the ticks between, in order.
 pub fn stops(trace: &Trace) -> Result<Vec<Time>, String> {
@@ -18,25 +18,30 @@ pub fn stops(trace: &Trace) -> Result<Vec<Time>, String> {
         let found = instants.len();
         return Err(format!("the run has events at {found} instants; an animated export allows at most {STOPS_MAX}"));
     }
-    // The frames that the events leave over are shared among the waits between them.
-    let most = ((STOPS_MAX - instants.len()) / instants.len()).min(BETWEEN_MAX);
+
+    // Each instant takes one stop. The remaining stops are shared equally among the waits between the instants.
+    let spare_stops = STOPS_MAX - instants.len();
+    let ticks_per_wait = (spare_stops / instants.len()).min(TICKS_PER_WAIT_MAX);
     let mut stops = vec![Time::ZERO];
-    for pair in instants.windows(2) {
-        stops.extend(ticks(pair[0], pair[1], most));
-        stops.push(pair[1]);
+    for (&from, &to) in instants.iter().zip(&instants[1..]) {
+        stops.extend(ticks_between(from, to, ticks_per_wait));
+        stops.push(to);
     }
     Ok(stops)
 }
 
-/// The ticks between two instants, sampled evenly down to `most`.
-fn ticks(from: Time, to: Time, most: usize) -> Vec<Time> {
-    let tick = TICK.as_ms();
-    let first = from.as_ms() / tick + 1;
-    let end = to.as_ms().div_ceil(tick).max(first);
-    let stride = usize::try_from((end - first).div_ceil(most.max(1) as u64)).unwrap_or(usize::MAX).max(1);
-    // Sample backwards, so that any shorter step comes first.
-    let backwards = (first..end).rev().step_by(stride).take(most).map(|n| Time::from_ms(n * tick));
-    let mut ticks: Vec<Time> = backwards.collect();
+/// At most `limit` evenly spaced ticks that lie strictly between two instants. From 0 s to 9 s, a limit of 3 gives 2, 5
+/// and 8 s.
+fn ticks_between(from: Time, to: Time, limit: usize) -> Vec<Time> {
+    let tick_ms = TICK.as_ms();
+    let first_tick = from.as_ms() / tick_ms + 1;
+    let end_tick = to.as_ms().div_ceil(tick_ms).max(first_tick);
+    let tick_count = end_tick - first_tick;
+    let stride = usize::try_from(tick_count.div_ceil(limit.max(1) as u64)).unwrap_or(usize::MAX).max(1);
+
+    // Sample backwards, so that the last tick before `to` is kept.
+    let backwards = (first_tick..end_tick).rev().step_by(stride).take(limit);
+    let mut ticks: Vec<Time> = backwards.map(|tick| Time::from_ms(tick * tick_ms)).collect();
     ticks.reverse();
     ticks
 }
@@ -67,7 +72,7 @@ mod tests {
             assert!(stops.len() <= STOPS_MAX, "{name}: {}", stops.len());
             assert!(trace.events().iter().all(|event| stops.contains(&event.at)), "{name}");
         }
-        assert_eq!(ticks(Time::ZERO, Time::from_ms(86_400_000), 60).len(), 60);
-        assert_eq!(ticks(Time::ZERO, Time::from_ms(86_400_000), 0).len(), 0);
+        assert_eq!(ticks_between(Time::ZERO, Time::from_ms(86_400_000), 60).len(), 60);
+        assert_eq!(ticks_between(Time::ZERO, Time::from_ms(86_400_000), 0).len(), 0);
     }
 }

@@ -19,11 +19,12 @@ const SCALE: f64 = 0.8;
 
 /// Renders the current screen at `size` (columns, rows), in one theme or in both light and dark.
 pub fn picture(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &str) -> String {
-    let format = Format { columns: size.0, rows: size.1, row_height: ROW_HEIGHT };
+    let (columns, rows) = size;
+    let format = Format { columns, rows, row_height: ROW_HEIGHT };
     let mut palette = Palette::new(theme);
     let shapes = palette.draw(app, size, format);
     let image = Image { title, format, header_height: 0, palette: &palette, style: String::new() };
-    image.with(&elements(&shapes, &palette))
+    image.render(&elements(&shapes, &palette))
 }
 
 /// Everything around the shapes.
@@ -38,12 +39,13 @@ struct Image<'a> {
 }
 
 impl Image<'_> {
-    fn with(&self, content: &[Element]) -> String {
+    fn render(&self, content: &[Element]) -> String {
         let (x, y) = (-MARGIN, -MARGIN - self.header_height);
         let width = self.format.width() + 2 * MARGIN;
         let height = self.format.height() + self.header_height + 2 * MARGIN;
         let [pixels_wide, pixels_high] = [width, height].map(|units| (f64::from(units) * SCALE).round());
-        let colours = match self.palette.styles("").as_slice() {
+
+        let colours = match self.palette.css_per_theme("").as_slice() {
             [dark, light] => format!("{dark}\n@media(prefers-color-scheme:light){{{light}}}"),
             styles => styles.concat(),
         };
@@ -51,22 +53,22 @@ impl Image<'_> {
         let content: Vec<String> = content.iter().map(Element::to_string).collect();
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{pixels_wide}\" height=\"{pixels_high}\" \
-             viewBox=\"{x} {y} {width} {height}\" font-size=\"{}\" role=\"img\">\n\
-             <title>{}</title>\n\
-             <style>\n{}{colours}\n{}</style>\n\
+             viewBox=\"{x} {y} {width} {height}\" font-size=\"{font_size}\" role=\"img\">\n\
+             <title>{title}</title>\n\
+             <style>\n{shape_style}{colours}\n{extra_style}</style>\n\
              <rect class=\"{background} g\" x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\" rx=\"12\"/>\n\
-             {}\n\
+             {content}\n\
              </svg>\n",
-            self.format.font_size(),
-            escape(self.title),
-            drawing::STYLE,
-            self.style,
-            content.join("\n"),
+            font_size = self.format.font_size(),
+            title = escape(self.title),
+            shape_style = drawing::STYLE,
+            extra_style = self.style,
+            content = content.join("\n"),
         )
     }
 }
 
-/// The elements of sorted shapes. Paths with the same pen and colour share one.
+/// The elements of sorted shapes. Paths with the same pen and colour share one element.
 fn elements(shapes: &[Shape], palette: &Palette) -> Vec<Element> {
     shapes.chunk_by(share_path).map(|group| element_of(group, palette)).collect()
 }
@@ -89,7 +91,7 @@ fn element_of(group: &[Shape], palette: &Palette) -> Element {
             .attribute("x", label.x())
             .attribute("y", label.baseline)
             .optional_attribute("textLength", label.length())
-            .optional_attribute("lengthAdjust", label.is_proportional().then_some("spacingAndGlyphs"))
+            .optional_attribute("lengthAdjust", label.needs_stretched_glyphs().then_some("spacingAndGlyphs"))
             .text(&label.text);
     }
 

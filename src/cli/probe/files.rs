@@ -1,4 +1,4 @@
-//! Reads the probe's `@FILE` arguments.
+//! Reads the probe's `@FILE` arguments, such as `--data @order.json`.
 
 use std::path::Path;
 
@@ -8,8 +8,9 @@ use crate::cli::input;
 use crate::cli::output::warn;
 use crate::probe::{Error, Options};
 
-/// Replaces each `@FILE` by its content: a body or a count without its final line break, or one header per line.
-pub(super) fn read(mut options: Options) -> Result<Options, String> {
+/// Replaces each `@FILE` by its content. A file of headers has one header per line. Any other file is a single value,
+/// and loses its final line breaks.
+pub(super) fn expand(mut options: Options) -> Result<Options, String> {
     for headers in [&mut options.headers, &mut options.other_user, &mut options.count_headers] {
         for header in std::mem::take(headers) {
             let Some(file) = header.strip_prefix('@').map(Path::new) else {
@@ -19,25 +20,28 @@ pub(super) fn read(mut options: Options) -> Result<Options, String> {
             headers.extend(read_headers(file)?);
         }
     }
+
     let Options { data, other_data, failing_data, count, count_tool, headers, .. } = &mut options;
-    for body in [data, other_data, failing_data, count, count_tool].into_iter().flatten() {
-        if let Some(file) = body.strip_prefix('@') {
+    for value in [data, other_data, failing_data, count, count_tool].into_iter().flatten() {
+        if let Some(file) = value.strip_prefix('@') {
             let text = read_body(Path::new(file), headers)?;
-            text.trim_end_matches(['\r', '\n']).clone_into(body);
+            text.trim_end_matches(['\r', '\n']).clone_into(value);
         }
     }
     Ok(options)
 }
 
-/// The message of an error, with the name of the file if it is about a body from one.
-pub(super) fn locate(error: &Error, arguments: &Options) -> String {
+/// The message of an error, which starts with the file's name if the invalid body came from an `@FILE`.
+/// `arguments` are the options as they were before [`expand`].
+pub(super) fn message_with_file_name(error: &Error, arguments: &Options) -> String {
     let body = match error {
         Error::Invalid { option: "--data", .. } => arguments.data.as_deref(),
         Error::Invalid { option: "--other-data", .. } => arguments.other_data.as_deref(),
         Error::Invalid { option: "--failing-data", .. } => arguments.failing_data.as_deref(),
         _ => None,
     };
-    input::of(body.and_then(|body| body.strip_prefix('@')).map(Path::new), &error.to_string())
+    let file = body.and_then(|body| body.strip_prefix('@')).map(Path::new);
+    input::of(file, &error.to_string())
 }
 
 /// Bodies are sent as UTF-8. A file in Windows-1252, as Windows PowerShell's `Set-Content` writes it, is converted.
@@ -45,18 +49,14 @@ fn read_body(file: &Path, headers: &[String]) -> Result<String, String> {
     let bytes = input::text_bytes(file)?;
     let Some(text) = as_windows_1252(&bytes) else { return input::utf8(file, bytes) };
     let name = input::shown(file);
-    let mut content_types = headers.iter().filter(|header| header.to_ascii_lowercase().starts_with("content-type"));
-    let declares_other = content_types.any(|header| names_other_encoding(header, "charset="))
-        || text
-            .strip_prefix("<?xml")
-            .and_then(|xml| xml.split_once("?>"))
-            .is_some_and(|(declaration, _)| names_other_encoding(declaration, "encoding="));
-    if declares_other {
+    if declares_other_encoding(headers, &text) {
         return Err(format!(
             "{name}: the probe sends bodies as UTF-8, but the request declares another encoding; save the file as \
              UTF-8, and declare that"
         ));
     }
+
+    // Show the first converted letter, so that the user can see whether Windows-1252 was the right guess.
     let (line, letter) = text
         .lines()
         .zip(1..)
@@ -71,11 +71,23 @@ fn read_body(file: &Path, headers: &[String]) -> Result<String, String> {
 
 /// `None` if the bytes are UTF-8, even in part, or are not text.
 fn as_windows_1252(bytes: &[u8]) -> Option<String> {
-    if bytes.is_ascii() || bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii()) {
+    let has_multibyte_utf8 = bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii());
+    if bytes.is_ascii() || has_multibyte_utf8 {
         return None;
     }
     let text: String = bytes.iter().copied().map(from_windows_1252).collect();
-    (!text.contains(|letter: char| letter.is_control() && !letter.is_ascii_whitespace())).then_some(text)
+    let is_binary = text.contains(|letter: char| letter.is_control() && !letter.is_ascii_whitespace());
+    if is_binary { None } else { Some(text) }
+}
+
+/// Whether a `Content-Type` header or the body's XML declaration names an encoding other than UTF-8.
+fn declares_other_encoding(headers: &[String], body: &str) -> bool {
+    let mut content_types = headers.iter().filter(|header| header.to_ascii_lowercase().starts_with("content-type"));
+    if content_types.any(|header| names_other_encoding(header, "charset=")) {
+        return true;
+    }
+    let Some(xml) = body.strip_prefix("<?xml") else { return false };
+    xml.split_once("?>").is_some_and(|(declaration, _)| names_other_encoding(declaration, "encoding="))
 }
 
 /// Whether the text has this parameter, with a value other than UTF-8.

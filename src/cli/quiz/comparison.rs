@@ -1,4 +1,12 @@
 //! The output of `quiz compare`.
+//!
+//! ```text
+//!           before   after  answered before  answered after
+//! Timeouts    60 %    80 %               10              10
+//! Total       60 %    80 %
+//!
+//! The share of wrong answers fell by 50 % (normalized gain).
+//! ```
 
 use std::fmt::Write as _;
 
@@ -7,11 +15,15 @@ use retryscope_screen::internal::{QuestionScore, compared_totals, percent, total
 
 use crate::cli::quiz_results::QuizResults;
 
+const TOPIC_WIDTH_MIN: usize = 6;
+
 /// One question of one quiz.
 #[derive(Clone, Copy)]
 struct Row<'a> {
     topic: &'a str,
+    /// The number of people who answered.
     answered: u32,
+    /// Such as 6 right of 10. If a person who took the quiz alone skipped the question, it is 0 of 1.
     score: QuestionScore,
 }
 
@@ -28,10 +40,13 @@ pub(super) fn text(before: &QuizResults, after: &QuizResults) -> String {
     let is_same_quiz = before.topics() == after.topics();
     let [before, after] = [before, after].map(rows);
     let all_rows = || before.iter().chain(&after);
-    let columns = all_rows().map(|row| width(row.topic)).max().unwrap_or(0).max(6);
+    let topic_width = all_rows().map(|row| width(row.topic)).max().unwrap_or(0).max(TOPIC_WIDTH_MIN);
 
-    let table =
-        if is_same_quiz { side_by_side(&before, &after, columns) } else { separately(&before, &after, columns) };
+    let table = if is_same_quiz {
+        side_by_side(&before, &after, topic_width)
+    } else {
+        separately(&before, &after, topic_width)
+    };
     text.push_str(&table);
     if all_rows().any(|row| row.answered < row.score.of) {
         text.push_str("In a quiz that one person took alone, an unanswered question counts as wrong.\n");
@@ -45,34 +60,43 @@ fn rows(results: &QuizResults) -> Vec<Row<'_>> {
 }
 
 /// The results of two different sets of questions, each in its own table.
-fn separately(before: &[Row<'_>], after: &[Row<'_>], columns: usize) -> String {
+fn separately(before: &[Row<'_>], after: &[Row<'_>], topic_width: usize) -> String {
     let mut text = "These results come from different sets of questions, so they cannot be compared.\n".to_owned();
     for (heading, rows) in [("before", before), ("after", after)] {
-        _ = writeln!(text, "\n{:columns$}  {heading:>6}  answered", "");
+        _ = writeln!(text, "\n{:topic_width$}  {heading:>6}  answered", "");
         for Row { topic, answered, score } in rows {
-            _ = writeln!(text, "{topic:columns$}  {:>6}  {answered:>8}", percent(score.share()));
+            _ = writeln!(text, "{topic:topic_width$}  {:>6}  {answered:>8}", percent(score.share()));
         }
         let total = total_share(rows.iter().map(|row| row.score));
-        _ = writeln!(text, "{:columns$}  {:>6}", "Total", percent(total));
+        _ = writeln!(text, "{:topic_width$}  {:>6}", "Total", percent(total));
     }
     text
 }
 
 /// The share of right answers before and after, and how many people answered.
-fn side_by_side(before: &[Row<'_>], after: &[Row<'_>], columns: usize) -> String {
-    let mut text = format!("{:columns$}  before   after  answered before  answered after\n", "");
-    let mut topics = Vec::new();
+fn side_by_side(before: &[Row<'_>], after: &[Row<'_>], topic_width: usize) -> String {
+    let mut text = format!("{:topic_width$}  before   after  answered before  answered after\n", "");
+    let mut score_pairs = Vec::new();
     for first in before {
         let Some(second) = after.iter().find(|row| row.topic == first.topic) else { continue };
-        let [was, is] = [first, second].map(|row| percent(row.score.share()));
-        let topic = first.topic;
-        _ = writeln!(text, "{topic:columns$}  {was:>6}  {is:>6}  {:>15}  {:>14}", first.answered, second.answered);
-        topics.push([first.score, second.score]);
+        _ = writeln!(
+            text,
+            "{:topic_width$}  {:>6}  {:>6}  {:>15}  {:>14}",
+            first.topic,
+            percent(first.score.share()),
+            percent(second.score.share()),
+            first.answered,
+            second.answered
+        );
+        score_pairs.push([first.score, second.score]);
     }
 
-    let [was, is] = compared_totals(&topics);
-    _ = writeln!(text, "{:columns$}  {:>6}  {:>6}\n\n{}", "Total", percent(was), percent(is), conclusion(was, is));
-    if was.is_some() && topics.iter().flatten().any(|score| score.of == 0) {
+    let [total_before, total_after] = compared_totals(&score_pairs);
+    _ = writeln!(text, "{:topic_width$}  {:>6}  {:>6}", "Total", percent(total_before), percent(total_after));
+    _ = writeln!(text, "\n{}", conclusion(total_before, total_after));
+
+    let has_unanswered_question = score_pairs.iter().flatten().any(|score| score.of == 0);
+    if total_before.is_some() && has_unanswered_question {
         text.push_str("The totals include only the questions that were answered both times.\n");
     }
     text
@@ -80,18 +104,21 @@ fn side_by_side(before: &[Row<'_>], after: &[Row<'_>], columns: usize) -> String
 
 /// Compares two shares of right answers. A rise is given as Hake's normalized gain (doi.org/10.1119/1.18809): from 0.6
 /// to 0.8 it is 50 %, because half of the wrong answers are gone.
-fn conclusion(was: Option<f64>, is: Option<f64>) -> String {
-    let is_unchanged = percent(was) == percent(is);
-    let (Some(was), Some(is)) = (was, is) else {
+fn conclusion(before: Option<f64>, after: Option<f64>) -> String {
+    let rounds_to_same_percent = percent(before) == percent(after);
+    let (Some(before), Some(after)) = (before, after) else {
         return "No question has answers in both quizzes.".to_owned();
     };
-    if was >= 1.0 && is >= 1.0 {
+    if before >= 1.0 && after >= 1.0 {
         "Every answer was already correct the first time.".to_owned()
-    } else if is_unchanged {
+    } else if rounds_to_same_percent {
         "The score did not change.".to_owned()
-    } else if is < was {
+    } else if after < before {
         "The score went down.".to_owned()
     } else {
-        format!("The share of wrong answers fell by {:.0} % (normalized gain).", (is - was) / (1.0 - was) * 100.0)
+        format!(
+            "The share of wrong answers fell by {:.0} % (normalized gain).",
+            (after - before) / (1.0 - before) * 100.0
+        )
     }
 }

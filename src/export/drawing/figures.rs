@@ -1,38 +1,24 @@
-//! The geometry of backgrounds, box-drawing characters, blocks and arrowheads.
+//! Draws *figures*: backgrounds, box-drawing characters, blocks and arrowheads.
 //!
-//! Each cell adds *pieces*, which are rectangles or straight lines, and neighbouring pieces are merged: `───` becomes
-//! one line. A background is a *tile*, or a *chip* with round corners if it stands alone.
+//! Each cell adds *pieces*, which are rectangles or straight lines, and neighbouring pieces are merged. With cells of
+//! 12 by 24 units, `───` adds three lines of length 12, which become the SVG path `M0 12h36`. Corners and arrowheads
+//! are never merged, so they become paths at once.
+//!
+//! A background is a *tile*, or a *chip* with round corners if no other background is beside it.
 
 use std::collections::BTreeMap;
 
-use super::{CELL_WIDTH, Pen, Shape};
+use super::piece::{CENTRE, DOWN, Direction, LEFT, Piece, RIGHT, UP};
+use super::{CELL_WIDTH, Corners, Pen, Shape};
 use crate::tui::theme::rgb::Rgb;
 
 const HALF_WIDTH: i32 = CELL_WIDTH / 2;
-/// The radius of a chip's corners.
-const RADIUS: i32 = 5;
 
-/// The quadrant characters, by their set of quadrants: upper left 1, upper right 2, lower left 4, lower right 8.
+/// The index of each character is the sum of its filled quadrants: upper left 1, upper right 2, lower left 4 and lower
+/// right 8. For example, `▀` has the index 3.
 const QUADRANTS: &str = " ▘▝▀▖▌▞▛▗▚▐▜▄▙▟█";
 /// Bars of one to seven eighths of a cell.
 const BARS: &str = "▁▂▃▄▅▆▇";
-
-// Directions, as steps along x and y.
-const UP: (i32, i32) = (0, -1);
-const DOWN: (i32, i32) = (0, 1);
-const LEFT: (i32, i32) = (-1, 0);
-const RIGHT: (i32, i32) = (1, 0);
-
-/// A rectangle, or a straight line if it has no width or no height.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Piece {
-    pen: Pen,
-    colour: Rgb,
-    x: i32,
-    y: i32,
-    width: i32,
-    height: i32,
-}
 
 pub(super) struct Figures {
     row_height: i32,
@@ -50,24 +36,32 @@ impl Figures {
         self.push(Piece { pen: Pen::Tile, colour, x, y, width, height: self.row_height });
     }
 
-    /// Adds the cell whose top left corner is at `x` and `y`. Returns `false` if its symbol is no figure.
-    pub(super) fn add(&mut self, symbol: &str, x: i32, y: i32, colour: Rgb) -> bool {
+    /// Adds the cell whose top left corner is at `x` and `y`. Returns `false` if its symbol is not a figure.
+    pub(super) fn try_add(&mut self, symbol: &str, x: i32, y: i32, colour: Rgb) -> bool {
         if symbol.is_ascii() {
             return false;
         }
+
+        // Each of these covers the whole cell. The methods below draw a part of it, with its pen and colour.
         let cell = Piece { pen: Pen::Block, colour, x, y, width: CELL_WIDTH, height: self.row_height };
-        let light = Piece { pen: Pen::Light, ..cell };
-        let heavy = Piece { pen: Pen::Heavy, ..cell };
+        let light = Piece { pen: Pen::LightLine, ..cell };
+        let heavy = Piece { pen: Pen::HeavyLine, ..cell };
         match symbol {
             "─" => self.add_line(light, LEFT, RIGHT),
             "│" => self.add_line(light, UP, DOWN),
             "━" => self.add_line(heavy, LEFT, RIGHT),
             "┃" => self.add_line(heavy, UP, DOWN),
-            "╌" => self.add_line(Piece { pen: Pen::Dashed, ..cell }, LEFT, RIGHT),
-            "┊" => self.add_line(Piece { pen: Pen::Dashed, ..cell }, UP, DOWN),
-            "═" => [y - 2, y + 2].into_iter().for_each(|y| self.add_line(Piece { y, ..light }, LEFT, RIGHT)),
-            "╵" => self.add_line(light, UP, (0, 0)),
-            "┼" => [(LEFT, RIGHT), (UP, DOWN)].into_iter().for_each(|(from, to)| self.add_line(light, from, to)),
+            "╌" => self.add_line(Piece { pen: Pen::DashedLine, ..cell }, LEFT, RIGHT),
+            "┊" => self.add_line(Piece { pen: Pen::DashedLine, ..cell }, UP, DOWN),
+            "═" => {
+                self.add_line(Piece { y: y - 2, ..light }, LEFT, RIGHT);
+                self.add_line(Piece { y: y + 2, ..light }, LEFT, RIGHT);
+            }
+            "╵" => self.add_line(light, UP, CENTRE),
+            "┼" => {
+                self.add_line(light, LEFT, RIGHT);
+                self.add_line(light, UP, DOWN);
+            }
             "├" => self.add_tee(light, RIGHT),
             "┤" => self.add_tee(light, LEFT),
             "┬" => self.add_tee(light, DOWN),
@@ -91,170 +85,134 @@ impl Figures {
             "▒" | "▓" => self.push(Piece { pen: Pen::Shade, ..cell }),
             "▰" => self.add_timer(Piece { pen: Pen::Solid, ..cell }),
             "▱" => self.add_timer(Piece { pen: Pen::Shade, ..cell }),
-            _ => return self.add_block(cell, symbol),
+            _ => return self.try_add_block(cell, symbol),
         }
         true
     }
 
     /// Extends the last piece if it can, which is the common case.
     fn push(&mut self, piece: Piece) {
-        if !self.pieces.last_mut().is_some_and(|last| last.extend_right(piece)) {
+        let is_merged = self.pieces.last_mut().is_some_and(|last| last.extend_right(piece));
+        if !is_merged {
             self.pieces.push(piece);
         }
     }
 
-    /// A straight line between two edges of a cell. The direction `(0, 0)` is its middle.
-    fn add_line(&mut self, cell: Piece, from: (i32, i32), to: (i32, i32)) {
-        let (x, y) = cell.edge(from.min(to));
-        let (right, bottom) = cell.edge(from.max(to));
+    /// A straight line between two opposite edges of a cell, or between an edge and the centre.
+    fn add_line(&mut self, cell: Piece, from: Direction, to: Direction) {
+        let (x, y) = cell.point(from.min(to));
+        let (right, bottom) = cell.point(from.max(to));
         self.push(Piece { x, y, width: right - x, height: bottom - y, ..cell });
     }
 
-    /// A light line, with a branch in the cell's pen.
-    fn add_tee(&mut self, cell: Piece, branch: (i32, i32)) {
-        let (dx, dy) = branch;
-        self.add_line(Piece { pen: Pen::Light, ..cell }, (dy, dx), (-dy, -dx));
-        self.add_line(cell, (0, 0), branch);
+    /// A light line, with a branch at a right angle in the cell's pen.
+    fn add_tee(&mut self, cell: Piece, branch: Direction) {
+        let (from, to) = if matches!(branch, LEFT | RIGHT) { (UP, DOWN) } else { (LEFT, RIGHT) };
+        self.add_line(Piece { pen: Pen::LightLine, ..cell }, from, to);
+        self.add_line(cell, CENTRE, branch);
     }
 
-    /// A round corner. It overlaps the lines that it joins, so that no seam shows.
-    fn add_corner(&mut self, cell: Piece, (_, dy): (i32, i32), (dx, _): (i32, i32)) {
-        let (x, y) = cell.edge((0, 0));
-        let start = y + dy * (cell.height / 2 + 1);
-        let bend = y + dy * HALF_WIDTH;
-        let data = format!("M{x} {start}V{bend}Q{x} {y} {} {y}h{dx}", x + dx * HALF_WIDTH);
+    /// A round corner, which enters the cell vertically and curves to one side. Each end reaches one unit beyond the
+    /// cell, so that no seam shows.
+    fn add_corner(&mut self, cell: Piece, vertical: Direction, horizontal: Direction) {
+        let (x, y) = cell.point(CENTRE);
+        let start_y = y + vertical.dy * (cell.height / 2 + 1);
+        let curve_start_y = y + vertical.dy * HALF_WIDTH;
+        let curve_end_x = x + horizontal.dx * HALF_WIDTH;
+        let data = format!("M{x} {start_y}V{curve_start_y}Q{x} {y} {curve_end_x} {y}h{}", horizontal.dx);
         self.shapes.push(Shape::Path { pen: cell.pen, colour: cell.colour, data });
     }
 
-    /// A triangle that overlaps the end of its line, and reaches towards the border that it points at.
-    fn add_arrowhead(&mut self, cell: Piece, (dx, dy): (i32, i32)) {
+    /// A triangle whose base overlaps the end of its line by one unit.
+    fn add_arrowhead(&mut self, cell: Piece, Direction { dx, dy }: Direction) {
         const LENGTH: i32 = 15;
-        const SPREAD: i32 = 7;
-        let (x, y) = cell.edge((-dx, -dy));
-        let corner =
+        const HALF_BASE: i32 = 7;
+        // The vertices are measured from the point at which the line enters the cell: along the arrow, and across it.
+        let (x, y) = cell.point(Direction { dx: -dx, dy: -dy });
+        let vertex =
             |along: i32, across: i32| format!("{} {}", x + along * dx + across * dy, y + along * dy + across * dx);
-        let data = format!("M{} {} {}z", corner(-1, -SPREAD), corner(LENGTH, 0), corner(-1, SPREAD));
+        let data = format!("M{} {} {}z", vertex(-1, -HALF_BASE), vertex(LENGTH, 0), vertex(-1, HALF_BASE));
         self.shapes.push(Shape::Path { pen: Pen::Solid, colour: cell.colour, data });
     }
 
-    /// A part of a timer's bar.
+    /// A part of a timer's bar, in the middle of the row.
     fn add_timer(&mut self, cell: Piece) {
-        self.push(Piece { y: cell.y + cell.height / 2 - 4, height: 8, ..cell });
+        const HEIGHT: i32 = 8;
+        self.push(Piece { y: cell.y + cell.height / 2 - HEIGHT / 2, height: HEIGHT, ..cell });
     }
 
-    fn add_block(&mut self, cell: Piece, symbol: &str) -> bool {
-        let position_in = |symbols: &str| symbols.chars().zip(0..).find(|(one, _)| symbol.chars().eq([*one]));
-        if let Some((_, set)) = position_in(QUADRANTS) {
-            let half = Piece { width: HALF_WIDTH, height: cell.height / 2, ..cell };
-            for index in (0..4).filter(|index| set >> index & 1 == 1) {
-                self.push(Piece { x: cell.x + index % 2 * half.width, y: cell.y + index / 2 * half.height, ..half });
+    /// Returns `false` if the symbol is in neither [`QUADRANTS`] nor [`BARS`].
+    fn try_add_block(&mut self, cell: Piece, symbol: &str) -> bool {
+        if let Some(filled_bits) = index_in(QUADRANTS, symbol) {
+            let width = HALF_WIDTH;
+            let height = cell.height / 2;
+            for (bit, column, row) in [(1, 0, 0), (2, 1, 0), (4, 0, 1), (8, 1, 1)] {
+                if filled_bits & bit != 0 {
+                    self.push(Piece { x: cell.x + column * width, y: cell.y + row * height, width, height, ..cell });
+                }
             }
-        } else if let Some((_, index)) = position_in(BARS) {
-            let height = cell.height * (index + 1) / 8;
-            self.push(Piece { y: cell.y + cell.height - height, height, ..cell });
-        } else {
-            return false;
+            return true;
         }
-        true
+        if let Some(index) = index_in(BARS, symbol) {
+            let eighths = index + 1;
+            let height = cell.height * eighths / 8;
+            self.push(Piece { y: cell.y + cell.height - height, height, ..cell });
+            return true;
+        }
+        false
     }
 
-    /// With `has_chips`, a background that has no neighbour gets round corners.
-    pub(super) fn into_shapes(mut self, has_chips: bool) -> Vec<Shape> {
+    pub(super) fn into_shapes(mut self, corners: Corners) -> Vec<Shape> {
         // Merge along rows, and then along columns. Sorting puts each piece directly after the one that it continues.
         self.pieces.sort_by_key(|piece| (piece.pen, piece.colour, piece.y, piece.height, piece.x));
         self.pieces.dedup_by(|next, last| last.extend_right(*next));
         self.pieces.sort_by_key(|piece| (piece.pen, piece.colour, piece.x, piece.width, piece.y));
         self.pieces.dedup_by(|next, last| last.extend_down(*next));
-        if has_chips {
-            self.join_caps();
+        if corners == Corners::Round {
+            self.merge_blocks_into_tiles();
         }
 
-        // Tiles sort before all other pieces.
-        let backgrounds = &self.pieces[..self.pieces.partition_point(|piece| piece.pen == Pen::Tile)];
-        let is_chip = |piece: &Piece| has_chips && !backgrounds.iter().any(|other| other.is_beside(piece));
-        // Block letters have hundreds of pieces, which come and go together.
+        let tiles = &self.pieces[..self.tile_count()];
+        // Large letters consist of hundreds of blocks that appear together, so all blocks of a colour share one path.
         let mut blocks: BTreeMap<Rgb, String> = BTreeMap::new();
         for piece in &self.pieces {
-            let (pen, data) = match piece.pen {
-                Pen::Tile if is_chip(piece) => (Pen::Chip, piece.rounded()),
-                Pen::Block => {
-                    blocks.entry(piece.colour).or_default().push_str(&piece.outline());
-                    continue;
-                }
-                pen => (pen, piece.outline()),
-            };
-            self.shapes.push(Shape::Path { pen, colour: piece.colour, data });
+            let Piece { pen, colour, .. } = *piece;
+            let is_chip =
+                pen == Pen::Tile && corners == Corners::Round && !tiles.iter().any(|tile| tile.is_beside(piece));
+            if is_chip {
+                self.shapes.push(Shape::Path { pen: Pen::Chip, colour, data: piece.rounded_outline() });
+            } else if pen == Pen::Block {
+                blocks.entry(colour).or_default().push_str(&piece.outline());
+            } else {
+                self.shapes.push(Shape::Path { pen, colour, data: piece.outline() });
+            }
         }
         self.shapes.extend(blocks.into_iter().map(|(colour, data)| Shape::Path { pen: Pen::Block, colour, data }));
         self.shapes
     }
 
-    /// Half blocks above and below a background make a tall label. They become part of it, so that it has one outline.
-    fn join_caps(&mut self) {
-        let mut others = self.pieces.split_off(self.pieces.partition_point(|piece| piece.pen == Pen::Tile));
+    /// The TUI makes a label taller with `▄▄▄` above its background and `▀▀▀` below. Merging those blocks into the
+    /// background gives the label one outline, whose corners can be rounded.
+    fn merge_blocks_into_tiles(&mut self) {
+        let mut others = self.pieces.split_off(self.tile_count());
         for tile in &mut self.pieces {
-            others.retain(|other| other.pen != Pen::Block || !tile.join_cap(*other));
+            others.retain(|other| {
+                let is_merged = other.pen == Pen::Block && tile.extend_up_or_down(*other);
+                !is_merged
+            });
         }
         self.pieces.append(&mut others);
     }
+
+    /// The pieces must be sorted by pen, which puts the tiles first.
+    fn tile_count(&self) -> usize {
+        self.pieces.partition_point(|piece| piece.pen == Pen::Tile)
+    }
 }
 
-impl Piece {
-    /// The middle of the edge in a direction.
-    const fn edge(&self, (dx, dy): (i32, i32)) -> (i32, i32) {
-        (self.x + (1 + dx) * self.width / 2, self.y + (1 + dy) * self.height / 2)
-    }
-
-    /// Grows by a piece that continues this one to the right, and returns whether it did.
-    fn extend_right(&mut self, next: Self) -> bool {
-        let continues = next == Self { x: self.x + self.width, width: next.width, ..*self };
-        self.width += if continues { next.width } else { 0 };
-        continues
-    }
-
-    fn extend_down(&mut self, next: Self) -> bool {
-        let continues = next == Self { y: self.y + self.height, height: next.height, ..*self };
-        self.height += if continues { next.height } else { 0 };
-        continues
-    }
-
-    /// Grows by a block of its colour and width that touches it from above or below, and returns whether it did.
-    fn join_cap(&mut self, block: Self) -> bool {
-        let mut cap = Self { pen: self.pen, ..block };
-        if cap.extend_down(*self) {
-            *self = cap;
-            return true;
-        }
-        self.extend_down(cap)
-    }
-
-    const fn is_beside(&self, other: &Self) -> bool {
-        let shares_rows = self.y < other.y + other.height && other.y < self.y + self.height;
-        shares_rows && (self.x + self.width == other.x || other.x + other.width == self.x)
-    }
-
-    fn outline(&self) -> String {
-        match *self {
-            Self { x, y, width, height: 0, .. } => format!("M{x} {y}h{width}"),
-            Self { x, y, width: 0, height, .. } => format!("M{x} {y}v{height}"),
-            Self { x, y, width, height, .. } => format!("M{x} {y}h{width}v{height}H{x}z"),
-        }
-    }
-
-    /// The outline with round corners. It is a little wider, so that its text has a margin.
-    fn rounded(&self) -> String {
-        let (left, right) = (self.x - 2, self.x + self.width + 2);
-        let (top, bottom) = (self.y, self.y + self.height);
-        let r = RADIUS;
-        format!(
-            "M{} {top}H{}q{r} 0 {r} {r}V{}q0 {r}-{r} {r}H{}q-{r} 0-{r}-{r}V{}q0-{r} {r}-{r}",
-            left + r,
-            right - r,
-            bottom - r,
-            left + r,
-            top + r,
-        )
-    }
+fn index_in(characters: &str, symbol: &str) -> Option<i32> {
+    let (_, index) = characters.chars().zip(0..).find(|(character, _)| symbol.chars().eq([*character]))?;
+    Some(index)
 }
 
 #[cfg(test)]
@@ -266,11 +224,11 @@ mod tests {
         let mut figures = Figures::new(24);
         for (row, y) in rows.iter().zip((0..).step_by(24)) {
             for (symbol, x) in row.chars().zip((0..).step_by(12)) {
-                figures.add(&symbol.to_string(), x, y, Rgb::default());
+                figures.try_add(&symbol.to_string(), x, y, Rgb::default());
             }
         }
         let data = |shape| if let Shape::Path { data, .. } = shape { Some(data) } else { None };
-        figures.into_shapes(true).into_iter().filter_map(data).collect()
+        figures.into_shapes(Corners::Round).into_iter().filter_map(data).collect()
     }
 
     #[test]
@@ -290,12 +248,15 @@ mod tests {
     fn a_label_between_half_blocks_is_one_chip() {
         let colour = Rgb::default();
         let mut figures = Figures::new(24);
-        figures.add("▄", 0, 0, colour);
+        figures.try_add("▄", 0, 0, colour);
         figures.add_background(0, 24, 12, colour);
-        figures.add("▀", 0, 48, colour);
+        figures.try_add("▀", 0, 48, colour);
 
         let tall = Piece { pen: Pen::Tile, colour, x: 0, y: 12, width: 12, height: 48 };
-        assert_eq!(figures.into_shapes(true), [Shape::Path { pen: Pen::Chip, colour, data: tall.rounded() }]);
+        assert_eq!(
+            figures.into_shapes(Corners::Round),
+            [Shape::Path { pen: Pen::Chip, colour, data: tall.rounded_outline() }]
+        );
     }
 
     #[test]

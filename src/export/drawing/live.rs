@@ -5,12 +5,12 @@ use std::collections::HashMap;
 
 use serde::Serialize;
 
-use super::{Format, Shape, shapes};
+use super::{Corners, Format, Shape, shapes};
 use crate::tui::picture::Picture;
 
 pub(crate) const STYLE: &str = super::STYLE;
 
-/// The height of a usual row, and the size of the type in any row.
+/// The height of a row that is not stretched.
 const ROW_HEIGHT: i32 = 24;
 const FONT_SIZE: i32 = 20;
 
@@ -46,24 +46,29 @@ enum SentShape {
     },
 }
 
-/// The shapes of the previous picture, with their indices.
+/// The sequence of pictures that one browser receives.
 #[derive(Default)]
-pub(crate) struct Stream(HashMap<Shape, usize>);
+pub(crate) struct Stream {
+    /// The index of each shape in the previous picture.
+    previous_indices: HashMap<Shape, usize>,
+}
 
 impl Stream {
-    /// If the picture has fewer rows than the page has room for, they are taller, and their letters are not.
-    pub(crate) fn next(&mut self, picture: &Picture, rows_of_page: u16) -> Drawing {
+    /// Encodes the next picture. If it has fewer rows than the browser's window, its rows are stretched to fill the
+    /// window. The letters keep their size.
+    pub(crate) fn next(&mut self, picture: &Picture, window_rows: u16) -> Drawing {
         let (columns, rows) = picture.size();
-        // Round down to a multiple of 4, so that quadrants and dashes come out even.
-        let row_height = ROW_HEIGHT * i32::from(rows_of_page) / i32::from(rows) / 4 * 4;
-        let format = Format { columns, rows, row_height };
-        // The title bar starts every picture, and has no background of its own.
+        let stretched_height = ROW_HEIGHT * i32::from(window_rows) / i32::from(rows);
+        // A format's row height must be a multiple of 4.
+        let format = Format { columns, rows, row_height: stretched_height / 4 * 4 };
+        // The first cell always belongs to the title bar, which has the background colour of the whole screen.
         let background = picture.row(0).next().map(|(.., style)| style.ground).unwrap_or_default();
-        let rounds_corners = true;
-        let shapes = shapes(picture, format, background, rounds_corners);
+        let shapes = shapes(picture, format, background, Corners::Round);
 
-        let sent =
-            shapes.iter().map(|shape| self.0.get(shape).copied().map_or_else(|| in_full(shape), SentShape::Known));
+        let sent = shapes.iter().map(|shape| match self.previous_indices.get(shape) {
+            Some(index) => SentShape::Known(*index),
+            None => in_full(shape),
+        });
         let drawing = Drawing {
             columns,
             rows,
@@ -73,7 +78,7 @@ impl Stream {
             background: background.to_string(),
             shapes: sent.collect(),
         };
-        self.0 = shapes.into_iter().zip(0..).collect();
+        self.previous_indices = shapes.into_iter().zip(0..).collect();
         drawing
     }
 }

@@ -1,88 +1,109 @@
 //! The colours of a drawing in each of its themes.
+//!
+//! An export stores each shape once, and switches between themes with CSS. For that, it needs this table:
+//!
+//! | CSS class | First theme (dark) | Second theme (light) |
+//! |---|---|---|
+//! | `c0`, the background | near black | near white |
+//! | `c1`, the text | light grey | dark grey |
+//! | `c2` and so on, in the order of first use | bright red | dark red |
+//!
+//! A shape holds only its colour in the first theme, which identifies the row. So a screen is rendered in the other
+//! themes only if it has a colour that the table lacks.
 
 use std::fmt::Write as _;
 
-use super::{Format, Shape, shapes};
+use super::{Corners, Format, Shape, shapes};
 use crate::export::film::THEMES;
 use crate::tui::app::{self, App};
 use crate::tui::picture::Picture;
 use crate::tui::theme::rgb::{Rgb, rgb};
 use crate::tui::theme::{Appearance, StyleRole, Theme};
 
-/// A table with a row for each colour and a column for each theme. Row 2 becomes the CSS class `c2`.
-///
-/// A shape holds only its colour in the first theme, which identifies the row. So a screen is rendered in the other
-/// themes only if it has a colour that the table lacks.
+const FIRST_THEME: usize = 0;
+const BACKGROUND_ROW: usize = 0;
+const TEXT_ROW: usize = 1;
+
+// A theme that leaves these two colours to the terminal gets those of a dark terminal.
+const TERMINAL_BACKGROUND: Rgb = Rgb([0x1c; 3]);
+const TERMINAL_TEXT: Rgb = Rgb([0xd3, 0xd7, 0xcf]);
+
 #[derive(Debug)]
 pub(in crate::export) struct Palette {
     themes: Vec<Theme>,
-    /// Each colour in each theme, starting with the background and the text.
-    colours: Vec<Vec<Rgb>>,
+    /// Each row has one colour for each of `themes`.
+    rows: Vec<Vec<Rgb>>,
 }
 
 impl Palette {
     /// The palette of one theme, or else of dark and light.
     pub(in crate::export) fn new(theme: Option<Theme>) -> Self {
         let themes = theme.map_or(THEMES.to_vec(), |theme| vec![theme]);
-        let (background, text) = themes.iter().map(|theme| blank_cell(*theme)).unzip();
-        Self { themes, colours: vec![background, text] }
+        let blank_styles = themes.iter().map(|&theme| Appearance { theme, ..Appearance::default() }.background());
+        let background_row =
+            blank_styles.clone().map(|style| style.bg.and_then(rgb).unwrap_or(TERMINAL_BACKGROUND)).collect();
+        let text_row = blank_styles.map(|style| style.fg.and_then(rgb).unwrap_or(TERMINAL_TEXT)).collect();
+        Self { themes, rows: vec![background_row, text_row] }
     }
 
-    pub(in crate::export) fn background(&self) -> Rgb {
-        self.colours[0][0]
-    }
-
-    /// The colour of a style role.
-    pub(in crate::export) fn of_role(&mut self, role: StyleRole) -> Rgb {
-        let in_theme = |(theme, text): (&Theme, &Rgb)| {
-            Appearance { theme: *theme, ..Appearance::default() }.style(role).fg.and_then(rgb).unwrap_or(*text)
-        };
-        let colour: Vec<Rgb> = self.themes.iter().zip(&self.colours[1]).map(in_theme).collect();
-        self.add(&colour);
-        colour[0]
-    }
-
-    /// Renders the app at `size`, and returns the shapes of the rows that `format` has.
+    /// Renders the app at `size` (columns, rows), and adds its colours to the table. Returns the shapes of the first
+    /// `format.rows` lines of the screen.
     pub(in crate::export) fn draw(&mut self, app: &mut App, size: (u16, u16), format: Format) -> Vec<Shape> {
-        // The backgrounds of a map form regions, in which round corners would leave notches.
-        let has_chips = app.screen != app::Screen::Evidence;
-        let shapes = shapes(&in_theme(app, self.themes[0], size), format, self.background(), has_chips);
-        if shapes.iter().any(|shape| self.index(shape.colour()).is_none()) {
-            let pictures: Vec<Picture> = self.themes.iter().map(|theme| in_theme(app, *theme, size)).collect();
-            for colour in colours(&pictures) {
-                self.add(&colour);
+        // The Evidence screen has a map of outcomes. Round corners would leave notches in its coloured regions.
+        let corners = if app.screen == app::Screen::Evidence { Corners::Square } else { Corners::Round };
+        let shapes = shapes(&render_in_theme(app, self.themes[FIRST_THEME], size), format, self.background(), corners);
+
+        let has_new_colour = shapes.iter().any(|shape| self.row_index(shape.colour()).is_none());
+        if has_new_colour {
+            let pictures: Vec<Picture> = self.themes.iter().map(|theme| render_in_theme(app, *theme, size)).collect();
+            for row in palette_rows(&pictures) {
+                self.add_if_new(&row);
             }
         }
         shapes
     }
 
-    fn index(&self, colour: Rgb) -> Option<usize> {
-        self.colours.iter().position(|known| known[0] == colour)
+    pub(in crate::export) fn background(&self) -> Rgb {
+        self.rows[BACKGROUND_ROW][FIRST_THEME]
     }
 
-    fn add(&mut self, colour: &[Rgb]) {
-        if self.index(colour[0]).is_none() {
-            self.colours.push(colour.to_vec());
+    /// Adds the text colour of a role, such as `Good`, to the table. Returns that colour in the first theme.
+    pub(in crate::export) fn add_role(&mut self, role: StyleRole) -> Rgb {
+        let colours = self.themes.iter().zip(&self.rows[TEXT_ROW]).map(|(&theme, &default_colour)| {
+            Appearance { theme, ..Appearance::default() }.style(role).fg.and_then(rgb).unwrap_or(default_colour)
+        });
+        let row: Vec<Rgb> = colours.collect();
+        self.add_if_new(&row);
+        row[FIRST_THEME]
+    }
+
+    fn row_index(&self, colour: Rgb) -> Option<usize> {
+        self.rows.iter().position(|row| row[FIRST_THEME] == colour)
+    }
+
+    fn add_if_new(&mut self, row: &[Rgb]) {
+        if self.row_index(row[FIRST_THEME]).is_none() {
+            self.rows.push(row.to_vec());
         }
     }
 
-    /// The class of a colour that this palette has drawn.
+    /// The CSS class of a colour, which must be in the table.
     pub(in crate::export) fn class(&self, colour: Rgb) -> String {
-        format!("c{}", self.index(colour).expect("a colour of this palette"))
+        format!("c{}", self.row_index(colour).expect("a colour of this palette"))
     }
 
     /// The colour of each class, in each theme.
     pub(in crate::export) fn table(&self) -> Vec<Vec<String>> {
-        self.colours.iter().map(|colour| colour.iter().map(Rgb::to_string).collect()).collect()
+        self.rows.iter().map(|row| row.iter().map(Rgb::to_string).collect()).collect()
     }
 
-    /// The CSS rules of each theme, with `scope` before every selector of the second.
-    pub(in crate::export) fn styles(&self, scope: &str) -> Vec<String> {
+    /// Every selector of the second theme starts with `second_scope`, as in `[data-theme=light] .c2{color:…}`.
+    pub(in crate::export) fn css_per_theme(&self, second_scope: &str) -> Vec<String> {
         let mut styles = vec![String::new(); self.themes.len()];
         for (theme, rules) in styles.iter_mut().enumerate() {
-            let scope = if theme == 0 { "" } else { scope };
-            for (index, colour) in self.colours.iter().enumerate() {
-                _ = write!(rules, "{scope}.c{index}{{color:{}}}", colour[theme]);
+            let scope = if theme == FIRST_THEME { "" } else { second_scope };
+            for (index, row) in self.rows.iter().enumerate() {
+                _ = write!(rules, "{scope}.c{index}{{color:{}}}", row[theme]);
             }
         }
         styles
@@ -115,27 +136,23 @@ pub(in crate::export) fn css_variables() -> String {
     css
 }
 
-fn in_theme(app: &mut App, theme: Theme, size: (u16, u16)) -> Picture {
-    let own = std::mem::replace(&mut app.look.theme, theme);
+fn render_in_theme(app: &mut App, theme: Theme, size: (u16, u16)) -> Picture {
+    let original = std::mem::replace(&mut app.look.theme, theme);
     let picture = Picture::of(app, size);
-    app.look.theme = own;
+    app.look.theme = original;
     picture
 }
 
-/// The background and the text colour. A theme that keeps the terminal's own gets those of a dark terminal.
-fn blank_cell(theme: Theme) -> (Rgb, Rgb) {
-    let style = Appearance { theme, ..Appearance::default() }.background();
-    (style.bg.and_then(rgb).unwrap_or(Rgb([0x1c; 3])), style.fg.and_then(rgb).unwrap_or(Rgb([0xd3, 0xd7, 0xcf])))
+/// Takes the same screen in each theme, and returns two rows for every cell: its background and its text colour.
+fn palette_rows(pictures: &[Picture]) -> impl Iterator<Item = Vec<Rgb>> {
+    let by_theme: Vec<Vec<Rgb>> = pictures.iter().map(cell_colours).collect();
+    (0..by_theme[FIRST_THEME].len()).map(move |index| by_theme.iter().map(|colours| colours[index]).collect())
 }
 
-/// The background and the text colour of every cell, each in the themes of all pictures.
-fn colours(pictures: &[Picture]) -> impl Iterator<Item = Vec<Rgb>> {
-    let of_picture = |picture: &Picture| -> Vec<Rgb> {
-        let cells = (0..picture.size().1).flat_map(|y| picture.row(y));
-        cells.flat_map(|(.., style)| [style.ground, style.text]).collect()
-    };
-    let themes: Vec<Vec<Rgb>> = pictures.iter().map(of_picture).collect();
-    (0..themes[0].len()).map(move |index| themes.iter().map(|colours| colours[index]).collect())
+fn cell_colours(picture: &Picture) -> Vec<Rgb> {
+    let (_, height) = picture.size();
+    let cells = (0..height).flat_map(|y| picture.row(y));
+    cells.flat_map(|(.., style)| [style.ground, style.text]).collect()
 }
 
 #[cfg(test)]
@@ -156,8 +173,9 @@ mod tests {
         let mut light_of = BTreeMap::new();
         for screen in Screen::value_variants() {
             let mut app = screen.open(run.clone(), None, Appearance::default());
-            for colour in colours(&THEMES.map(|theme| in_theme(&mut app, theme, (80, 24)))) {
-                assert_eq!(*light_of.entry(colour[0]).or_insert(colour[1]), colour[1], "{screen:?}");
+            for row in palette_rows(&THEMES.map(|theme| render_in_theme(&mut app, theme, (80, 24)))) {
+                let (dark, light) = (row[0], row[1]);
+                assert_eq!(*light_of.entry(dark).or_insert(light), light, "{screen:?}");
             }
         }
         assert!(light_of.len() > 6, "{light_of:?}");

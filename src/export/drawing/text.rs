@@ -1,4 +1,7 @@
-//! Groups the letters of a screen into labels.
+//! Groups the letters of a screen into *labels*, each of which becomes one SVG `<text>` element.
+//!
+//! For example, `✓ 1 charge   late` gives three labels. `✓` is separate because it is a symbol, and `late` because more
+//! than one space precedes it.
 
 use super::CELL_WIDTH;
 use crate::tui::picture::ResolvedStyle;
@@ -29,14 +32,17 @@ enum Script {
     Monospace,
     /// Other letters. They may join up, or run from right to left.
     Proportional,
-    /// Symbols and wide letters. One stands in the middle of its cells, and only its repetitions share its label.
+    /// Symbols and wide letters. A single symbol is centred in its cells. Only equal symbols share a label, as in `●●`.
     Symbol,
 }
 
 impl Script {
     fn of(symbol: &str, width: i32) -> Self {
+        if width > CELL_WIDTH {
+            return Self::Symbol;
+        }
         match symbol.chars().next() {
-            _ if width > CELL_WIDTH => Self::Symbol,
+            // Everything up to the end of Cyrillic, and the punctuation from `‐` to `…`.
             Some(..'\u{530}' | '\u{2010}'..='\u{2026}') => Self::Monospace,
             Some(letter) if letter.is_alphanumeric() => Self::Proportional,
             _ => Self::Symbol,
@@ -54,20 +60,38 @@ impl Label {
         if self.is_single_symbol() { self.left + self.width / 2 } else { self.left }
     }
 
-    /// The `textLength` attribute. A single symbol keeps its shape.
+    /// The `textLength` attribute. A single symbol has none, so that it is not stretched.
     pub(in crate::export) fn length(&self) -> Option<i32> {
-        (!self.is_single_symbol()).then_some(self.width)
+        if self.is_single_symbol() { None } else { Some(self.width) }
     }
 
-    /// Whether adjusting the space between the letters is not enough to make them fit.
-    pub(in crate::export) fn is_proportional(&self) -> bool {
+    /// Whether the letters themselves must be stretched to fit. For monospace letters, adjusting the spacing is enough.
+    pub(in crate::export) fn needs_stretched_glyphs(&self) -> bool {
         self.script != Script::Monospace && !self.is_single_symbol()
     }
 
-    /// Each with a leading space.
+    /// The CSS classes, each with a leading space.
     pub(super) fn classes(&self) -> String {
         let classes = [(self.is_bold, " b"), (self.is_underlined, " u"), (self.is_single_symbol(), " m")];
         classes.into_iter().filter(|(applies, _)| *applies).map(|(_, class)| class).collect()
+    }
+
+    fn has_style(&self, style: ResolvedStyle) -> bool {
+        self.colour == style.text && self.is_bold == style.bold && self.is_underlined == style.underlined
+    }
+
+    /// Whether a symbol that starts at `left` may follow. Words may have one space between them, but symbols must be
+    /// equal and adjacent.
+    fn may_continue_with(&self, symbol: &str, left: i32) -> bool {
+        let gap = left - self.right();
+        match self.script {
+            Script::Monospace | Script::Proportional => gap == 0 || gap == CELL_WIDTH,
+            Script::Symbol => gap == 0 && self.text.ends_with(symbol),
+        }
+    }
+
+    const fn right(&self) -> i32 {
+        self.left + self.width
     }
 }
 
@@ -80,24 +104,26 @@ pub(super) struct Labels {
 
 impl Labels {
     /// Adds a cell that is not blank. Cells must come in reading order.
-    pub(super) fn add(&mut self, symbol: &str, left: i32, middle: i32, width: i32, style: ResolvedStyle) {
+    pub(super) fn add(&mut self, symbol: &str, left: i32, middle_y: i32, width: i32, style: ResolvedStyle) {
         let script = Script::of(symbol, width);
-        let baseline = middle + BASELINE;
-        // The cell joins the last label if it has the same row, script and style, and at most one space lies between
-        // them.
+        let baseline = middle_y + BASELINE;
         if self.is_open
             && let Some(label) = self.labels.last_mut()
-            && (label.baseline, label.script) == (baseline, script)
-            && (label.colour, label.is_bold, label.is_underlined) == (style.text, style.bold, style.underlined)
-            && let gap @ (0 | CELL_WIDTH) = left - label.left - label.width
-            && (script != Script::Symbol || (gap == 0 && label.text.ends_with(symbol)))
+            && label.baseline == baseline
+            && label.script == script
+            && label.has_style(style)
+            && label.may_continue_with(symbol, left)
         {
-            label.text.push_str(if gap == 0 { "" } else { " " });
+            let gap = left - label.right();
+            if gap > 0 {
+                label.text.push(' ');
+            }
             label.text.push_str(symbol);
             label.width += gap + width;
             label.cells += 1;
             return;
         }
+
         self.is_open = true;
         self.labels.push(Label {
             baseline,
@@ -113,7 +139,7 @@ impl Labels {
     }
 
     /// Ends the last label, because something else is drawn after it.
-    pub(super) const fn interrupt(&mut self) {
+    pub(super) const fn end_label(&mut self) {
         self.is_open = false;
     }
 

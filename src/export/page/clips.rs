@@ -15,16 +15,18 @@ use crate::tui::lesson::PageKind;
 
 #[derive(Default)]
 pub(super) struct Clips {
-    /// Each with its index in the film.
+    /// The subject of each clip so far, and the clip's index in the film.
     recorded: Vec<(Subject, usize)>,
 }
 
-/// What a clip shows.
+/// What a clip shows. Pages with equal subjects share a clip, unless they have code.
 #[derive(PartialEq)]
 struct Subject {
     spec: RunSpec,
+    /// The part of the run that the page plays.
     span: Span,
     kind: PageKind,
+    /// The page's staging without its headline and source link, which are not part of the picture.
     staging: Staging,
     /// Two pages with equal settings can still look different, as when the lesson introduces keys between them.
     /// Comparing their last frames detects that.
@@ -34,46 +36,57 @@ struct Subject {
 impl Clips {
     /// Records the page's animation, if it has one, and its picture. Returns the index of the clip.
     pub(super) fn record(&mut self, app: &mut App, film: &mut Film) -> usize {
+        // The code is exported as HTML, so the picture must not contain it.
         app.hide_code();
         let schedule = page_schedule(app.lesson_state(), &app.visible_runs());
+        let frames = page_frames(&schedule);
+
         let mut staging = app.lesson_state().staging().clone();
         staging.headline = None;
         staging.source = None;
-        let frames = page_frames(&schedule);
         let subject = Subject {
-            last_step: step(app, film, frames[frames.len() - 1]),
+            last_step: capture_step(app, film, frames[frames.len() - 1]),
             spec: app.trace().spec().clone(),
             span: schedule.span(),
             kind: app.lesson_state().page().kind,
             staging,
         };
+
         // A step holds the index of the executing line of code. That code is a diff against earlier pages, so the same
         // run can need other indices on another page.
         let is_shareable = subject.staging.code.is_none();
-        if let Some((_, clip)) = self.recorded.iter().find(|(known, _)| is_shareable && *known == subject) {
+        if is_shareable && let Some((_, clip)) = self.recorded.iter().find(|(known, _)| *known == subject) {
             return *clip;
         }
-        let steps = frames.into_iter().map(|frame| step(app, film, frame)).collect();
-        let clip = film.add(steps);
+
+        let steps = frames.into_iter().map(|frame| capture_step(app, film, frame)).collect();
+        let clip = film.add_clip(steps);
         self.recorded.push((subject, clip));
         clip
     }
 }
 
-pub(super) fn step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
-    let mut step = film.step(app, frame);
+/// Captures one frame of a lesson page, and removes anything that would reveal what the page hides.
+pub(super) fn capture_step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
+    let mut step = film.capture(app, frame);
     step.line = discussed_code(app).and_then(|code| code.lines.iter().position(|line| line.is_current));
+
     let lesson = app.lesson_state();
-    // The marks on the timeline would give away the events of a hidden column.
-    step.is_event &= lesson.staging().hide.is_empty();
-    // A caption would describe what the page or its stop hides, and a question may ask what the agent believes.
-    let has_caption = lesson.staging().hide.is_empty()
-        && lesson.staging().chat.is_none()
-        && lesson.page().kind != PageKind::Question
-        && frame.position.event_limit.is_none()
-        && app.screen == Screen::Run;
-    if !has_caption {
-        (step.caption, step.tone) = (String::new(), "");
+    let hides_column = !lesson.staging().hide.is_empty();
+    if hides_column {
+        // A mark on the timeline could give away an event in the hidden column.
+        step.is_event = false;
+    }
+
+    // A caption describes everything that happens at an instant, and what the agent believes. That is too much if the
+    // page shows only a chat, asks a question, or has stopped between a timeout and the retry at the same instant.
+    let shows_chat = lesson.staging().chat.is_some();
+    let is_question = lesson.page().kind == PageKind::Question;
+    let is_stopped_within_instant = frame.position.event_limit.is_some();
+    let caption_reveals_too_much = hides_column || shows_chat || is_question || is_stopped_within_instant;
+    if caption_reveals_too_much || app.screen != Screen::Run {
+        step.caption = String::new();
+        step.tone = "";
     }
     step
 }

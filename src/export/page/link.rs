@@ -6,13 +6,12 @@ use qrcode::{Color, EcLevel, QrCode};
 
 use crate::export::markup::{Element, element};
 
-/// The margin around a QR code, in modules.
+/// The margin around a QR code, in *modules*, which are its small squares.
 const QUIET_ZONE: usize = 4;
 
-/// Any other scheme could run code or open a local file.
+/// Only HTTP and HTTPS links are clickable, because another scheme could run code or open a local file.
 fn is_web_address(link: &str) -> bool {
-    let has_scheme = |(scheme, _): (&str, &str)| ["http", "https"].contains(&&*scheme.to_lowercase());
-    link.split_once("://").is_some_and(has_scheme)
+    link.split_once("://").is_some_and(|(scheme, _)| matches!(scheme.to_lowercase().as_str(), "http" | "https"))
 }
 
 pub(super) fn paragraph(link: &str) -> Element {
@@ -24,30 +23,39 @@ pub(super) fn paragraph(link: &str) -> Element {
     }
 }
 
-/// `None` if the link leads nowhere from a phone, or is too long. A phone also opens `example.com/talk`.
+/// `None` if a phone cannot open the link, or if it is too long for a QR code.
 pub(super) fn qr_code(link: &str) -> Option<Element> {
-    let host = link.split('/').next().unwrap_or_default();
-    let is_domain = host.contains('.') && !host.starts_with('.') && !host.contains(':');
-    if !(is_web_address(link) || is_domain) || link.contains(' ') {
+    if !opens_on_phone(link) {
         return None;
     }
     let code = QrCode::with_error_correction_level(link, EcLevel::L).ok()?;
+    let side = code.width() + 2 * QUIET_ZONE;
+    let image = element("svg")
+        .class("qr")
+        .attribute("viewBox", format!("0 0 {side} {side}"))
+        .attribute("role", "img")
+        .attribute("aria-label", "QR code of the link");
+    Some(image.child(element("path").attribute("d", dark_modules_path(&code))))
+}
+
+/// A phone opens `https://example.com` and `example.com/talk`, but not `docs/talk.md` or `./talk.md`.
+fn opens_on_phone(link: &str) -> bool {
+    let host = link.split('/').next().unwrap_or_default();
+    let starts_with_domain = host.contains('.') && !host.starts_with('.') && !host.contains(':');
+    (is_web_address(link) || starts_with_domain) && !link.contains(' ')
+}
+
+/// SVG path data with one rectangle for each horizontal stretch of dark modules.
+fn dark_modules_path(code: &QrCode) -> String {
     let mut path = String::new();
     for (row, y) in code.to_colors().chunks(code.width()).zip(QUIET_ZONE..) {
         let mut x = QUIET_ZONE;
-        for run in row.chunk_by(Color::eq) {
-            if run[0] == Color::Dark {
-                _ = write!(path, "M{x} {y}h{}v1H{x}z", run.len());
+        for stretch in row.chunk_by(Color::eq) {
+            if stretch[0] == Color::Dark {
+                _ = write!(path, "M{x} {y}h{}v1H{x}z", stretch.len());
             }
-            x += run.len();
+            x += stretch.len();
         }
     }
-    let side = code.width() + 2 * QUIET_ZONE;
-    let image = element("svg").class("qr").attribute("viewBox", format!("0 0 {side} {side}"));
-    Some(
-        image
-            .attribute("role", "img")
-            .attribute("aria-label", "QR code of the link")
-            .child(element("path").attribute("d", path)),
-    )
+    path
 }

@@ -1,4 +1,10 @@
 //! The summary as a table: the ledger and the reported status for every strategy under every fault.
+//!
+//! ```text
+//!            naive retry            pinned key
+//! lost-ack   2 charges              ✓ 1 charge
+//!            reported: completed    reported: completed
+//! ```
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::names;
@@ -9,48 +15,59 @@ use crate::export::film::CellProgress;
 use crate::export::markup::{Element, element};
 use crate::tui::grid::{Cell, Grid};
 
-/// `link` gives the section that a cell leads to. Without `needs_reports`, only a large window shows the reports.
+/// When the cells show their line `reported: completed`.
+#[derive(Clone, Copy)]
+pub(super) enum ShowReports {
+    Always,
+    InLargeWindows,
+}
+
+/// The table of finished runs. `is_marked` highlights a cell, and `link` gives the ID of the section that it leads to.
 pub(super) fn table(
     grid: &Grid,
-    needs_reports: bool,
+    show_reports: ShowReports,
     is_marked: impl Fn(Cell) -> bool,
     link: impl Fn(Cell) -> Option<String>,
 ) -> Element {
-    layout(grid, needs_reports, |cell| {
+    layout(grid, show_reports, |cell| {
         let content = match link(cell) {
             Some(section) => element("a").attribute("href", format!("#{section}")),
             None => element("div"),
         };
         element("td")
             .optional_attribute("class", is_marked(cell).then_some("marked"))
-            .child(outcome(content, grid, cell))
+            .child(with_outcome(content, grid, cell))
     })
 }
 
-/// The table while its runs play. It holds no outcome of a run that has not ended. `cells` are listed row by row.
+/// The table while its runs play. `cells` are listed row by row, with `None` for a run that has ended. Only those runs
+/// show their outcome.
 pub(super) fn table_so_far(grid: &Grid, cells: &[Option<CellProgress>]) -> Element {
-    let needs_reports = false;
-    layout(grid, needs_reports, |cell| {
+    layout(grid, ShowReports::InLargeWindows, |cell| {
         element("td").child(match &cells[cell.fault * grid.strategies.len() + cell.strategy] {
             Some(progress) => element("div")
                 .class(progress.tone)
                 .child(element("b").text(format!("{} ", progress.count)))
                 .child(element("span").text(&progress.noun)),
-            None => outcome(element("div"), grid, cell),
+            None => with_outcome(element("div"), grid, cell),
         })
     })
 }
 
-fn layout(grid: &Grid, needs_reports: bool, cell: impl Fn(Cell) -> Element) -> Element {
+fn layout(grid: &Grid, show_reports: ShowReports, render_cell: impl Fn(Cell) -> Element) -> Element {
     let heading = |scope, name: &str| element("th").attribute("scope", scope).text(name);
     let strategies = grid.strategies.iter().map(|strategy| heading("col", &names::of_strategy(strategy)));
-    let rows = grid.faults.iter().enumerate().map(|(fault, row)| {
-        let cells = (0..grid.strategies.len()).map(|strategy| cell(Cell { strategy, fault }));
-        let description = fault_description(row).map(|words| element("small").text(words));
-        element("tr").child(heading("row", &row.name).children(description)).children(cells)
+    let rows = grid.faults.iter().enumerate().map(|(row, fault)| {
+        let cells = (0..grid.strategies.len()).map(|column| render_cell(Cell { strategy: column, fault: row }));
+        let description = fault_description(fault).map(|words| element("small").text(words));
+        element("tr").child(heading("row", &fault.name).children(description)).children(cells)
     });
+    let classes = match show_reports {
+        ShowReports::Always => "outcomes",
+        ShowReports::InLargeWindows => "outcomes same-report",
+    };
     element("table")
-        .class(if needs_reports { "outcomes" } else { "outcomes same-report" })
+        .class(classes)
         .child(element("thead").child(element("tr").child(element("td")).children(strategies)))
         .child(element("tbody").children(rows))
 }
@@ -67,11 +84,13 @@ const fn class_and_mark(kind: OutcomeKind) -> (&'static str, &'static str) {
 }
 
 /// Fills `content` with the result of a cell: `✓ 1 charge, reported: completed`.
-fn outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
+fn with_outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
     let Some((tally, kind)) = grid.outcome(cell) else { return content.class("other").text("too long") };
+    // A caveat, such as a request that is still in flight, casts doubt on the outcome.
     let has_caveat = grid.run(cell).is_some_and(|run| caveat::of_run(run).is_some());
     let (class, mark) = if has_caveat { ("other", "?") } else { class_and_mark(kind) };
 
+    // A run with several operations has a count for each, as in `1/2 charges`.
     let counts = tally.charged_each(&grid.base);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
     let effect = grid.base.task.effect();

@@ -1,4 +1,6 @@
 //! The animation of a summary, in which all runs play on one clock. It changes the table's cells, and has no picture.
+//!
+//! Each *step* of the animation holds the text of the cells at one time, and a caption with the totals.
 
 use retryscope_core::internal::names;
 use retryscope_core::trace::{Payload, Report, Snapshot, Trace};
@@ -12,15 +14,16 @@ use crate::tui::grid::Cell;
 pub(super) fn steps(app: &App) -> Vec<Step> {
     let grid = app.grid();
     let row = |fault| (0..grid.strategies.len()).map(move |strategy| Cell { strategy, fault });
-    let cells: Vec<Option<&Trace>> =
+    // The run of each cell, row by row. A cell has none if its run is too long to simulate.
+    let cell_runs: Vec<Option<&Trace>> =
         (0..grid.faults.len()).flat_map(row).map(|cell| grid.run(cell).map(|run| &**run)).collect();
-    let runs: Vec<&Trace> = cells.iter().copied().flatten().collect();
+    let runs: Vec<&Trace> = cell_runs.iter().copied().flatten().collect();
 
     let mut steps = Vec::new();
     for frame in page_frames(&page_schedule(app.lesson_state(), &runs)) {
-        let states: Vec<Option<RunState<'_>>> = cells
+        let states: Vec<Option<RunState<'_>>> = cell_runs
             .iter()
-            .map(|run| run.map(|run| RunState { run, world: Snapshot::at(run, frame.position.at) }))
+            .map(|run| run.map(|run| RunState { run, snapshot: Snapshot::at(run, frame.position.at) }))
             .collect();
         let mut step = Step::without_picture(frame);
         step.caption = totals(&states);
@@ -33,23 +36,26 @@ pub(super) fn steps(app: &App) -> Vec<Step> {
 fn totals(states: &[Option<RunState<'_>>]) -> String {
     let states = || states.iter().flatten();
     let completed = states().filter(|state| state.reports().all(|report| report == Some(Report::Completed))).count();
-    let duplicates = states().filter(|state| state.world.is_duplicate()).count();
+    let duplicates = states().filter(|state| state.snapshot.is_duplicate()).count();
     let in_flight: usize = states().map(RunState::requests_in_flight).sum();
     format!("Completed: {completed} · Duplicates: {duplicates} · Requests in flight: {in_flight}")
 }
 
+/// A run at one time on the shared clock.
 struct RunState<'a> {
     run: &'a Trace,
-    world: Snapshot<'a>,
+    snapshot: Snapshot<'a>,
 }
 
 impl RunState<'_> {
+    /// Each agent's report, or `None` if it has not reported yet.
     fn reports(&self) -> impl Iterator<Item = Option<Report>> {
-        self.run.agents().map(|agent| self.world.report_of(agent).map(|(_, report)| report))
+        self.run.agents().map(|agent| self.snapshot.report_of(agent).map(|(_, report)| report))
     }
 
+    /// Counts only the requests that will arrive, and not those that are being lost.
     fn requests_in_flight(&self) -> usize {
-        let messages = self.world.wire.iter().map(|in_flight| &in_flight.message);
+        let messages = self.snapshot.wire.iter().map(|in_flight| &in_flight.message);
         messages
             .filter(|message| matches!(message.payload, Payload::Request { .. }) && message.arrives_at().is_some())
             .count()
@@ -57,22 +63,26 @@ impl RunState<'_> {
 
     /// `None` once the run has ended, and its cell shows the outcome.
     fn progress(&self) -> Option<CellProgress> {
-        if self.world.ended {
+        if self.snapshot.ended {
             return None;
         }
         let effect = self.run.scenario().task.effect();
-        let count = self.world.charged();
+        let count = self.snapshot.charged();
         let noun = if count == 1 { effect.noun.as_str() } else { effect.plural.as_str() };
-        let reports: Option<Vec<_>> = self.reports().map(|report| report.map(names::of_report)).collect();
+        let all_reports: Option<Vec<_>> = self.reports().map(|report| report.map(names::of_report)).collect();
 
-        let (tone, noun) = if self.world.is_duplicate() {
+        let (tone, noun) = if self.snapshot.is_duplicate() {
             ("bad", noun)
-        } else if reports.is_some() && self.requests_in_flight() > 0 {
+        } else if all_reports.is_some() && self.requests_in_flight() > 0 {
+            // Every agent has reported, but a late request may still charge. The cell reads "1 so far".
             ("late", "so far")
         } else {
             ("", noun)
         };
-        let status = reports.map_or_else(|| "no report yet".to_owned(), |all| format!("reported: {}", all.join(" / ")));
+        let status = match all_reports {
+            Some(reports) => format!("reported: {}", reports.join(" / ")),
+            None => "no report yet".to_owned(),
+        };
         Some(CellProgress { tone, count, noun: noun.to_owned(), status })
     }
 }

@@ -4,7 +4,7 @@ use retryscope_core::lesson::{Choice, ResolvedQuestion};
 
 use crate::export::markup::{Element, element};
 
-/// The options as buttons. Nothing in their markup tells them apart.
+/// The options as buttons. Nothing in their markup reveals the right one.
 pub(super) fn options(question: &ResolvedQuestion) -> Element {
     let option = |(option, number): (&Choice, usize)| {
         let button = element("button").attribute("type", "button");
@@ -13,8 +13,10 @@ pub(super) fn options(question: &ResolvedQuestion) -> Element {
     element("ol").class("options").children(question.options.iter().zip(1..).map(option))
 }
 
-/// The options with their feedback, which is shown under the reader's own. If the page has no headline to say why
-/// the right option is right, its feedback is always shown.
+/// The options marked right or wrong, each with its feedback.
+///
+/// Normally the reader sees only the feedback of the option that they chose, and the page's headline explains the right
+/// answer. Without a headline, the class `explained` makes the feedback of the right option visible too.
 pub(super) fn answers(question: &ResolvedQuestion, has_headline: bool) -> Element {
     let option = |option: &Choice| {
         let (class, mark, meaning) = if option.right { ("right", "✓", "Right:") } else { ("wrong", "×", "Wrong:") };

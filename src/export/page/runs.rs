@@ -1,11 +1,14 @@
 //! A page of one run, and a page of all sixteen.
+//!
+//! Each run is a `<section>`. Its animation is a *clip* in the `Film`, which holds the pre-rendered frames of the page.
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 use retryscope_core::trace::{OutcomeKind, Trace};
 
-use super::{Keys, Page, outcomes};
+use super::outcomes::{self, ShowReports};
+use super::{Keys, Page};
 use crate::export::film::{Film, Rows};
 use crate::export::markup::{Element, element};
 use crate::export::playback::{Ticks, run_frames};
@@ -27,10 +30,10 @@ const MATRIX_KEYS: Keys = &[("1 2 3 4", "Choose the strategy"), ("f F", "Next or
 
 /// Renders a run as one HTML page. Fails if it has too many events.
 pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
-    let mut film = Film::new(Rows::ALONE);
+    let mut film = Film::new(Rows::WHOLE_WINDOW);
     let name = &run.scenario().name;
     let title = if name.is_empty() { names::of_run(run) } else { format!("{name}: {}", names::of_run(run)) };
-    let sections = vec![section(&mut film, run, &title, ascii)?.attribute("id", "run")];
+    let sections = vec![record_section(&mut film, run, &title, ascii)?.attribute("id", "run")];
     let transcript = Some(transcript([run]));
     let description = "Step through the requests, the responses and the ledger of one run.";
     Ok(Page { kind: "run", title: &title, description, keys: &[KEYS], sections, aside: None, transcript }.html(&film))
@@ -38,7 +41,8 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
 
 /// All sixteen runs, and the table of their outcomes.
 pub fn matrix(ascii: bool) -> Result<String, String> {
-    let mut film = Film::new(Rows::SHARED);
+    let mut film = Film::new(Rows::SHARED_WINDOW);
+    // As on the summary screen, `with_column` turns the fourth strategy, `pinned-intent-key`, into `pinned-key`.
     let specs = Scenario::presets().map(RunSpec::of).map(|spec| spec.with_column(&spec.plain().strategy));
     let runs: Vec<Trace> = specs.map(|spec| spec.simulate().expect("a preset has few events")).collect();
 
@@ -46,15 +50,17 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let first_wrong = runs.iter().position(|run| run.worst() != OutcomeKind::Right);
     let mut sections = Vec::new();
     for (index, run) in runs.iter().enumerate() {
-        let section = section(&mut film, run, &names::of_run(run), ascii)?.attribute("id", section_id(run.scenario()));
+        let section =
+            record_section(&mut film, run, &names::of_run(run), ascii)?.attribute("id", section_id(run.scenario()));
         sections.push(if Some(index) == first_wrong { section.class("start") } else { section });
     }
 
+    // A grid varies the strategy and the fault of the run that it is given, so it has the same 16 runs.
     let grid = Grid::around(runs[0].clone());
-    let (all, quiet) = report::duplicates(&runs);
-    let totals = format!("{all} of {} runs charge twice, and {quiet} of these report success.", runs.len());
-    let needs_reports = true;
-    let table = outcomes::table(&grid, needs_reports, |_| false, |cell| Some(section_id(&grid.scenario(cell))));
+    let (duplicates, quiet) = report::duplicates(&runs);
+    let totals = format!("{duplicates} of {} runs charge twice, and {quiet} of these report success.", runs.len());
+    let is_marked = |_| false;
+    let table = outcomes::table(&grid, ShowReports::Always, is_marked, |cell| Some(section_id(&grid.scenario(cell))));
 
     let aside = element("nav").attribute("id", "runs").attribute("aria-label", "Runs");
     let page = Page {
@@ -73,15 +79,16 @@ fn section_id(scenario: &Scenario) -> String {
     format!("{}-{}", scenario.strategy.name, scenario.fault.name)
 }
 
-/// Records a run, and returns its title with its last caption.
-pub(super) fn section(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
+/// Adds a run's clip to the film, and returns a section with the title and the run's last caption.
+pub(super) fn record_section(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
     let mut app = App::showing(run.clone(), LessonState::built_in(), Appearance { ascii, ..Appearance::default() });
     app.medium = Medium::Page;
     let frames = run_frames(run, Ticks::Every)?;
-    let steps: Vec<_> = frames.into_iter().map(|frame| film.step(&mut app, frame)).collect();
+    let steps: Vec<_> = frames.into_iter().map(|frame| film.capture(&mut app, frame)).collect();
+
     let caption = steps.last().map(|last| element("p").class(format!("caption {}", last.tone)).text(&last.caption));
     let text = element("div").class("text").child(element("h2").class("place").text(title)).children(caption);
-    Ok(element("section").attribute("data-clip", film.add(steps)).child(text))
+    Ok(element("section").attribute("data-clip", film.add_clip(steps)).child(text))
 }
 
 fn transcript<'a>(runs: impl IntoIterator<Item = &'a Trace>) -> Element {

@@ -1,17 +1,17 @@
-//! The pages of a lesson for the phones of a room: a still of each page's start, stop and end.
+//! The pages of a lesson, for the phones of an audience that follows a talk.
 //!
-//! An exported page holds everything, and hides what is still to come. A still holds only what the projector has shown
-//! by its moment. It also leaves out the options of a question, which the phone shows as a ballot.
+//! A phone plays no animation. It shows a *still*: the page's text and one frame of its picture. A page has a still for
+//! up to three *moments*: its start, its *stop*, at which the run waits for the speaker, and its end.
 //!
-//! A *still* is a page's text and one frame of its picture. The *stop* is the point at which its run waits for the
-//! speaker.
+//! A still holds only what the projector has shown by that moment, so nobody can read ahead. It also leaves out the
+//! question and the options of a vote, which the phone shows as a ballot.
 
 use retryscope_core::internal::lesson::{hides_picture, stop};
-use retryscope_screen::internal::{Moment, Still, page_schedule, still};
+use retryscope_screen::internal::{Moment, Still, page_schedule, still as current_still};
 use serde_json::json;
 
-use super::{clips, lesson, outcomes, progress, summary};
-use crate::export::film::{Film, Rows};
+use super::{clips, figure, lesson, outcomes, progress, speech, summary};
+use crate::export::film::{Film, Rows, Step};
 use crate::export::markup::{Element, element};
 use crate::export::playback::page_frames;
 use crate::tui::app::App;
@@ -21,15 +21,16 @@ use crate::tui::lesson::{LessonState, PageKind};
 pub(crate) fn stills(lesson: &LessonState, mut keep: impl FnMut(Still, String)) -> Result<(), String> {
     let ascii = false;
     lesson::visit_pages(lesson, ascii, |app| {
-        let page = still(app).page;
+        let page = current_still(app).page;
         for moment in moments(app) {
             let still = Still { page, moment };
             let film = picture(app, moment);
-            let section = if moment == Moment::End { finished(app) } else { unfinished(app, moment) };
+            let section = if moment == Moment::End { finished_section(app) } else { unfinished_section(app, moment) };
             // `data-clip` is an index into the film, which has only one clip here.
+            let clip = if film.is_some() { Some(0) } else { None };
             let json = json!({
                 "id": still.to_string(),
-                "section": section.optional_attribute("data-clip", film.as_ref().and(Some(0))).to_string(),
+                "section": section.optional_attribute("data-clip", clip).to_string(),
                 "film": film.as_ref().map(Film::json),
                 "colours": film.map(|film| film.palette.table()),
             });
@@ -41,6 +42,7 @@ pub(crate) fn stills(lesson: &LessonState, mut keep: impl FnMut(Still, String)) 
 /// The end comes last, so that the app is left on a finished page.
 fn moments(app: &App) -> Vec<Moment> {
     let mut moments = Vec::new();
+    // A slide, such as a title or a chart, does not play, so it has only its end.
     if app.slide().is_none() {
         moments.push(Moment::Start);
     }
@@ -51,7 +53,7 @@ fn moments(app: &App) -> Vec<Moment> {
     moments
 }
 
-/// A film with a single step, if the page has a stage.
+/// The page's stage at this moment, if it has one. A `Film` is the export's format for animations, here with one frame.
 fn picture(app: &mut App, moment: Moment) -> Option<Film> {
     if app.slide().is_some() || lesson::is_summary(app) || hides_picture(app.lesson_state().staging()) {
         return None;
@@ -64,52 +66,68 @@ fn picture(app: &mut App, moment: Moment) -> Option<Film> {
         Moment::End => frames.last(),
     };
 
-    let mut film = Film::new(Rows::SHARED);
-    let step = clips::step(app, &mut film, *frame?);
-    film.add(vec![step]);
+    let mut film = Film::new(Rows::SHARED_WINDOW);
+    let step = clips::capture_step(app, &mut film, *frame?);
+    film.add_clip(vec![step]);
     Some(film)
 }
 
-fn finished(app: &App) -> Element {
+fn finished_section(app: &App) -> Element {
     let text = if app.lesson_state().page().kind == PageKind::Question {
-        element("div").class("text").children(lesson::speech(app))
+        element("div").class("text").children(speech::paragraph(app))
     } else {
         lesson::text(app).children(lesson::summary_facts(app))
     };
-    let figure = if lesson::is_summary(app) { Some(summary::table(app, |_| None)) } else { lesson::figure(app) };
+    let figure = if lesson::is_summary(app) { Some(summary::table(app, |_| None)) } else { figure::of_page(app) };
     element("section")
-        .class(lesson::kind(app))
+        .class(lesson::section_classes(app))
         .child(text)
         .children(figure)
         .children(lesson::next_steps(app.lesson_state()))
 }
 
-/// The one sentence that the projector shows while the page plays, and the table of a summary.
-fn unfinished(app: &App, moment: Moment) -> Element {
-    let state = app.lesson_state();
-    let cue = match stop(state.staging()) {
-        Some(stop) if moment == Moment::Stop => Some(stop.say.as_str()),
-        _ => lesson::setup_sentence(app),
-    };
-    let usual = match (state.page().kind, &state.beat().question) {
-        (PageKind::Answer, Some(question)) => Some(question.ask.as_str()),
-        (PageKind::Text, _) => state.staging().headline.as_deref(),
-        _ => None,
-    };
-    let text = element("div")
+/// A page at its start or its stop. It has one sentence, and a summary also has its table so far.
+fn unfinished_section(app: &App, moment: Moment) -> Element {
+    let mut text = element("div")
         .class("text")
-        .child(element("p").class("place").text(lesson::place(state)))
-        .children(cue.or(usual).map(|words| element("h2").prose(words)))
-        .children(
-            (moment == Moment::Start).then(|| element("p").class("hint").text("Watch it play on the big screen.")),
-        );
+        .child(element("p").class("place").text(lesson::chapter_label(app.lesson_state())))
+        .children(projected_sentence(app, moment).map(|words| element("h2").prose(words)));
+    if moment == Moment::Start {
+        text = text.child(element("p").class("hint").text("Watch it play on the big screen."));
+    }
 
-    let steps = if lesson::is_summary(app) { progress::steps(app) } else { Vec::new() };
-    // Only a summary has steps. Its start shows the first one, and its stop shows the one marked as such.
-    match steps.iter().find(|step| moment == Moment::Start || step.is_stop) {
+    match summary_step(app, moment) {
         Some(step) => element("section")
             .child(text.child(element("p").text(&step.caption)))
             .child(outcomes::table_so_far(app.grid(), &step.cells)),
         None => element("section").child(text),
     }
+}
+
+/// The sentence that the projector shows at the start or the stop.
+fn projected_sentence(app: &App, moment: Moment) -> Option<&str> {
+    let state = app.lesson_state();
+    if moment == Moment::Stop
+        && let Some(stop) = stop(state.staging())
+    {
+        return Some(stop.say.as_str());
+    }
+    if let Some(sentence) = lesson::setup_sentence(app) {
+        return Some(sentence);
+    }
+    match state.page().kind {
+        // The headline would give the answer away, so the question stays until the run has played.
+        PageKind::Answer => state.beat().question.as_ref().map(|question| question.ask.as_str()),
+        PageKind::Text => state.staging().headline.as_deref(),
+        PageKind::Question | PageKind::Results => None,
+    }
+}
+
+/// The cells and totals at the start or the stop, if the page is a summary.
+fn summary_step(app: &App, moment: Moment) -> Option<Step> {
+    if !lesson::is_summary(app) {
+        return None;
+    }
+    let mut steps = progress::steps(app).into_iter();
+    if moment == Moment::Start { steps.next() } else { steps.find(|step| step.is_stop) }
 }

@@ -4,11 +4,11 @@
 //! run. The frames of those runs are recorded in the `Film`.
 
 use retryscope_core::internal::names;
-use retryscope_core::internal::spec::Policy;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_screen::internal::states_common_report;
 
-use super::{outcomes, runs};
+use super::outcomes::{self, ShowReports};
+use super::runs;
 use crate::export::film::Film;
 use crate::export::markup::{Element, element};
 use crate::tui::app::App;
@@ -28,29 +28,34 @@ impl Summaries {
         Self { ascii, specs: Vec::new(), sections: Vec::new() }
     }
 
-    /// Records the runs of a summary, and returns its table. `page` is the ID of the summary's section.
-    pub(super) fn table(&mut self, film: &mut Film, app: &App, page: &str) -> Element {
+    /// Records the runs of a summary, and returns its table. The runs link back to the section `summary_id`.
+    pub(super) fn record_table(&mut self, film: &mut Film, app: &App, summary_id: &str) -> Element {
         let grid = app.grid();
         for cell in grid.cells() {
-            self.record(film, grid, cell, page);
+            self.record_run(film, grid, cell, summary_id);
         }
-        table(app, |cell| self.index(grid.run(cell)?.spec()).map(section_id))
+        table(app, |cell| self.section_index(grid.run(cell)?.spec()).map(section_id))
     }
 
     pub(super) fn into_sections(self) -> Vec<Element> {
         self.sections
     }
 
-    fn index(&self, spec: &RunSpec) -> Option<usize> {
+    fn section_index(&self, spec: &RunSpec) -> Option<usize> {
         self.specs.iter().position(|known| known == spec)
     }
 
     /// A run with too many events gets no section, so its cell is not a link.
-    fn record(&mut self, film: &mut Film, grid: &Grid, cell: Cell, page: &str) {
-        let Some(run) = grid.run(cell).filter(|run| self.index(run.spec()).is_none()) else { return };
-        let Ok(section) = runs::section(film, run, &names::of_run(run), self.ascii) else { return };
+    fn record_run(&mut self, film: &mut Film, grid: &Grid, cell: Cell, summary_id: &str) {
+        let Some(run) = grid.run(cell) else { return };
+        let is_recorded = self.section_index(run.spec()).is_some();
+        if is_recorded {
+            return;
+        }
+
+        let Ok(section) = runs::record_section(film, run, &names::of_run(run), self.ascii) else { return };
         let label = element("span").text("Back to the summary");
-        let back = element("a").class("return").attribute("href", format!("#{page}")).child(label);
+        let back = element("a").class("return").attribute("href", format!("#{summary_id}")).child(label);
         self.sections.push(section.attribute("id", section_id(self.sections.len())).class("cell-run").child(back));
         self.specs.push(run.spec().clone());
     }
@@ -58,14 +63,17 @@ impl Summaries {
 
 /// The table of the open page. `link` gives the section that a cell leads to.
 pub(super) fn table(app: &App, link: impl Fn(Cell) -> Option<String>) -> Element {
-    let grid = app.grid();
-    let is_marked = |Cell { strategy, fault }| {
-        let mut marks = app.lesson_state().beat().mark.iter();
-        marks.any(|run| {
-            Policy::names_column(&run.strategy, &grid.strategies[strategy]) && run.fault == grid.faults[fault].name
-        })
-    };
-    outcomes::table(grid, !states_common_report(app), is_marked, link)
+    // If the page already says `All 16 runs report "completed"`, a small window need not repeat that in each cell.
+    let show_reports = if states_common_report(app) { ShowReports::InLargeWindows } else { ShowReports::Always };
+    outcomes::table(app.grid(), show_reports, |cell| is_marked(app, cell), link)
+}
+
+/// Whether the lesson file lists this cell under `mark` for the open page, which highlights it.
+fn is_marked(app: &App, cell: Cell) -> bool {
+    let strategy = &app.grid().strategies[cell.strategy];
+    let fault = &app.grid().faults[cell.fault];
+    let marks = &app.lesson_state().beat().mark;
+    marks.iter().any(|mark| Policy::names_column(&mark.strategy, strategy) && mark.fault == fault.name)
 }
 
 /// Runs are numbered, because a speaker's own strategies and faults may share a name or have none.

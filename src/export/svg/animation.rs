@@ -3,6 +3,14 @@
 //! It is animated with CSS alone, so it also plays in an `<img>` and in a README. A shape is written once for each
 //! interval in which it stays on screen. Viewers that do not animate, or that prefer reduced motion, show the last
 //! frame.
+//!
+//! All shapes with the same interval form one *layer*, a `<g>` that CSS shows and hides. The last frame is held for
+//! 6 s, and playback starts halfway through that time, so that the first glance shows the whole run:
+//!
+//! ```text
+//! | last frame, 3 s | the run plays | last frame, 3 s | and again from the left
+//!                   ^ intervals are measured from here
+//! ```
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -12,22 +20,101 @@ use retryscope_core::model::text::{fit, wrap};
 use super::{Image, ROW_HEIGHT, elements};
 use crate::export::drawing::{CELL_WIDTH, Format, Palette, Shape};
 use crate::export::markup::{Element, element};
-use crate::export::playback::{Ticks, caption_at, run_frames};
+use crate::export::playback::{Frame, Ticks, caption_at, run_frames};
 use crate::tui::app::{App, Medium};
+use crate::tui::theme::rgb::Rgb;
 use crate::tui::theme::{StyleRole, Theme};
 use crate::tui::view::SIZE_MIN;
 
-/// The loop starts with the last frame, so that the first glance shows the whole run.
-const LAST_FRAME_FIRST_MS: u32 = 3_000;
 const LAST_FRAME_MS: u32 = 6_000;
+/// The part of `LAST_FRAME_MS` that comes before the run first plays.
+const LEAD_IN_MS: u32 = 3_000;
 
-/// The rows above the stage. With one more, the default size would leave the stage too few rows to stretch its waits.
+/// The rows for the title and the caption. With one more, the stage would have too few rows at the default size to
+/// draw long waits taller than short ones.
 const HEADER_ROWS: u16 = 4;
+/// The classes of the title (`t`) and of an event's caption (`e`).
 const HEADER_STYLE: &str = ".t,.e{font-family:system-ui,-apple-system,'Segoe UI',Helvetica,Arial,sans-serif}\
     .t{opacity:.7}.e{font-size:26px;font-weight:600}\n";
 /// A generous width of a caption's average letter.
 const CAPTION_LETTER_WIDTH: i32 = 15;
 const CAPTION_LINES: usize = 2;
+
+/// Renders the open run from start to end at `size` (columns, rows).
+///
+/// # Errors
+///
+/// Fails if the run has too many events to animate.
+pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &str) -> Result<String, String> {
+    let frames = run_frames(app.trace(), Ticks::Sampled)?;
+    let (columns, image_rows) = size;
+    let (_, rows_min) = SIZE_MIN;
+    let rows = image_rows.saturating_sub(HEADER_ROWS).max(rows_min);
+    let format = Format { columns, rows, row_height: ROW_HEIGHT };
+    let mut palette = Palette::new(theme);
+
+    let Recording { backgrounds, foregrounds, captions, total_ms } = record(app, &frames, format, &mut palette);
+    let text_colour = palette.add_role(StyleRole::Text);
+
+    let shapes = backgrounds.into_iter().chain(foregrounds);
+    let mut layers: Vec<_> = shapes.map(|(interval, shapes)| (interval, elements(&shapes, &palette))).collect();
+    for (interval, captions) in captions {
+        let lines = captions.iter().flat_map(|(colour, text)| caption_elements(text, &palette.class(*colour), format));
+        layers.push((interval, lines.collect()));
+    }
+
+    let style = HEADER_STYLE.to_owned() + &keyframes(layers.iter().map(|(interval, _)| *interval), total_ms);
+    let title_line = header_line(0, &fit(title, format.columns.into(), "...")).class(palette.class(text_colour) + " t");
+    let mut content = vec![title_line];
+    content.extend(layers.into_iter().map(|(interval, elements)| layer(interval, total_ms).children(elements)));
+    let header_height = i32::from(HEADER_ROWS) * ROW_HEIGHT;
+    Ok(Image { title, format, header_height, palette: &palette, style }.render(&content))
+}
+
+/// Everything that a run shows, grouped by the interval in which it is visible.
+struct Recording {
+    /// These are kept apart, so that a background which appears later does not cover an earlier text.
+    backgrounds: BTreeMap<Interval, Vec<Shape>>,
+    foregrounds: BTreeMap<Interval, Vec<Shape>>,
+    captions: BTreeMap<Interval, Vec<(Rgb, String)>>,
+    /// The length of the loop.
+    total_ms: u32,
+}
+
+fn record(app: &mut App, frames: &[Frame], format: Format, palette: &mut Palette) -> Recording {
+    let mut backgrounds = VisibilityLog::new();
+    let mut foregrounds = VisibilityLog::new();
+    let mut captions = VisibilityLog::new();
+
+    // `Medium::Page` makes the app draw only its picture, without its own title, caption and controls.
+    let original_medium = std::mem::replace(&mut app.medium, Medium::Page);
+    // Of several frames within a millisecond, only the last can be seen.
+    for frame in frames.chunk_by(|one, next| one.start_ms() == next.start_ms()).filter_map(<[_]>::last) {
+        let now_ms = frame.start_ms();
+        frame.show(app);
+        let (behind, in_front): (Vec<_>, Vec<_>) =
+            palette.draw(app, format.size(), format).into_iter().partition(Shape::is_background);
+        backgrounds.show_only(now_ms, behind);
+        foregrounds.show_only(now_ms, in_front);
+
+        // `position.caption` is the time of the latest event that has a caption. That caption stays during a wait,
+        // because a caption for the current time would change in every frame.
+        let caption_time = if frame.is_last() { Some(frame.position.at) } else { frame.position.caption };
+        if let Some(at) = caption_time {
+            let (role, caption) = caption_at(app, at);
+            captions.show_only(now_ms, [(palette.add_role(role), caption)]);
+        }
+    }
+    app.medium = original_medium;
+
+    let total_ms = frames.last().map_or(0, |frame| frame.start_ms()) + LAST_FRAME_MS;
+    Recording {
+        backgrounds: backgrounds.finish(total_ms),
+        foregrounds: foregrounds.finish(total_ms),
+        captions: captions.finish(total_ms),
+        total_ms,
+    }
+}
 
 /// The part of the loop in which something is visible.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -37,18 +124,18 @@ struct Interval {
 }
 
 /// Records when each item appears and disappears.
-struct Intervals<T> {
+struct VisibilityLog<T> {
     visible_since: BTreeMap<T, u32>,
     ended: BTreeMap<Interval, Vec<T>>,
 }
 
-impl<T: Ord> Intervals<T> {
+impl<T: Ord> VisibilityLog<T> {
     const fn new() -> Self {
         Self { visible_since: BTreeMap::new(), ended: BTreeMap::new() }
     }
 
     /// From `now_ms` on, only these items are visible.
-    fn show(&mut self, now_ms: u32, items: impl IntoIterator<Item = T>) {
+    fn show_only(&mut self, now_ms: u32, items: impl IntoIterator<Item = T>) {
         let mut previous = std::mem::take(&mut self.visible_since);
         for item in items {
             let start_ms = previous.remove(&item).unwrap_or(now_ms);
@@ -61,65 +148,14 @@ impl<T: Ord> Intervals<T> {
 
     /// The items of each interval, in order.
     fn finish(mut self, now_ms: u32) -> BTreeMap<Interval, Vec<T>> {
-        self.show(now_ms, []);
+        self.show_only(now_ms, []);
         self.ended
     }
 }
 
-/// Renders the open run from start to end at `size` (columns, rows).
-///
-/// # Errors
-///
-/// Fails if the run has too many events to animate.
-pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &str) -> Result<String, String> {
-    let frames = run_frames(app.trace(), Ticks::Sampled)?;
-    let rows = size.1.saturating_sub(HEADER_ROWS).max(SIZE_MIN.1);
-    let format = Format { columns: size.0, rows, row_height: ROW_HEIGHT };
-    let mut palette = Palette::new(theme);
-
-    // Play the run, and record when each shape and caption is visible.
-    let mut backgrounds = Intervals::new();
-    let mut foregrounds = Intervals::new();
-    let mut captions = Intervals::new();
-    let mut now_ms = 0;
-    let medium = std::mem::replace(&mut app.medium, Medium::Page);
-    // Of several frames within a millisecond, only the last can be seen.
-    for frame in frames.chunk_by(|one, next| one.start_ms() == next.start_ms()).filter_map(<[_]>::last) {
-        now_ms = frame.start_ms();
-        frame.show(app);
-        let (behind, in_front): (Vec<_>, Vec<_>) =
-            palette.draw(app, format.size(), format).into_iter().partition(Shape::is_background);
-        backgrounds.show(now_ms, behind);
-        foregrounds.show(now_ms, in_front);
-        // An event's caption stays through the wait after it, whose own caption would change in every frame.
-        let described = if frame.is_last() { Some(frame.position.at) } else { frame.position.caption };
-        if let Some(at) = described {
-            let (role, caption) = caption_at(app, at);
-            captions.show(now_ms, [(palette.of_role(role), caption)]);
-        }
-    }
-    now_ms += LAST_FRAME_MS;
-    app.medium = medium;
-
-    // Everything with the same interval forms one layer. Backgrounds are painted first.
-    let text_colour = palette.of_role(StyleRole::Text);
-    let shapes = backgrounds.finish(now_ms).into_iter().chain(foregrounds.finish(now_ms));
-    let mut layers: Vec<_> = shapes.map(|(interval, shapes)| (interval, elements(&shapes, &palette))).collect();
-    for (interval, captions) in captions.finish(now_ms) {
-        let lines = captions.iter().flat_map(|(colour, text)| caption(text, &palette.class(*colour), format));
-        layers.push((interval, lines.collect()));
-    }
-
-    let style = HEADER_STYLE.to_owned() + &keyframes(layers.iter().map(|(interval, _)| *interval), now_ms);
-    let title_line = header_line(0, &fit(title, format.columns.into(), "...")).class(palette.class(text_colour) + " t");
-    let mut content = vec![title_line];
-    content.extend(layers.into_iter().map(|(interval, elements)| layer(interval, now_ms).children(elements)));
-    let header_height = i32::from(HEADER_ROWS) * ROW_HEIGHT;
-    Ok(Image { title, format, header_height, palette: &palette, style }.with(&content))
-}
-
-fn caption(text: &str, colour_class: &str, format: Format) -> Vec<Element> {
-    let columns = usize::try_from((format.width() - 2 * CELL_WIDTH) / CAPTION_LETTER_WIDTH).unwrap_or(0);
+fn caption_elements(text: &str, colour_class: &str, format: Format) -> Vec<Element> {
+    let width_within_margins = format.width() - 2 * CELL_WIDTH;
+    let columns = usize::try_from(width_within_margins / CAPTION_LETTER_WIDTH).unwrap_or(0);
     let lines = caption_lines(text, columns);
     lines.iter().zip(1..).map(|(line, index)| header_line(index, line).class(format!("{colour_class} e"))).collect()
 }
@@ -146,8 +182,13 @@ fn caption_lines(text: &str, columns: usize) -> Vec<String> {
     lines
 }
 
+/// Line 0 is the title, and the caption follows.
 fn header_line(index: i32, text: &str) -> Element {
-    let baseline = 14 + 32 * index - i32::from(HEADER_ROWS) * ROW_HEIGHT;
+    const FIRST_BASELINE: i32 = 14;
+    const LINE_HEIGHT: i32 = 32;
+    // The stage starts at y = 0, so the header has negative coordinates.
+    let header_top = -i32::from(HEADER_ROWS) * ROW_HEIGHT;
+    let baseline = header_top + FIRST_BASELINE + LINE_HEIGHT * index;
     element("text").attribute("x", CELL_WIDTH).attribute("y", baseline).text(text)
 }
 
@@ -160,18 +201,20 @@ fn layer(Interval { start_ms, end_ms }: Interval, total_ms: u32) -> Element {
     }
     // The keyframes show a group at the start of its cycle, and a negative delay shifts that cycle. To appear 4 s into
     // a loop of 10 s, a group starts 6 s into its own.
-    let advance_ms = total_ms - (start_ms + LAST_FRAME_FIRST_MS) % total_ms;
+    let advance_ms = total_ms - (start_ms + LEAD_IN_MS) % total_ms;
+    let ends_before_last_frame = end_ms < total_ms;
     element("g")
         .attribute("style", format!("animation:v{duration_ms} {total_ms}ms -{advance_ms}ms step-end infinite"))
-        .optional_attribute("visibility", (end_ms < total_ms).then_some("hidden"))
+        .optional_attribute("visibility", ends_before_last_frame.then_some("hidden"))
 }
 
+/// One CSS animation for each duration. For example, `v75` shows a group for the first 75 ms of its cycle.
 fn keyframes(intervals: impl Iterator<Item = Interval>, total_ms: u32) -> String {
     let durations: BTreeSet<u32> = intervals.map(|interval| interval.end_ms - interval.start_ms).collect();
     // Without these keyframes, the groups keep their own visibility, which is that of the last frame.
     let mut style = "@media(prefers-reduced-motion:no-preference){\n".to_owned();
     for duration_ms in durations.into_iter().filter(|duration_ms| *duration_ms < total_ms) {
-        // Round up, because a gap between two frames would flicker.
+        // Round up to four decimals, because a gap between two frames would flicker.
         let percent = (f64::from(duration_ms) * 1e6 / f64::from(total_ms)).ceil() / 1e4;
         _ = writeln!(style, "@keyframes v{duration_ms}{{0%{{visibility:visible}}{percent}%,to{{visibility:hidden}}}}");
     }

@@ -1,0 +1,84 @@
+//! The *figure* of a lesson page, which is the HTML that it has besides its text and its stage.
+//!
+//! A *slide* is a page without a stage, and its figure is a large text, a bar chart, a checklist or code. Any other
+//! page may have code or a QR code. A page's *staging* holds its settings from the lesson file.
+
+use retryscope_core::internal::lesson::{Bar, bars, decisions, steps};
+use retryscope_core::lesson::{Roles, Slide};
+use retryscope_core::model::Text;
+
+use super::clips::discussed_code;
+use super::{code, link};
+use crate::export::markup::{Element, element};
+use crate::tui::app::App;
+use crate::tui::lesson::PageKind;
+
+/// The figure of the open page, which must not be a summary.
+pub(super) fn of_page(app: &App) -> Option<Element> {
+    let lesson = app.lesson_state();
+    match app.slide() {
+        Some(Slide::Text { title, link }) => match bars(lesson.staging()) {
+            [] => Some(text_slide(title.as_deref(), lesson.narration(), link.as_deref())),
+            bars => Some(chart(title.as_deref(), bars, lesson.narration(), link.as_deref())),
+        },
+        Some(Slide::Diagram(roles)) => Some(checklist(roles)),
+        _ => code_figure(app).or_else(|| source_qr_code(app)),
+    }
+}
+
+/// The page's code with its numbered steps. If the page lists the recipe's decisions, the code is folded below them.
+fn code_figure(app: &App) -> Option<Element> {
+    let staging = app.lesson_state().staging();
+    let steps = staging.code.as_ref().map(steps).unwrap_or_default();
+    let listing = discussed_code(app).map(|code| code::listing(&code, steps));
+    match decisions(staging) {
+        [] => listing,
+        decisions => Some(code::recipe(steps, decisions, listing)),
+    }
+}
+
+/// The QR code of the link that the page cites. A question shows its source only with the answer.
+fn source_qr_code(app: &App) -> Option<Element> {
+    let lesson = app.lesson_state();
+    if lesson.page().kind == PageKind::Question {
+        return None;
+    }
+    link::qr_code(lesson.staging().source.as_deref()?)
+}
+
+fn text_slide(title: Option<&str>, sentences: &[Text], link: Option<&str>) -> Element {
+    let words = element("div")
+        .children(title.map(|title| element("h2").prose(title)))
+        .children(sentences.iter().map(|sentence| element("p").prose(sentence)))
+        .children(link.map(link::paragraph));
+    element("div").class("slide").child(words).children(link.and_then(link::qr_code))
+}
+
+fn chart(title: Option<&str>, bars: &[Bar], sentences: &[Text], link: Option<&str>) -> Element {
+    let longest = bars.iter().map(|bar| bar.thousandths).max().unwrap_or(0).max(1);
+    element("div")
+        .class("chart")
+        .children(title.map(|title| element("h3").prose(title)))
+        .child(element("dl").children(bars.iter().map(|bar| chart_row(bar, longest))))
+        .children(sentences.iter().map(|sentence| element("p").prose(sentence)))
+        .children(link.map(link::paragraph))
+}
+
+/// The page's security policy allows no inline styles, so a bar is an SVG rectangle in an image as wide as `longest`.
+fn chart_row(bar: &Bar, longest: u32) -> Element {
+    let drawing = element("svg")
+        .attribute("viewBox", format!("0 0 {longest} 1"))
+        .attribute("preserveAspectRatio", "none")
+        .attribute("aria-hidden", "true")
+        .child(element("rect").attribute("width", bar.thousandths).attribute("height", 1));
+    let value = element("dd").child(element("b").text(bar.value())).child(drawing);
+    element("div").child(element("dt").prose(&bar.label)).child(value)
+}
+
+/// What each party, such as the harness or the service, must provide.
+fn checklist(roles: &Roles) -> Element {
+    let entries = roles
+        .each()
+        .map(|(name, provides)| element("div").child(element("dt").text(name)).child(element("dd").prose(provides)));
+    element("dl").class("checklist").children(entries)
+}

@@ -1,0 +1,80 @@
+//! Repeats as text what the user and the model say on the stage of a lesson page.
+//!
+//! A narrow stage shortens their words, and a screen reader cannot read the picture. For example:
+//!
+//! ```text
+//! Model: description: "March invoice", then description: "Invoice for March"
+//! ```
+
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::internal::steps::{self as harness_steps, StepKind};
+use retryscope_core::lesson::{Chat, Pane};
+use retryscope_core::model::Text;
+use retryscope_core::model::text::fit;
+use retryscope_core::trace::{Payload, Snapshot};
+
+use crate::export::markup::{Element, element};
+use crate::tui::app::App;
+
+const ARGUMENT_COLUMNS_MAX: usize = 60;
+
+/// The paragraph for the open page. If the stage shows a copy of a request, it explains the copy's label instead.
+pub(super) fn paragraph(app: &App) -> Option<Element> {
+    // A slide has no stage.
+    if app.slide().is_some() {
+        return None;
+    }
+
+    // The staging holds the lesson file's settings for this page, such as the columns to hide.
+    let staging = app.lesson_state().staging();
+    if let Some(Chat { user, agent, .. }) = &staging.chat {
+        // Only screen readers present the class `unseen`.
+        return Some(element("p").class("unseen").text(format!("User: {user} Agent: {agent}")));
+    }
+    if staging.hide.is_empty() && has_copied_request(app) {
+        return Some(element("p").class("model").text("The letter c marks a copy, as in 1c."));
+    }
+
+    let calls = model_calls(app);
+    if calls.is_empty() || staging.hide.contains(&Pane::Agent) {
+        return None;
+    }
+    let has_pinned_key = app.trace().spec().key().pin().is_some();
+    let operation_id = &app.trace().scenario().task.id;
+    let speaker = if has_pinned_key { format!("Model, for {operation_id}: ") } else { "Model: ".to_owned() };
+    Some(element("p").class("model").child(element("b").text(speaker)).text(calls.join(", then ")))
+}
+
+/// Whether a request has been copied by the time on the app's clock.
+fn has_copied_request(app: &App) -> bool {
+    let mut sent_so_far = app.trace().messages().filter(|message| message.sent_at <= app.at());
+    sent_so_far.any(|message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. }))
+}
+
+/// The model's words so far. A lesson can script them for each attempt, and otherwise they come from the run.
+fn model_calls(app: &App) -> Vec<String> {
+    let scripted_calls = &app.lesson_state().staging().model;
+    if scripted_calls.is_empty() {
+        return reworded_arguments(app);
+    }
+    let attempts_so_far = Snapshot::at(app.trace(), app.at()).attempts().len();
+    scripted_calls.iter().take(attempts_so_far).map(ToString::to_string).collect()
+}
+
+/// Each wording so far of the first argument that the model rewords, such as `description: "March invoice"`.
+fn reworded_arguments(app: &App) -> Vec<String> {
+    let run = app.trace();
+    let Some(name) = run.spec().rewording().and_then(|rewording| rewording.retry().keys().next()) else {
+        return Vec::new();
+    };
+
+    let steps_so_far = harness_steps::all(run).iter().take_while(|step| step.at <= app.at());
+    let mut values: Vec<_> = steps_so_far
+        .filter_map(|step| match step.what {
+            StepKind::Called(args) => run.args(args).map().get(name),
+            _ => None,
+        })
+        .collect();
+    values.dedup();
+    values.iter().map(|value| fit(&Text::new(&format!("{name}: {value}")), ARGUMENT_COLUMNS_MAX, "…")).collect()
+}
