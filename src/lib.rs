@@ -19,8 +19,8 @@
 //! assert_eq!(verdict(r#"{ "key": "pinned", "material": ["customer", "amountCents"] }"#), Verdict::ExactlyOnce);
 //! ```
 //!
-//! Without `whatIf` and those two keys, you can also build a [`Scenario`](model::Scenario) in code, and
-//! [`simulate`](sim::simulate) that. Every view is a pure function of the trace and a time.
+//! You can also build a [`Scenario`](model::Scenario) in code and [`simulate`](sim::simulate) it, unless you need
+//! `whatIf` or a `hashed` or `pinned` key. A [`Snapshot`](trace::Snapshot) gives the state of the run at any time:
 //!
 //! ```
 //! use retryscope::model::{Fault, Scenario, Strategy, Time};

@@ -1,8 +1,10 @@
 //! The room: a small web server on which an audience follows a talk, votes and plays the challenges.
 //!
-//! `routes` answers the phones, `ballot` keeps their votes, and `workshop` adds the lesson's pages and the `seats`.
-//! Once the talk has reached its summary, `handout` offers the whole lesson as a file. `memory` saves a workshop, and
-//! resumes it.
+//! - `server` accepts requests, `gate` identifies devices and limits their rate, and `routes` answers them.
+//! - `ballot` keeps the votes.
+//! - `workshop` adds pictures of the lesson's pages, and `seats` gives each player their own instance of the game.
+//! - `handout` offers the whole lesson as a download, once the talk has reached its summary.
+//! - `memory` saves a workshop to disk, and resumes it after a restart.
 //!
 //! A device is identified by a random session cookie and has one vote per round, which it can change until the round
 //! closes. Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
@@ -31,11 +33,16 @@ use crate::tui::ballot::{self as tui, Question, Reveal, Slide};
 pub use address::address_here;
 use ballot::Ballot;
 pub use ballot::NEW_OF_ADDRESS;
+use gate::Signer;
+use handout::Handout;
+use quiz::QuizNumbering;
+use seats::SeatSite;
+use workshop::WorkshopState;
 
 /// A running voting server. It stops when the program exits.
 #[derive(Clone, Debug)]
 pub struct Room {
-    ballot: Arc<Mutex<Ballot>>,
+    state: Arc<Mutex<RoomState>>,
     address: SocketAddr,
 }
 
@@ -51,12 +58,12 @@ impl Room {
     /// signs its cookies. Without that key, a returning phone would be refused, reload, and become a new device.
     pub(crate) fn bind(address: SocketAddr) -> io::Result<(Self, TcpListener)> {
         let listener = listen(address)?;
-        Ok((Self { ballot: Arc::default(), address: listener.local_addr()? }, listener))
+        Ok((Self { state: Arc::default(), address: listener.local_addr()? }, listener))
     }
 
     pub(crate) fn serve(&self, listener: TcpListener) -> io::Result<()> {
-        let signer = self.ballot.lock().signer;
-        server::start(listener, Arc::clone(&self.ballot), signer)
+        let signer = self.state.lock().signer;
+        server::start(listener, Arc::clone(&self.state), signer)
     }
 
     /// The listening address.
@@ -65,38 +72,75 @@ impl Room {
     }
 }
 
+/// The state that the host's screen shares with the server's threads.
+#[derive(Debug, Default)]
+struct RoomState {
+    /// The open question, the devices and their votes.
+    ballot: Ballot,
+    /// The sentences that introduce the open question.
+    premise: Vec<String>,
+    /// The question whose answer is on the projector.
+    revealed: Option<Reveal>,
+    /// The page of text or code that is on the projector.
+    slide: Option<Slide>,
+    handout: Handout,
+    quiz_numbering: QuizNumbering,
+    /// `None` if the room only collects votes, as for a quiz on its own.
+    workshop: Option<WorkshopState>,
+    signer: Signer,
+}
+
+impl RoomState {
+    /// `None` until the host of a workshop has opened the levels.
+    fn seats(&self) -> Option<Arc<SeatSite>> {
+        self.workshop.as_ref()?.seats.clone()
+    }
+
+    /// Clears all votes and stops offering the handout. The devices stay joined.
+    fn restart_talk(&mut self) {
+        self.ballot.forget_votes();
+        self.handout.withdraw();
+    }
+
+    fn restart_talk_and_forget_devices(&mut self) {
+        self.restart_talk();
+        self.ballot.forget_devices();
+    }
+}
+
+/// The lesson's screen controls the phones through this trait.
 impl tui::Ballot for Room {
     fn ask(&mut self, question: Option<Question>) {
         self.ask_with_premise(question, Vec::new());
     }
 
     fn ask_with_premise(&mut self, question: Option<Question>, premise: Vec<String>) {
-        let mut ballot = self.ballot.lock();
-        ballot.open_question = question;
-        ballot.premise = premise;
+        let mut state = self.state.lock();
+        state.ballot.open_question = question;
+        state.premise = premise;
     }
 
     fn reveal(&mut self, answer: Option<Reveal>) {
-        self.ballot.lock().revealed = answer;
+        self.state.lock().revealed = answer;
     }
 
     fn show(&mut self, slide: Option<Slide>) {
-        self.ballot.lock().slide = slide;
+        self.state.lock().slide = slide;
     }
 
-    fn votes(&self, number: u32, options: usize) -> Vec<u16> {
-        self.ballot.lock().votes(number, options)
+    fn votes(&self, round: u32, options: usize) -> Vec<u16> {
+        self.state.lock().ballot.vote_counts(round, options)
     }
 
-    fn most_of_one_address(&self, number: u32) -> usize {
-        self.ballot.lock().most_of_one_address(number)
+    fn most_of_one_address(&self, round: u32) -> usize {
+        self.state.lock().ballot.most_votes_from_one_address(round)
     }
 
     fn forget(&mut self) {
-        self.ballot.lock().forget();
+        self.state.lock().restart_talk();
     }
 
     fn joined(&self) -> usize {
-        self.ballot.lock().visitors.len()
+        self.state.lock().ballot.visitor_count()
     }
 }

@@ -2,6 +2,7 @@
 //! editors may add a byte order mark.
 
 use std::io::{self, Cursor, Read};
+use std::ops::Range;
 
 const UTF8_BOM: &[u8] = b"\xEF\xBB\xBF";
 /// How many bytes are needed to recognise an encoding.
@@ -9,6 +10,8 @@ const HEAD_BYTES: u64 = 4;
 const CHUNK_BYTES: u64 = 1 << 16;
 /// A byte that never occurs in UTF-8.
 const NOT_UTF8: u8 = 0xff;
+/// The UTF-16 code units that are the first half of a surrogate pair.
+const HIGH_SURROGATES: Range<u16> = 0xD800..0xDC00;
 
 /// How to convert invalid UTF-16, such as half of a surrogate pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,13 +30,19 @@ pub fn is_utf16(head: &[u8]) -> bool {
     utf16_format(head).is_some()
 }
 
-/// The byte order, and the length of the byte order mark.
-fn utf16_format(head: &[u8]) -> Option<(ByteOrder, usize)> {
+struct Utf16Format {
+    order: ByteOrder,
+    /// The length of the byte order mark, or 0 if there is none.
+    mark_bytes: usize,
+}
+
+fn utf16_format(head: &[u8]) -> Option<Utf16Format> {
     match head {
-        [0xff, 0xfe, ..] => Some((u16::from_le_bytes, 2)),
-        [0xfe, 0xff, ..] => Some((u16::from_be_bytes, 2)),
-        [b'{' | b'[', 0, ..] => Some((u16::from_le_bytes, 0)),
-        [0, b'{' | b'[', 0, 1..=255, ..] => Some((u16::from_be_bytes, 0)),
+        [0xff, 0xfe, ..] => Some(Utf16Format { order: u16::from_le_bytes, mark_bytes: 2 }),
+        [0xfe, 0xff, ..] => Some(Utf16Format { order: u16::from_be_bytes, mark_bytes: 2 }),
+        // JSON without a mark. In UTF-16, each ASCII character has a zero byte after or before it.
+        [b'{' | b'[', 0, ..] => Some(Utf16Format { order: u16::from_le_bytes, mark_bytes: 0 }),
+        [0, b'{' | b'[', 0, 1..=255, ..] => Some(Utf16Format { order: u16::from_be_bytes, mark_bytes: 0 }),
         _ => None,
     }
 }
@@ -42,9 +51,9 @@ fn utf16_format(head: &[u8]) -> Option<(ByteOrder, usize)> {
 pub fn to_utf8<'a>(mut reader: impl Read + 'a, invalid: InvalidUtf16) -> io::Result<Box<dyn Read + 'a>> {
     let mut head = Vec::new();
     reader.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
-    if let Some((order, mark_bytes)) = utf16_format(&head) {
+    if let Some(Utf16Format { order, mark_bytes }) = utf16_format(&head) {
         let pending = head.split_off(mark_bytes);
-        return Ok(Box::new(Utf16 { reader, order, invalid, pending, text: Cursor::default() }));
+        return Ok(Box::new(Utf16Reader { reader, order, invalid, pending, converted: Cursor::default() }));
     }
     let head = head.strip_prefix(UTF8_BOM).unwrap_or(&head).to_vec();
     Ok(Box::new(Cursor::new(head).chain(reader)))
@@ -62,23 +71,26 @@ pub fn from_windows_1252(byte: u8) -> char {
 }
 
 /// Converts UTF-16 to UTF-8, one chunk at a time.
-struct Utf16<R> {
+struct Utf16Reader<R> {
     reader: R,
     order: ByteOrder,
     invalid: InvalidUtf16,
     /// Bytes that were read, but are not converted yet.
     pending: Vec<u8>,
-    text: Cursor<Vec<u8>>,
+    /// The latest chunk as UTF-8.
+    converted: Cursor<Vec<u8>>,
 }
 
-impl<R: Read> Utf16<R> {
+impl<R: Read> Utf16Reader<R> {
     fn convert_chunk(&mut self) -> io::Result<Vec<u8>> {
         let count = self.reader.by_ref().take(CHUNK_BYTES).read_to_end(&mut self.pending)?;
-        let is_last = (count as u64) < CHUNK_BYTES;
+        let is_last_chunk = (count as u64) < CHUNK_BYTES;
+
         let mut units: Vec<u16> = self.pending.chunks_exact(2).map(|pair| (self.order)([pair[0], pair[1]])).collect();
-        // The second half of a surrogate pair is in the next chunk.
-        units.pop_if(|unit| (0xD800..0xDC00).contains(unit));
+        // If the chunk ends inside a surrogate pair, the first half stays pending until the next chunk.
+        units.pop_if(|unit| HIGH_SURROGATES.contains(unit));
         self.pending.drain(..2 * units.len());
+
         let mut text = Vec::with_capacity(units.len());
         for character in char::decode_utf16(units) {
             if character.is_err() && self.invalid == InvalidUtf16::KeepInvalid {
@@ -90,7 +102,7 @@ impl<R: Read> Utf16<R> {
         }
 
         // The file ends in the middle of a character.
-        if is_last && !self.pending.is_empty() {
+        if is_last_chunk && !self.pending.is_empty() {
             self.pending.clear();
             if self.invalid == InvalidUtf16::KeepInvalid {
                 text.push(NOT_UTF8);
@@ -100,12 +112,12 @@ impl<R: Read> Utf16<R> {
     }
 }
 
-impl<R: Read> Read for Utf16<R> {
+impl<R: Read> Read for Utf16Reader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.text.position() == self.text.get_ref().len() as u64 {
-            self.text = Cursor::new(self.convert_chunk()?);
+        if self.converted.position() == self.converted.get_ref().len() as u64 {
+            self.converted = Cursor::new(self.convert_chunk()?);
         }
-        self.text.read(buffer)
+        self.converted.read(buffer)
     }
 }
 

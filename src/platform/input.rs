@@ -39,22 +39,25 @@ pub fn marks_pasted_text() -> bool {
     !uses_crossterm()
 }
 
-/// Escape sequences that ask what the terminal can display. The first frame overwrites their traces.
+/// Escape sequences that ask what the terminal can display. The replies arrive later as input.
 ///
-/// crossterm's reader does not report the cursor's position, so it only asks for the background.
+/// The queries print a test character, which the first frame overwrites.
 pub fn queries() -> &'static str {
+    // crossterm's reader does not report the cursor's position, so ask only for the background colour.
     if uses_crossterm() {
         return "\u{1b}]11;?\u{1b}\\";
     }
     concat!(
         // The background colour.
         "\u{1b}]11;?\u{1b}\\",
-        // The position after a character that takes two columns without UTF-8, or with East Asian widths.
+        // Print a middle dot, and ask for the cursor's position (`ESC [6n`). The dot takes two columns instead of one
+        // if the terminal lacks UTF-8 or uses East Asian widths.
         "\r\u{b7}\u{1b}[6n",
         // The terminal's name (XTVERSION).
         "\u{1b}[>0q",
-        // The last column of a normal line, and of one in double size. Only a relative move stops at the line's end.
+        // Move 999 columns right, and ask for the position. Only such a relative move stops at the line's end.
         "\r\u{1b}[999C\u{1b}[6n",
+        // Do the same on a line in double size (`ESC #3`), and then return to the normal size (`ESC #5`).
         "\u{1b}#3\r\u{1b}[999C\u{1b}[6n\u{1b}#5\r",
     )
 }
@@ -65,11 +68,12 @@ pub fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()
     if !uses_crossterm() {
         return crate::unix::input::read_events(deliver);
     }
+    // Each iteration delivers the events that arrived together.
     while paste::next_events(next_event)?.into_iter().all(&mut deliver) {}
     Ok(())
 }
 
-/// Waits up to `limit` for an event from crossterm's reader.
+/// Waits for an event from crossterm's reader. Returns `None` if `limit` passes first.
 fn next_event(limit: Option<Duration>) -> io::Result<Option<InputEvent>> {
     let start = Instant::now();
     loop {
@@ -84,8 +88,10 @@ fn next_event(limit: Option<Duration>) -> io::Result<Option<InputEvent>> {
     }
 }
 
-/// `Light` if the reply to the background query, `11;rgb:R/G/B`, is more than half as bright as white. The first hex
-/// digits are weighted 3:6:1 (Rec. 601 luma), so black scores 0 and white 150.
+/// Reads the reply to the background query, such as `11;rgb:fdfd/f6f6/e3e3`. Only a light background gives an event.
+///
+/// A colour is light if it is more than half as bright as white. Its brightness is the sum of the first hex digits of
+/// red, green and blue, weighted 3:6:1 (Rec. 601 luma). So black scores 0, white 150, and the example 149.
 pub(crate) fn background_event(reply: &[u8]) -> Option<InputEvent> {
     let channels = reply.strip_prefix(b"11;rgb:")?.split(|byte| *byte == b'/');
     let weighted = channels.zip([3, 6, 1]).filter_map(|(channel, weight)| {
@@ -108,7 +114,8 @@ fn convert(event: Event) -> Option<InputEvent> {
     }
 }
 
-/// Windows reports `AltGr` as Ctrl+Alt, and many keyboard layouts need it to type `[` and `]`.
+/// Windows reports `AltGr` as Ctrl+Alt, and many keyboard layouts need it to type `[` and `]`. So a symbol with
+/// Ctrl+Alt counts as the symbol alone.
 fn without_alt_gr(key: KeyEvent) -> KeyEvent {
     let alt_gr = KeyModifiers::CONTROL | KeyModifiers::ALT;
     let is_symbol = matches!(key.code, KeyCode::Char(c) if !c.is_ascii_alphanumeric());

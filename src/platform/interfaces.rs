@@ -13,7 +13,7 @@ pub struct InterfaceAddress {
     pub ip: IpAddr,
     /// Whether the system reports the interface as a tunnel. Many VPNs look like Ethernet instead.
     pub is_tunnel: bool,
-    /// Whether the interface belongs to a device.
+    /// Whether the interface is backed by hardware, such as a Wi-Fi card.
     pub is_physical: bool,
     pub has_gateway: bool,
 }
@@ -26,14 +26,14 @@ pub use linux::addresses;
 pub fn addresses() -> Vec<InterfaceAddress> {
     use netdev::interface::types::InterfaceType::{Ppp, ProprietaryVirtual, Tunnel};
 
-    let mut found = Vec::new();
-    for interface in netdev::get_interfaces().iter().filter(|one| one.is_up() && one.is_running()) {
-        // On Windows, `name` is a GUID. On macOS, it is the one that shows the kind, such as `utun3`.
+    let mut addresses = Vec::new();
+    for interface in netdev::get_interfaces().iter().filter(|interface| interface.is_up() && interface.is_running()) {
+        // On Windows, `name` is a GUID. On macOS, `name` shows the kind of interface, as in `utun3`.
         let name = match &interface.friendly_name {
             Some(friendly_name) if cfg!(windows) => friendly_name,
             _ => &interface.name,
         };
-        found.extend(interface.ip_addrs().into_iter().map(|ip| InterfaceAddress {
+        addresses.extend(interface.ip_addrs().into_iter().map(|ip| InterfaceAddress {
             name: name.clone(),
             ip,
             is_tunnel: interface.is_tun() || matches!(interface.if_type, Tunnel | Ppp | ProprietaryVirtual),
@@ -41,5 +41,5 @@ pub fn addresses() -> Vec<InterfaceAddress> {
             has_gateway: interface.gateway.is_some(),
         }));
     }
-    found
+    addresses
 }

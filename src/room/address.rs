@@ -7,21 +7,23 @@ use std::net::{IpAddr, SocketAddr};
 
 use retryscope_platform::interfaces::{self, InterfaceAddress};
 
-/// How a word in the name of a VPN's interface starts, in lower case. The system reports many VPNs as plain Ethernet.
+/// Lower-case prefixes of the names of VPN interfaces. The system reports many VPNs as plain Ethernet.
 const TUNNEL_PREFIXES: &[&str] = &["tailscale", "tap", "tun", "utun", "wg", "wireguard", "zerotier", "zt"];
-/// The same for the networks of containers and virtual machines.
+/// Lower-case prefixes of the names of interfaces for containers and virtual machines.
 const CONTAINER_PREFIXES: &[&str] =
     &["br-", "cni", "docker", "lxc", "lxd", "podman", "vboxnet", "veth", "virbr", "virtualbox", "vmnet"];
 
-/// The reasons against an address, the weightiest first. The least value is the best address.
+/// The reasons against an address, the most serious first. The derived order compares the fields from top to bottom,
+/// so the best address sorts first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[expect(clippy::struct_excessive_bools, reason = "the fields are independent, and their order is the ranking")]
 struct Drawbacks {
     is_tunnel: bool,
-    /// This outweighs the rest: a campus may hand out public addresses, and a bridge may carry the real network.
+    /// A gateway counts for more than the fields below. The real network may have public addresses, as on a campus,
+    /// or a name like that of a container's network, such as `br-lan`.
     has_no_gateway: bool,
     is_for_containers: bool,
-    /// The machine chose it itself, because no network gave it one.
+    /// An address in 169.254.0.0/16, which a machine picks for itself if the network assigns none.
     is_link_local: bool,
     is_not_private: bool,
     is_virtual: bool,
@@ -34,21 +36,23 @@ pub fn address_here() -> Option<IpAddr> {
 
 /// The addresses at which other devices may reach a server that listens on all interfaces, the best first.
 pub(crate) fn candidates(bound: SocketAddr) -> Vec<SocketAddr> {
+    // An IPv4 listener cannot be reached at an IPv6 address.
     let served = ranked(interfaces::addresses()).into_iter().filter(|ip| ip.is_ipv4() || bound.is_ipv6());
     served.map(|ip| SocketAddr::new(ip, bound.port())).collect()
 }
 
 fn ranked(mut addresses: Vec<InterfaceAddress>) -> Vec<IpAddr> {
     // The loopback interface can have further addresses, which no other device reaches.
-    let loopback = addresses.iter().find(|address| address.ip.is_loopback()).map(|address| address.name.clone());
-    addresses.retain(|address| fits_in_link(address.ip) && Some(&address.name) != loopback.as_ref());
+    let loopback_name = addresses.iter().find(|address| address.ip.is_loopback()).map(|address| address.name.clone());
+    addresses.retain(|address| is_usable_in_url(address.ip) && Some(&address.name) != loopback_name.as_ref());
 
     addresses.sort_by_key(|address| (drawbacks(address), address.ip));
     addresses.into_iter().map(|address| address.ip).collect()
 }
 
-/// A link-local IPv6 address needs a zone, which browsers do not accept in a URL.
-fn fits_in_link(ip: IpAddr) -> bool {
+/// Whether a URL with `ip` can work on another device. A link-local IPv6 address needs a zone, as in `fe80::1%wlan0`,
+/// which browsers do not accept.
+fn is_usable_in_url(ip: IpAddr) -> bool {
     !ip.is_unspecified() && !ip.is_loopback() && !matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local())
 }
 
@@ -56,9 +60,9 @@ fn drawbacks(address: &InterfaceAddress) -> Drawbacks {
     let name = address.name.to_lowercase();
 
     Drawbacks {
-        is_tunnel: address.is_tunnel || name.contains("vpn") || has_prefix(&name, TUNNEL_PREFIXES),
+        is_tunnel: address.is_tunnel || name.contains("vpn") || has_word_with_prefix(&name, TUNNEL_PREFIXES),
         has_no_gateway: !address.has_gateway,
-        is_for_containers: has_prefix(&name, CONTAINER_PREFIXES),
+        is_for_containers: has_word_with_prefix(&name, CONTAINER_PREFIXES),
         is_link_local: matches!(address.ip, IpAddr::V4(ip) if ip.is_link_local()),
         is_not_private: !matches!(address.ip, IpAddr::V4(ip) if ip.is_private()),
         is_virtual: !address.is_physical,
@@ -66,7 +70,7 @@ fn drawbacks(address: &InterfaceAddress) -> Drawbacks {
 }
 
 /// A name on Windows has several words, such as `vmware network adapter vmnet8`.
-fn has_prefix(name: &str, prefixes: &[&str]) -> bool {
+fn has_word_with_prefix(name: &str, prefixes: &[&str]) -> bool {
     name.split_whitespace().any(|word| prefixes.iter().any(|prefix| word.starts_with(prefix)))
 }
 

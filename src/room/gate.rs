@@ -1,4 +1,7 @@
-//! Device IDs and rate limits, which every request of a room meets first.
+//! The two checks on every request to the audience's web server: a rate limit, and the signature of the device's ID.
+//!
+//! A *device* is one browser, which keeps its ID in a cookie. The ID is signed, so that the server can recognise the
+//! IDs that it has issued without storing them.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
@@ -11,42 +14,51 @@ use sha2::{Digest as _, Sha256};
 /// The most addresses that a rate limiter tracks.
 const ADDRESSES_MAX: usize = 4_096;
 /// Requests per address. A whole audience may poll once a second from behind one NAT.
-pub(super) const REQUEST_RATE: Rate = (4_000, 2_500);
+pub(super) const REQUEST_RATE: Rate = Rate { burst: 4_000, per_second: 2_500 };
 /// A rate limiter may drop an address after this much idle time.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A device ID: 64 random bits followed by their 64-bit signature.
-pub(super) type Device = u128;
+pub(super) type DeviceId = u128;
 
-/// The size of a burst, and the tokens per second after it.
-pub(super) type Rate = (u32, u32);
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Rate {
+    /// The tokens in a full bucket.
+    pub(super) burst: u32,
+    /// The tokens that are refilled each second.
+    pub(super) per_second: u32,
+}
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TokenBucket {
-    /// It is negative after [`Self::spend`] has taken more than there was.
+    /// Negative after [`Self::spend`] has taken more tokens than there were.
     tokens: i64,
-    since: Instant,
+    refilled_at: Instant,
 }
 
 impl TokenBucket {
-    pub(super) fn full((burst, _): Rate, now: Instant) -> Self {
-        Self { tokens: burst.into(), since: now }
+    pub(super) fn full(rate: Rate, now: Instant) -> Self {
+        Self { tokens: rate.burst.into(), refilled_at: now }
     }
 
     /// Takes a token, and returns whether there was one.
-    pub(super) fn take(&mut self, (burst, per_second): Rate, now: Instant) -> bool {
-        let gained = now.saturating_duration_since(self.since).as_millis() * u128::from(per_second) / 1_000;
-        // Moving `since` at every request would keep a frequent caller from ever earning a whole token.
-        if gained > 0 {
-            self.tokens = self.tokens.saturating_add(i64::try_from(gained).unwrap_or(i64::MAX)).min(burst.into());
-            self.since = now;
+    pub(super) fn try_take(&mut self, rate: Rate, now: Instant) -> bool {
+        let elapsed_ms = now.saturating_duration_since(self.refilled_at).as_millis();
+        let earned = i64::try_from(elapsed_ms * u128::from(rate.per_second) / 1_000).unwrap_or(i64::MAX);
+        // Moving `refilled_at` at every request would keep a frequent caller from ever earning a whole token.
+        if earned > 0 {
+            self.tokens = self.tokens.saturating_add(earned).min(rate.burst.into());
+            self.refilled_at = now;
         }
-        let allowed = self.tokens > 0;
-        self.spend(allowed.into());
-        allowed
+
+        if self.tokens <= 0 {
+            return false;
+        }
+        self.tokens -= 1;
+        true
     }
 
-    /// Pays for something that has already happened. Any debt delays the next token.
+    /// Takes tokens for work that is already done, even if there are too few. The debt delays the next token.
     pub(super) fn spend(&mut self, tokens: u32) {
         self.tokens -= i64::from(tokens);
     }
@@ -54,17 +66,21 @@ impl TokenBucket {
 
 /// A token bucket for each address.
 #[derive(Debug, Default)]
-pub(super) struct AddressLimiter(HashMap<IpAddr, TokenBucket>);
+pub(super) struct AddressLimiter {
+    buckets: HashMap<IpAddr, TokenBucket>,
+}
 
 impl AddressLimiter {
-    pub(super) fn admit(&mut self, from: IpAddr, rate: Rate, now: Instant) -> bool {
-        if self.0.len() >= ADDRESSES_MAX && !self.0.contains_key(&from) {
-            self.0.retain(|_, bucket| now.saturating_duration_since(bucket.since) < IDLE_TIMEOUT);
-            if self.0.len() >= ADDRESSES_MAX {
+    /// Takes a token for `ip`, and returns whether there was one. A new address is also refused if the table is full
+    /// of addresses that are still active.
+    pub(super) fn admit(&mut self, ip: IpAddr, rate: Rate, now: Instant) -> bool {
+        if self.buckets.len() >= ADDRESSES_MAX && !self.buckets.contains_key(&ip) {
+            self.buckets.retain(|_, bucket| now.saturating_duration_since(bucket.refilled_at) < IDLE_TIMEOUT);
+            if self.buckets.len() >= ADDRESSES_MAX {
                 return false;
             }
         }
-        self.0.entry(from).or_insert(TokenBucket::full(rate, now)).take(rate, now)
+        self.buckets.entry(ip).or_insert(TokenBucket::full(rate, now)).try_take(rate, now)
     }
 }
 
@@ -80,17 +96,18 @@ impl Default for Signer {
 
 impl Signer {
     /// Creates an unguessable device ID.
-    pub(super) fn new_device(self) -> Device {
+    pub(super) fn new_device_id(self) -> DeviceId {
         self.signed(random().into())
     }
 
-    pub(super) fn is_authentic(self, device: Device) -> bool {
-        device == self.signed(device >> 64)
+    pub(super) fn is_authentic(self, device: DeviceId) -> bool {
+        let random_half = device >> 64;
+        device == self.signed(random_half)
     }
 
     /// Appends the first 8 bytes of SHA-256(key, `number`) to `number`. The input has a fixed length, so a length
     /// extension cannot forge it, and no HMAC is needed.
-    fn signed(self, number: u128) -> Device {
+    fn signed(self, number: u128) -> DeviceId {
         let key = self.0.map(u64::to_be_bytes);
         let digest = Sha256::new().chain_update(key.as_flattened()).chain_update(number.to_be_bytes()).finalize();
         digest.iter().take(8).fold(number, |device, byte| device << 8 | u128::from(*byte))
@@ -112,8 +129,8 @@ mod tests {
         let often = IpAddr::from([192, 0, 2, 1]);
         let other = IpAddr::from([192, 0, 2, 2]);
         let begun = Instant::now();
-        let asked = (0..2 * REQUEST_RATE.0).filter(|_| limiter.admit(often, REQUEST_RATE, begun)).count();
-        assert_eq!(asked, REQUEST_RATE.0 as usize);
+        let asked = (0..2 * REQUEST_RATE.burst).filter(|_| limiter.admit(often, REQUEST_RATE, begun)).count();
+        assert_eq!(asked, REQUEST_RATE.burst as usize);
         assert!(limiter.admit(other, REQUEST_RATE, begun));
         assert!(limiter.admit(often, REQUEST_RATE, begun + Duration::from_secs(1)));
     }

@@ -30,51 +30,55 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
     if lesson.is_quiz() {
         return Ok(());
     }
-    let file = Arc::new(OnceLock::new());
-    room.ballot.lock().handout =
-        Handout { is_due: summary_signal(phones), is_withheld: false, file: Arc::clone(&file) };
+
+    let export = Arc::new(OnceLock::new());
+    room.state.lock().handout =
+        Handout { has_reached_summary: summary_signal(phones), is_withheld: false, export: Arc::clone(&export) };
+
     let lesson = lesson.clone();
-    let is_ready = announce_handout(phones);
-    let export = move || {
+    // The projector says that the handout is being prepared, until this cell is set.
+    let export_succeeded = announce_handout(phones);
+    let run_export = move || {
         let ascii = false;
-        // The file comes first, so that the projector never announces it before the phones can get it.
-        let file = file.get_or_init(|| page::lesson(&lesson, ascii).ok().map(Bytes::from));
-        _ = is_ready.set(file.is_some());
+        // Store the file first, so that the projector never announces it before the phones can get it.
+        let result = export.get_or_init(|| page::lesson(&lesson, ascii).map(Bytes::from));
+        _ = export_succeeded.set(result.is_ok());
     };
-    thread::Builder::new().name("handout".to_owned()).spawn(export).map(drop)
+    thread::Builder::new().name("handout".to_owned()).spawn(run_export).map(drop)
 }
 
 /// The file, and whether phones may have it yet. The default is never offered.
 #[derive(Debug, Default)]
 pub(super) struct Handout {
-    /// Whether the talk has reached its summary.
-    is_due: Arc<AtomicBool>,
-    /// Whether a quiz is under way.
+    /// The lesson's screen sets this flag.
+    has_reached_summary: Arc<AtomicBool>,
+    /// True during a quiz, so that nobody can look up the answers.
     pub(super) is_withheld: bool,
-    /// Set when the export ends, to `None` if it failed.
-    file: Arc<OnceLock<Option<Bytes>>>,
+    /// The HTML file. The cell is empty while the export is running.
+    export: Arc<OnceLock<Result<Bytes, String>>>,
 }
 
 /// The field `lesson` of `GET /question`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Offer {
+pub(super) enum Availability {
     Preparing,
     Ready,
 }
 
 impl Handout {
-    pub(super) fn offer(&self) -> Option<Offer> {
+    /// `None` if phones should not mention the handout.
+    pub(super) fn availability(&self) -> Option<Availability> {
         match self.file() {
-            Ok(_) => Some(Offer::Ready),
-            Err(PREPARING) => Some(Offer::Preparing),
+            Ok(_) => Some(Availability::Ready),
+            Err(PREPARING) => Some(Availability::Preparing),
             Err(_) => None,
         }
     }
 
     /// Withdraws the offer until the talk reaches its summary again.
     pub(super) fn withdraw(&self) {
-        self.is_due.store(false, Ordering::Relaxed);
+        self.has_reached_summary.store(false, Ordering::Relaxed);
     }
 
     pub(super) fn response(&self) -> Result<BufferedResponse, Rejection> {
@@ -87,10 +91,13 @@ impl Handout {
     }
 
     fn file(&self) -> Result<Bytes, Rejection> {
-        if self.is_withheld || !self.is_due.load(Ordering::Relaxed) {
+        if self.is_withheld || !self.has_reached_summary.load(Ordering::Relaxed) {
             return Err(NOT_OFFERED);
         }
-        let Some(exported) = self.file.get() else { return Err(PREPARING) };
-        exported.clone().ok_or(NOT_OFFERED)
+        match self.export.get() {
+            Some(Ok(file)) => Ok(file.clone()),
+            Some(Err(_)) => Err(NOT_OFFERED),
+            None => Err(PREPARING),
+        }
     }
 }

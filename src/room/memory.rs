@@ -1,7 +1,9 @@
-//! What a workshop remembers, so that the same command resumes it, however the program has ended.
+//! Saves a running workshop to disk, so that the same command resumes it, even after a crash.
 //!
-//! A thread takes a [`Snapshot`] four times a second, and writes it to a `file` if it has changed. The host's keys and
-//! the votes only wait while it is copied, never for the disk. At the next start, `resume` decides what becomes of it.
+//! A background thread takes a [`Snapshot`] of the room four times a second, and writes it if it has changed. The room
+//! is locked only while the snapshot is copied, so neither the host's key presses nor the votes wait for the disk.
+//!
+//! The module `file` reads and writes the files, and `resume` restores one of them at the next start.
 
 mod file;
 mod first_format;
@@ -16,14 +18,14 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use file::{Folder, SavedWorkshop, StateFile};
-use lesson::LessonRecord;
+use lesson::LessonOutline;
 use retryscope_core::model::text::cause;
 use retryscope_screen::internal::{Checkpoint, JoinNotice, Standing, set_join_notice};
 use serde::{Deserialize, Serialize};
 
 use super::Room;
 use super::ballot::Votes;
-use super::gate::{Device, Signer};
+use super::gate::{DeviceId, Signer};
 use crate::tui::app::App;
 
 const SAVE_INTERVAL: Duration = Duration::from_millis(250);
@@ -31,11 +33,13 @@ const SAVE_INTERVAL: Duration = Duration::from_millis(250);
 /// The options of the command that a workshop remembers.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct StartOptions {
+    /// `--short`, which selects the short version of the lesson.
     pub(crate) is_short: bool,
+    /// `--bind`, the address on which the room listens.
     pub(crate) bind: Option<IpAddr>,
 }
 
-/// Everything that a workshop needs to resume. It holds no address of a device.
+/// Everything that a workshop needs to resume. It holds no device's IP address.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Snapshot {
@@ -44,7 +48,7 @@ struct Snapshot {
     cookie_key: Signer,
     votes: Votes,
     /// Each player's open challenge and solved challenges.
-    players: BTreeMap<Device, Standing>,
+    players: BTreeMap<DeviceId, Standing>,
     /// The most devices that have had the page open.
     #[serde(default)]
     visitors: usize,
@@ -54,9 +58,9 @@ struct Snapshot {
 
 impl Snapshot {
     /// The number of devices that have opened the page, voted or played.
-    fn joined(&self) -> usize {
+    fn joined_count(&self) -> usize {
         let voters = self.votes.values().flatten().map(|(device, _)| device);
-        let devices: HashSet<&Device> = voters.chain(self.players.keys()).collect();
+        let devices: HashSet<&DeviceId> = voters.chain(self.players.keys()).collect();
         devices.len().max(self.visitors)
     }
 }
@@ -71,12 +75,12 @@ pub(crate) struct Memory {
 impl Memory {
     /// Resumes the saved workshop if there is one, and saves it from now on. The room must not be serving yet.
     ///
-    /// No problem stops the talk: the join screen says what happened, and the result is `None` if nothing can be saved.
+    /// Returns `None` if saving cannot start. The talk then goes ahead, and its first screen shows the reason.
     pub(crate) fn open(room: &Room, app: &mut App, options: StartOptions) -> Option<Self> {
         match Self::start(room, app, options) {
             Ok(memory) => Some(memory),
             Err(error) => {
-                set_join_notice(app, JoinNotice { has_resumed: false, sentences: vec![cannot_save(&error)] });
+                set_join_notice(app, JoinNotice { has_resumed: false, sentences: vec![cannot_save_message(&error)] });
                 None
             }
         }
@@ -84,20 +88,20 @@ impl Memory {
 
     fn start(room: &Room, app: &mut App, options: StartOptions) -> io::Result<Self> {
         let folder = Folder::open(room.address().port())?;
-        let lesson = LessonRecord::of(app.lesson_state(), options.is_short);
-        let beginning = room.ballot.lock().workshop.get_or_insert_default().checkpoint.clone();
-        let own_files = resume::from_folder(&folder, room, app, &lesson, options.bind);
+        let lesson = LessonOutline::of(app.lesson_state(), options.is_short);
+        let initial_checkpoint = room.state.lock().workshop.get_or_insert_default().checkpoint.clone();
+        let files_at_start = resume::resume_newest(&folder, room, app, &lesson, options.bind);
 
         let mut saver = Saver {
             room: room.clone(),
             file: folder.file_of(&lesson),
-            own_files,
+            files_at_start,
             lesson,
             bind: options.bind,
-            beginning,
-            saved: None,
+            initial_checkpoint,
+            last_saved: None,
         };
-        saver.saved = saver.snapshot();
+        saver.last_saved = saver.snapshot();
 
         let (stop, stopped) = mpsc::channel();
         let thread = thread::Builder::new().name("memory".to_owned()).spawn(move || saver.run(&stopped))?;
@@ -106,46 +110,49 @@ impl Memory {
 
     /// Saves the latest changes, for the next start to resume.
     pub(crate) fn keep(self) -> io::Result<()> {
-        self.finish()?.save()
+        self.stop_thread()?.save()
     }
 
     /// Ends the workshop, so that the next start is a fresh one.
     pub(crate) fn discard(self) -> io::Result<()> {
-        self.finish()?.remove_files()
+        self.stop_thread()?.remove_files()
     }
 
-    fn finish(self) -> io::Result<Saver> {
+    fn stop_thread(self) -> io::Result<Saver> {
         drop(self.stop);
         self.thread.join().map_err(|_| io::Error::other("the thread that saves it has failed"))
     }
 }
 
-fn cannot_save(error: &io::Error) -> String {
+fn cannot_save_message(error: &io::Error) -> String {
     format!("This workshop cannot resume after a restart, because its state cannot be saved: {}.", cause(error))
 }
 
+/// The state of the background thread.
 struct Saver {
     room: Room,
     file: StateFile,
     /// The files that held this lesson's workshop at the start. Besides `file`, that may be a `PORT.json` from version
     /// 0.1.5, which must be removed with it.
-    own_files: Vec<StateFile>,
-    lesson: LessonRecord,
+    files_at_start: Vec<StateFile>,
+    lesson: LessonOutline,
     bind: Option<IpAddr>,
     /// The host's position in a workshop that has just begun.
-    beginning: Checkpoint,
-    saved: Option<Snapshot>,
+    initial_checkpoint: Checkpoint,
+    /// The result of [`Self::snapshot`] at the start, or at the latest successful save.
+    last_saved: Option<Snapshot>,
 }
 
 impl Saver {
-    /// After a failure it keeps trying. It tells the host again if the cause changes, or a save has worked in between.
+    /// Saves at intervals until it is stopped, even after a failure. The same failure twice in a row is reported to the
+    /// host only once.
     fn run(mut self, stopped: &Receiver<()>) -> Self {
-        let mut reported = None;
+        let mut last_problem = None;
         while stopped.recv_timeout(SAVE_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            let problem = self.save().err().map(|error| cannot_save(&error));
-            if problem != reported {
-                self.room.with_workshop(|workshop| workshop.problem.clone_from(&problem));
-                reported = problem;
+            let problem = self.save().err().map(|error| cannot_save_message(&error));
+            if problem != last_problem {
+                self.room.update_workshop(|workshop| workshop.problem.clone_from(&problem));
+                last_problem = problem;
             }
         }
         self
@@ -153,37 +160,40 @@ impl Saver {
 
     fn save(&mut self) -> io::Result<()> {
         let snapshot = self.snapshot();
-        if snapshot == self.saved {
+        if snapshot == self.last_saved {
             return Ok(());
         }
         match &snapshot {
             Some(state) => self.file.write(&SavedWorkshop::new(self.lesson.clone(), state.clone()))?,
             None => self.remove_files()?,
         }
-        self.saved = snapshot;
+        self.last_saved = snapshot;
         Ok(())
     }
 
     /// `None` if there is nothing to resume, because nothing has happened yet or the host has started afresh.
     fn snapshot(&self) -> Option<Snapshot> {
-        let ballot = self.room.ballot.lock();
-        let workshop = ballot.workshop.as_ref()?;
-        let votes = ballot.all_votes();
-        if workshop.checkpoint == self.beginning && votes.is_empty() && ballot.open_question.is_none() {
+        let state = self.room.state.lock();
+        let workshop = state.workshop.as_ref()?;
+        let votes = state.ballot.all_votes();
+        let has_host_moved = workshop.checkpoint != self.initial_checkpoint;
+        let has_voting_begun = !votes.is_empty() || state.ballot.open_question.is_some();
+        if !has_host_moved && !has_voting_begun {
             return None;
         }
 
         let mut snapshot = Snapshot {
             host: workshop.checkpoint.clone(),
-            cookie_key: ballot.signer,
+            cookie_key: state.signer,
             votes,
             players: BTreeMap::new(),
-            visitors: ballot.visitors.len().max(workshop.earlier_joined),
-            bind: self.bind.or(workshop.earlier_bind),
+            visitors: state.ballot.visitor_count().max(workshop.joined_before_restart),
+            bind: self.bind.or(workshop.bind_before_restart),
         };
-        let seats = ballot.seats();
-        drop(ballot);
 
+        // The seats have their own lock. Release the room's lock before taking it.
+        let seats = state.seats();
+        drop(state);
         if let Some(seats) = seats {
             snapshot.players = seats.players();
         }
@@ -191,7 +201,7 @@ impl Saver {
     }
 
     fn remove_files(&self) -> io::Result<()> {
-        for file in &self.own_files {
+        for file in &self.files_at_start {
             file.remove()?;
         }
         self.file.remove()

@@ -1,4 +1,4 @@
-//! The page of a room: one HTML document with inline script and style.
+//! A web page for the audience's phones: one HTML document with inline script and style.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -7,12 +7,12 @@ use hyper::body::Bytes;
 use retryscope_outside::internal::http::{BufferedResponse, set_header};
 use sha2::{Digest, Sha256};
 
-/// Moves a phone between the voting page and its seat. Both pages start with it.
+/// The script that moves a phone between the voting page and the game's page. Both pages include it.
 pub(super) const FOLLOW_SCRIPT: &str = include_str!("../../assets/room/follow.js");
 
 pub(super) struct Page {
     document: Bytes,
-    /// The Content Security Policy, which allows only that script and style, same-origin requests, and the empty
+    /// The Content Security Policy, which allows only the inline script and style, same-origin requests, and the empty
     /// icon that keeps a browser from asking for `/favicon.ico`.
     policy: String,
 }

@@ -8,12 +8,12 @@ use crate::tui::lesson::LessonState;
 
 /// Makes `room` number the questions of `lesson`, if that is a quiz.
 pub fn number_questions(room: &Room, lesson: &LessonState) {
-    room.ballot.lock().numbering = Numbering { rounds: quiz_rounds(lesson) };
+    room.state.lock().quiz_numbering = QuizNumbering { rounds: quiz_rounds(lesson) };
 }
 
-/// The default numbers nothing.
+/// Finds the number of a question from the ID of a voting round. It is empty unless a quiz is open.
 #[derive(Debug, Default)]
-pub(super) struct Numbering {
+pub(super) struct QuizNumbering {
     /// The IDs of the two voting rounds of each question, in the order of the quiz.
     pub(super) rounds: Vec<[u32; 2]>,
 }
@@ -23,10 +23,11 @@ pub(super) struct Numbering {
 pub(super) struct Position {
     /// Counted from 1.
     number: usize,
+    /// The number of questions in the quiz.
     of: usize,
 }
 
-impl Numbering {
+impl QuizNumbering {
     /// The position of the question that has this voting round.
     pub(super) fn position(&self, round: u32) -> Option<Position> {
         let index = self.rounds.iter().position(|rounds| rounds.contains(&round))?;

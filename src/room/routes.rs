@@ -1,8 +1,16 @@
-//! The routes of a room with voting.
+//! The HTTP routes that the audience's phones use to follow the talk and to vote.
 //!
-//! Phones poll `/question` for the current state, and send `/vote`. `/page` gives a *still*, a picture of the
-//! projector's page. `/room` says whether to show the talk or the game, and `/seat` takes the game's inputs. The
-//! *handout* is the whole lesson as a download, and the `Ballot` holds the state behind all these routes.
+//! | Route | Purpose |
+//! |---|---|
+//! | `GET /question` | The open question, a slide or an answer. Phones poll this once a second |
+//! | `POST /vote` | Casts or changes a vote |
+//! | `GET /page` | The *still*: a picture of the lesson page that is on the projector |
+//! | `GET /room` | The host's activity, by which a phone chooses between the talk and the game |
+//! | `POST /seat` | Plays the game |
+//! | `GET /lesson.html` | The *handout*: the whole lesson as a download |
+//!
+//! The audience may vote twice on a question, and each time is a *round*. In the JSON, `question` is the number of a
+//! round, and `mine` is the index of the option that the requesting device chose.
 
 use std::net::IpAddr;
 use std::sync::LazyLock;
@@ -16,20 +24,25 @@ use retryscope_outside::internal::http::{self, BufferedResponse, read_body};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::ballot::{Ballot, INVALID_VOTE};
-use super::gate::Device;
+use super::RoomState;
+use super::ballot::Ballot;
+use super::gate::DeviceId;
 use super::handout;
 use super::page::{FOLLOW_SCRIPT, Page};
 use super::server::{
-    NOT_FOUND, Rejection, SEAT_PAGE, Site, UNKNOWN, is_json, json_response, message_response, method_not_allowed,
+    NOT_FOUND, NOT_JOINED, Rejection, SEAT_PAGE_PATH, Site, is_json, json_response, message_response,
+    method_not_allowed,
 };
 use crate::export::page::{STAGE_SCRIPT, section_style};
-use crate::tui::ballot::{Reveal, Slide};
+use crate::tui::ballot::{Question, Reveal, Slide};
 
 /// The size limit for a request body.
 const BODY_BYTES_MAX: usize = 256;
 
-static PAGE: LazyLock<Page> = LazyLock::new(|| {
+const INVALID_VOTE: Rejection =
+    (StatusCode::BAD_REQUEST, "allowed: {\"question\": n, \"option\": n} as application/json");
+
+static VOTING_PAGE: LazyLock<Page> = LazyLock::new(|| {
     let style = section_style() + include_str!("../../assets/room/room.css");
     let scripts = [
         FOLLOW_SCRIPT,
@@ -41,38 +54,38 @@ static PAGE: LazyLock<Page> = LazyLock::new(|| {
     Page::new(include_str!("../../assets/room/room.html"), &style, &scripts.concat())
 });
 
-impl Site for Mutex<Ballot> {
+impl Site for Mutex<RoomState> {
     fn page(&self, path: &str) -> &'static Page {
         match self.lock().seats() {
-            Some(seats) if path == SEAT_PAGE => seats.page(path),
-            _ => &PAGE,
+            Some(seats) if path == SEAT_PAGE_PATH => seats.page(path),
+            _ => &VOTING_PAGE,
         }
     }
 
-    async fn respond(&self, request: Request<Body>, device: Option<Device>, from: IpAddr) -> BufferedResponse {
+    async fn respond(&self, request: Request<Body>, device: Option<DeviceId>, ip: IpAddr) -> BufferedResponse {
         let seats = self.lock().seats();
         if let Some(seats) = seats
             && request.uri().path() == "/seat"
         {
-            return seats.respond(request, device, from).await;
+            return seats.respond(request, device, ip).await;
         }
 
         let (head, body) = request.into_parts();
         match (&head.method, head.uri.path()) {
-            (&Method::GET | &Method::HEAD, "/question") => question_response(&mut self.lock(), device, from),
+            (&Method::GET | &Method::HEAD, "/question") => question_response(&mut self.lock(), device, ip),
             (&Method::GET | &Method::HEAD, handout::PATH) => {
                 self.lock().handout.response().unwrap_or_else(message_response)
             }
-            (&Method::GET | &Method::HEAD, "/room") => http::json(StatusCode::OK, &directions(&self.lock())),
+            (&Method::GET | &Method::HEAD, "/room") => http::json(StatusCode::OK, &activity_json(&self.lock())),
             (&Method::GET | &Method::HEAD, "/page") => {
-                page_response(&self.lock(), device).unwrap_or_else(message_response)
+                still_response(&self.lock(), device).unwrap_or_else(message_response)
             }
             (&Method::POST, "/vote") => match read_body(body, BODY_BYTES_MAX).await {
-                Ok(body) => {
-                    let counted = vote(&mut self.lock(), device, from, &head.headers, &body);
-                    message_response(counted.err().unwrap_or((StatusCode::OK, "counted")))
-                }
-                Err(wrong) => message_response((wrong.status, &wrong.message)),
+                Ok(body) => match cast_vote(&mut self.lock().ballot, device, ip, &head.headers, &body) {
+                    Ok(()) => message_response((StatusCode::OK, "counted")),
+                    Err(rejection) => message_response(rejection),
+                },
+                Err(error) => message_response((error.status, &error.message)),
             },
             (_, "/question" | "/room" | "/page" | handout::PATH) => method_not_allowed("GET, HEAD"),
             (_, "/vote") => method_not_allowed("POST"),
@@ -81,62 +94,80 @@ impl Site for Mutex<Ballot> {
     }
 }
 
-fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) -> BufferedResponse {
-    let Some(device) = device else { return message_response(UNKNOWN) };
-    ballot.note_visit(device, from);
-    let asked = ballot.open_question.as_ref().map(|asked| {
-        let mine = ballot.vote_of(asked.number, device);
-        json!({ "question": asked.number, "premise": ballot.premise, "ask": asked.ask, "options": asked.options,
-            "second": asked.is_second, "mine": mine, "quiz": ballot.numbering.position(asked.number) })
-    });
-    let mut state = asked.unwrap_or_else(|| between_questions(ballot, device));
-    if let Some(workshop) = &ballot.workshop {
-        state["room"] = directions(ballot);
-        state["page"] = json!(workshop.still().map(|(still, _)| still.to_string()));
-        state["scores"] = json!(workshop.scores(|round| ballot.vote_of(round, device)));
-    }
-    http::json(StatusCode::OK, &state)
-}
+fn question_response(room: &mut RoomState, device: Option<DeviceId>, ip: IpAddr) -> BufferedResponse {
+    let Some(device) = device else { return message_response(NOT_JOINED) };
+    room.ballot.note_visit(device, ip);
 
-/// The facts by which a phone chooses between the talk and its seat.
-fn directions(ballot: &Ballot) -> Value {
-    let activity = ballot.workshop.as_ref().map(|workshop| workshop.broadcast.activity).unwrap_or_default();
-    json!({ "activity": activity, "hasSeats": ballot.seats().is_some(), "lesson": ballot.handout.offer() })
-}
-
-/// The route takes no page number, so nobody can ask for a page that the projector is not showing.
-fn page_response(ballot: &Ballot, device: Option<Device>) -> Result<BufferedResponse, Rejection> {
-    device.ok_or(UNKNOWN)?;
-    let workshop = ballot.workshop.as_ref().ok_or(NOT_FOUND)?;
-    Ok(json_response(workshop.still().map_or_else(|| "null".into(), |(_, json)| json)))
-}
-
-/// The response while no question is open. Only this one offers the handout, which holds the answers.
-fn between_questions(ballot: &Ballot, device: Device) -> Value {
-    let mut state = result(ballot, device);
-    if let Some(offer) = ballot.handout.offer() {
-        state["lesson"] = json!(offer);
-    }
-    state
-}
-
-/// The current slide or, after a reveal, the device's result.
-fn result(ballot: &Ballot, device: Device) -> Value {
-    if let Some(Slide { title, text, link, code, marked, .. }) = &ballot.slide {
-        let slide = json!({ "title": title, "text": text, "link": link, "code": code, "marked": marked });
-        return json!({ "question": null, "slide": slide });
-    }
-    let Some(Reveal { rounds, premise, ask, options, right, .. }) = &ballot.revealed else {
-        return json!({ "question": null });
+    let mut body = match &room.ballot.open_question {
+        Some(question) => open_question_json(room, question, device),
+        None => between_questions_json(room, device),
     };
-    // A question can have two rounds of voting. The device's later vote counts.
-    let mine = rounds.iter().rev().find_map(|round| ballot.vote_of(*round, device));
+    if let Some(workshop) = &room.workshop {
+        body["room"] = activity_json(room);
+        body["page"] = json!(workshop.current_still().map(|still| still.id.to_string()));
+        body["scores"] = json!(workshop.scores(|round| room.ballot.vote_of(round, device)));
+    }
+    http::json(StatusCode::OK, &body)
+}
+
+fn open_question_json(room: &RoomState, question: &Question, device: DeviceId) -> Value {
+    json!({
+        "question": question.number,
+        "premise": room.premise,
+        "ask": question.ask,
+        "options": question.options,
+        "second": question.is_second,
+        "mine": room.ballot.vote_of(question.number, device),
+        "quiz": room.quiz_numbering.position(question.number),
+    })
+}
+
+fn between_questions_json(room: &RoomState, device: DeviceId) -> Value {
+    let mut body = json!({ "question": null });
+    if let Some(Slide { title, text, link, code, marked, .. }) = &room.slide {
+        body["slide"] = json!({ "title": title, "text": text, "link": link, "code": code, "marked": marked });
+    } else if let Some(reveal) = &room.revealed {
+        body["result"] = answer_json(room, reveal, device);
+    }
+    // The handout holds the answers, so this field is left out while a question is open.
+    if let Some(availability) = room.handout.availability() {
+        body["lesson"] = json!(availability);
+    }
+    body
+}
+
+/// The answer that the projector has revealed, with an explanation of the option that `device` chose.
+fn answer_json(room: &RoomState, reveal: &Reveal, device: DeviceId) -> Value {
+    let [first_round, second_round] = reveal.rounds;
+    let latest_vote = room.ballot.vote_of(second_round, device).or_else(|| room.ballot.vote_of(first_round, device));
     // A device that did not vote gets the explanation of the right answer.
-    let why = options.get(mine.unwrap_or(*right)).map(|option| &option.why);
-    let options: Vec<&str> = options.iter().map(|option| option.text.as_str()).collect();
-    let result = json!({ "premise": premise, "ask": ask, "options": options, "right": right, "mine": mine, "why": why,
-        "quiz": ballot.numbering.position(rounds[0]) });
-    json!({ "question": null, "result": result })
+    let explained_option = reveal.options.get(latest_vote.unwrap_or(reveal.right));
+    let option_texts: Vec<&str> = reveal.options.iter().map(|option| option.text.as_str()).collect();
+    json!({
+        "premise": reveal.premise,
+        "ask": reveal.ask,
+        "options": option_texts,
+        "right": reveal.right,
+        "mine": latest_vote,
+        "why": explained_option.map(|option| &option.why),
+        "quiz": room.quiz_numbering.position(first_round),
+    })
+}
+
+/// The body of `GET /room`.
+fn activity_json(room: &RoomState) -> Value {
+    let activity = room.workshop.as_ref().map(|workshop| workshop.broadcast.activity).unwrap_or_default();
+    json!({ "activity": activity, "hasSeats": room.seats().is_some(), "lesson": room.handout.availability() })
+}
+
+/// `GET /page` takes no page number, so nobody can ask for a page that the projector is not showing.
+fn still_response(room: &RoomState, device: Option<DeviceId>) -> Result<BufferedResponse, Rejection> {
+    device.ok_or(NOT_JOINED)?;
+    let workshop = room.workshop.as_ref().ok_or(NOT_FOUND)?;
+    match workshop.current_still() {
+        Some(still) => Ok(json_response(still.json)),
+        None => Ok(json_response("null".into())),
+    }
 }
 
 /// The body of `POST /vote`.
@@ -147,17 +178,17 @@ struct Vote {
     option: usize,
 }
 
-fn vote(
+fn cast_vote(
     ballot: &mut Ballot,
-    device: Option<Device>,
-    from: IpAddr,
+    device: Option<DeviceId>,
+    ip: IpAddr,
     headers: &HeaderMap,
     body: &[u8],
 ) -> Result<(), Rejection> {
-    let device = device.ok_or(UNKNOWN)?;
+    let device = device.ok_or(NOT_JOINED)?;
     if !is_json(headers) {
         return Err(INVALID_VOTE);
     }
     let vote: Vote = serde_json::from_slice(body).map_err(|_| INVALID_VOTE)?;
-    ballot.vote(device, from, vote.question, vote.option, Instant::now())
+    ballot.vote(device, ip, vote.question, vote.option, Instant::now())
 }

@@ -1,8 +1,9 @@
-//! Seats: each browser plays the challenges in its own instance of the program, which runs here.
+//! Lets the audience play the game in their browsers. Each browser has a *seat*: its own instance of the program, which
+//! runs on the host's computer.
 //!
-//! The page sends one *turn* at a time: its size and any inputs. `registry` admits or refuses the turn, a `worker`
-//! applies it to the seat and draws the next frame, and `searches` grades submissions in the background. None of that
-//! runs on the host's threads.
+//! A *turn* is one `POST /seat`, with the size of the browser's screen and any inputs. The `registry` checks the limits
+//! and issues a ticket. A `worker` thread then applies the inputs to the seat, and replies with its new screen.
+//! `searches` grades the players' submissions in the background. None of this runs on the threads of the host's app.
 
 mod protocol;
 mod registry;
@@ -24,22 +25,22 @@ use retryscope_outside::internal::http::{BufferedResponse, listen, read_body};
 use retryscope_screen::internal::{Activity, Audience, SeatTemplate, Standing};
 use serde_json::json;
 
-use super::gate::{Device, Signer};
+use super::gate::{DeviceId, Signer};
 use super::page::{FOLLOW_SCRIPT, Page};
 use super::server::{
-    self, NOT_FOUND, Rejection, Site, UNKNOWN, is_json, json_response, message_response, method_not_allowed,
+    self, NOT_FOUND, NOT_JOINED, Rejection, Site, is_json, json_response, message_response, method_not_allowed,
 };
 use crate::export::live;
 use crate::tui::challenges::Challenges;
-use protocol::{INVALID, TURN_BYTES_MAX, Turn};
+use protocol::{INVALID_TURN, TURN_BYTES_MAX, Turn};
 use registry::Registry;
 use searches::Searches;
 use worker::Worker;
 
-/// The most threads that draw frames. Half as many search.
+/// The most worker threads. The searches get half as many threads as the workers.
 const WORKERS_MAX: usize = 8;
 
-static PAGE: LazyLock<Page> = LazyLock::new(|| {
+static SEAT_PAGE: LazyLock<Page> = LazyLock::new(|| {
     let style = [include_str!("../../assets/seat/seat.css"), live::STYLE].concat();
     let scripts = [
         FOLLOW_SCRIPT,
@@ -50,7 +51,8 @@ static PAGE: LazyLock<Page> = LazyLock::new(|| {
     Page::new(include_str!("../../assets/seat/seat.html"), &style, &scripts.concat())
 });
 
-/// A running server for seats. It stops when the program exits.
+/// A running server with only seats and no voting, for `retryscope challenge --room`. It stops when the program
+/// exits.
 pub struct SeatRoom {
     site: Arc<SeatSite>,
     address: SocketAddr,
@@ -70,15 +72,17 @@ impl SeatRoom {
         self.address
     }
 
+    /// Each player's open challenge and solved challenges.
     pub fn standings(&self) -> Vec<Standing> {
         self.site.registry.lock().standings(Instant::now())
     }
 
-    pub(crate) fn audience(&self, address: String, reach: &'static str) -> Audience {
-        self.site.audience(address, reach)
+    pub(crate) fn audience(&self, join_url: String, who_can_join: &'static str) -> Audience {
+        self.site.audience(join_url, who_can_join)
     }
 }
 
+/// The seats' page and routes. Both a [`SeatRoom`] and a workshop's server use them.
 #[derive(Debug)]
 pub(super) struct SeatSite {
     registry: Arc<Mutex<Registry>>,
@@ -87,19 +91,19 @@ pub(super) struct SeatSite {
 
 impl Site for SeatSite {
     fn page(&self, _path: &str) -> &'static Page {
-        &PAGE
+        &SEAT_PAGE
     }
 
-    async fn respond(&self, request: Request<Body>, device: Option<Device>, from: IpAddr) -> BufferedResponse {
+    async fn respond(&self, request: Request<Body>, device: Option<DeviceId>, ip: IpAddr) -> BufferedResponse {
         match (request.method(), request.uri().path()) {
-            (&Method::POST, "/seat") => self.take_turn(request, device, from).await.unwrap_or_else(message_response),
+            (&Method::POST, "/seat") => self.take_turn(request, device, ip).await.unwrap_or_else(message_response),
             (_, "/seat") => method_not_allowed("POST"),
             (&Method::GET | &Method::HEAD, "/room") => {
                 json_response(json!({ "activity": Activity::Levels, "hasSeats": true }).to_string().into())
             }
             (_, "/room") => method_not_allowed("GET, HEAD"),
-            // A voting page that is still open reloads, and becomes a seat.
-            (_, "/question" | "/vote") => message_response(UNKNOWN),
+            // A phone may still show the voting page of an earlier room. This error makes it reload, and get a seat.
+            (_, "/question" | "/vote") => message_response(NOT_JOINED),
             _ => message_response(NOT_FOUND),
         }
     }
@@ -117,48 +121,49 @@ impl SeatSite {
     }
 
     /// Each player's open challenge and solved challenges, to be saved.
-    pub(super) fn players(&self) -> BTreeMap<Device, Standing> {
+    pub(super) fn players(&self) -> BTreeMap<DeviceId, Standing> {
         self.registry.lock().players()
     }
 
     /// Gives the players of an interrupted workshop their levels back when they return.
-    pub(super) fn expect_players(&self, players: BTreeMap<Device, Standing>) {
+    pub(super) fn expect_players(&self, players: BTreeMap<DeviceId, Standing>) {
         self.registry.lock().expect_players(players);
     }
 
-    /// The host's view of the seats. `address` is the URL to join at, and `reach` a sentence about who can connect.
-    pub(super) fn audience(&self, address: String, reach: &'static str) -> Audience {
-        let counted = Arc::clone(&self.registry);
-        let watched = Arc::clone(&self.registry);
-        Audience::new(address, reach, move || counted.lock().standings(Instant::now()))
-            .with_errors(move || watched.lock().take_error())
+    /// The host's view of the seats. `who_can_join` is a sentence for the screen.
+    pub(super) fn audience(&self, join_url: String, who_can_join: &'static str) -> Audience {
+        let registry_for_standings = Arc::clone(&self.registry);
+        let registry_for_errors = Arc::clone(&self.registry);
+        Audience::new(join_url, who_can_join, move || registry_for_standings.lock().standings(Instant::now()))
+            .with_errors(move || registry_for_errors.lock().take_panic_message())
     }
 
     async fn take_turn(
         &self,
         request: Request<Body>,
-        device: Option<Device>,
-        from: IpAddr,
+        device: Option<DeviceId>,
+        ip: IpAddr,
     ) -> Result<BufferedResponse, Rejection> {
         let (head, body) = request.into_parts();
         let body = match read_body(body, TURN_BYTES_MAX).await {
             Ok(body) => body,
             Err(error) => return Ok(message_response((error.status, &error.message))),
         };
-        let device = device.ok_or(UNKNOWN)?;
+        let device = device.ok_or(NOT_JOINED)?;
         if !is_json(&head.headers) {
-            return Err(INVALID);
+            return Err(INVALID_TURN);
         }
         let turn = Turn::parse(&body)?;
 
-        let ticket = self.registry.lock().admit(device, from, turn.purpose(), Instant::now())?;
-        let worker = &self.workers[ticket.number % self.workers.len()];
+        let ticket = self.registry.lock().admit(device, ip, turn.purpose(), Instant::now())?;
+        // All turns of a seat go to the same worker, which owns the seat.
+        let worker = &self.workers[ticket.seat_id % self.workers.len()];
         Ok(json_response(worker.play(ticket, turn).await?.into()))
     }
 }
 
-/// Runs `work` on a new thread. That is the only thread of its own pool, so that parallel code in `work` stays on it,
-/// and leaves the global pool to the host.
+/// Runs `work` in a new rayon pool with one thread. Parallel iterators in `work` then stay on that thread, and leave
+/// the global pool to the host's app.
 fn spawn_isolated(name: &'static str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     let pool = ThreadPoolBuilder::new().num_threads(1).thread_name(move |_| name.to_owned()).build();
     // Dropping a pool lets its work finish.

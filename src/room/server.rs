@@ -19,33 +19,34 @@ use serde_json::json;
 use tokio::net::TcpStream;
 use tokio::runtime::Builder;
 
-use super::gate::{AddressLimiter, Device, REQUEST_RATE, Signer};
+use super::gate::{AddressLimiter, DeviceId, REQUEST_RATE, Signer};
 use super::page::Page;
 
 /// The size limit for request headers.
 const HEAD_BYTES_MAX: usize = 16 * 1024;
 
-/// The path at which a workshop has its seats.
-pub(super) const SEAT_PAGE: &str = "/play";
+/// The path of the page on which a workshop's audience plays the game.
+pub(super) const SEAT_PAGE_PATH: &str = "/play";
 
 /// The status and message of an error response.
 pub(super) type Rejection = (StatusCode, &'static str);
 
-/// A page that gets this reloads itself, and so becomes the page of whichever room is open now.
-pub(super) const UNKNOWN: Rejection = (StatusCode::FORBIDDEN, "this device has not joined: reload the page");
+/// The request has no valid cookie, as from a page that an earlier room served. The page's script reacts by reloading.
+pub(super) const NOT_JOINED: Rejection = (StatusCode::FORBIDDEN, "this device has not joined: reload the page");
 pub(super) const NOT_FOUND: Rejection = (StatusCode::NOT_FOUND, "not found");
 pub(super) const RATE_LIMITED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "too many requests: wait a moment");
 
+/// The pages and routes that a server offers: either those for voting, or only those of the game.
 pub(super) trait Site: Send + Sync + 'static {
-    /// The page at `/` or at [`SEAT_PAGE`].
+    /// The page at `/` or at [`SEAT_PAGE_PATH`].
     fn page(&self, path: &str) -> &'static Page;
 
     /// Answers a request for any other path. `device` is `None` unless the request has a valid cookie.
     fn respond(
         &self,
         request: Request<Body>,
-        device: Option<Device>,
-        from: IpAddr,
+        device: Option<DeviceId>,
+        ip: IpAddr,
     ) -> impl Future<Output = BufferedResponse> + Send;
 }
 
@@ -53,29 +54,32 @@ struct Server<S> {
     site: Arc<S>,
     cookie_name: String,
     signer: Signer,
-    requests: Mutex<AddressLimiter>,
+    request_limiter: Mutex<AddressLimiter>,
 }
 
 /// Starts the server on its own thread. Connections that have arrived since `listener` was opened are served too.
 pub(super) fn start(listener: TcpListener, site: Arc<impl Site>, signer: Signer) -> io::Result<()> {
     let address = listener.local_addr()?;
     let runtime = Builder::new_current_thread().enable_all().build()?;
-    // A browser shares its cookies between ports, and another room on this computer must not take anyone's seat away.
+    // A browser shares its cookies between ports. With the port in the name, a second room on this computer does not
+    // overwrite this room's cookie.
     let cookie_name = format!("device-{}", address.port());
-    let server = Arc::new(Server { site, cookie_name, signer, requests: Mutex::default() });
+    let server = Arc::new(Server { site, cookie_name, signer, request_limiter: Mutex::default() });
     thread::Builder::new().name("room".to_owned()).spawn(move || {
-        // At the connection limit the oldest is dropped, so that stalled downloads cannot keep a vote out.
-        let serve = move |stream: TcpStream, from: SocketAddr, _| Arc::clone(&server).serve(stream, from.ip());
+        // At its limit, `accept` drops the oldest connection whose `has_request` flag is unset. The room never sets
+        // that flag, so that stalled downloads are dropped too, and cannot block a vote.
+        let serve =
+            move |stream: TcpStream, peer: SocketAddr, _has_request| Arc::clone(&server).serve(stream, peer.ip());
         runtime.block_on(accept(listener, serve))
     })?;
     Ok(())
 }
 
 impl<S: Site> Server<S> {
-    async fn serve(self: Arc<Self>, stream: TcpStream, from: IpAddr) {
+    async fn serve(self: Arc<Self>, stream: TcpStream, ip: IpAddr) {
         _ = stream.set_nodelay(true);
         let server = &*self;
-        let service = service_fn(|request| async move { Ok::<_, Infallible>(server.handle(request, from).await) });
+        let service = service_fn(|request| async move { Ok::<_, Infallible>(server.handle(request, ip).await) });
         // Phones poll every second. Keep-alive would exhaust the file limit, which is 256 on some systems.
         let mut settings = http1::Builder::new();
         settings
@@ -86,29 +90,31 @@ impl<S: Site> Server<S> {
         _ = settings.serve_connection(defer_eof(stream), service).await;
     }
 
-    async fn handle(&self, request: Request<Body>, from: IpAddr) -> BufferedResponse {
-        if !self.requests.lock().admit(from, REQUEST_RATE, Instant::now()) {
+    async fn handle(&self, request: Request<Body>, ip: IpAddr) -> BufferedResponse {
+        if !self.request_limiter.lock().admit(ip, REQUEST_RATE, Instant::now()) {
             return message_response(RATE_LIMITED);
         }
 
-        let device = device(request.headers(), &self.cookie_name).filter(|device| self.signer.is_authentic(*device));
+        let claimed_device = device_in_cookie(request.headers(), &self.cookie_name);
+        let device = claimed_device.filter(|device| self.signer.is_authentic(*device));
         let mut response = match (request.method(), request.uri().path()) {
-            (&Method::GET | &Method::HEAD, path @ ("/" | SEAT_PAGE)) => {
-                self.page(path, device.unwrap_or_else(|| self.signer.new_device()))
+            (&Method::GET | &Method::HEAD, path @ ("/" | SEAT_PAGE_PATH)) => {
+                self.page_with_cookie(path, device.unwrap_or_else(|| self.signer.new_device_id()))
             }
-            (_, "/" | SEAT_PAGE) => method_not_allowed("GET, HEAD"),
-            _ => self.site.respond(request, device, from).await,
+            (_, "/" | SEAT_PAGE_PATH) => method_not_allowed("GET, HEAD"),
+            _ => self.site.respond(request, device, ip).await,
         };
+
         set_header(&mut response, "cache-control", "no-store");
         set_header(&mut response, "x-content-type-options", "nosniff");
         set_header(&mut response, "referrer-policy", "no-referrer");
         response
     }
 
-    fn page(&self, path: &str, device: Device) -> BufferedResponse {
+    fn page_with_cookie(&self, path: &str, device: DeviceId) -> BufferedResponse {
         let mut response = self.site.page(path).response();
-        // With `Strict`, a link from another site would arrive without the cookie, and get a new device. `Lax` still
-        // keeps it out of that site's POST requests.
+        // With `Strict`, a link from another site would arrive without the cookie, and get a new device ID. `Lax` still
+        // keeps the cookie out of that site's POST requests.
         let cookie = format!("{}={device:032x}; Path=/; HttpOnly; SameSite=Lax", self.cookie_name);
         if let Ok(cookie) = HeaderValue::from_str(&cookie) {
             response.headers_mut().insert(SET_COOKIE, cookie);
@@ -118,15 +124,17 @@ impl<S: Site> Server<S> {
 }
 
 /// The unverified device ID from the cookie.
-fn device(headers: &HeaderMap, name: &str) -> Option<Device> {
-    let cookies = headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
-    let mut each = cookies.flat_map(|cookies| cookies.split(';'));
-    each.find_map(|cookie| Device::from_str_radix(cookie.trim().strip_prefix(name)?.strip_prefix('=')?, 16).ok())
+fn device_in_cookie(headers: &HeaderMap, name: &str) -> Option<DeviceId> {
+    let cookie_headers = headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
+    cookie_headers.flat_map(|header| header.split(';')).find_map(|cookie| {
+        let hex_digits = cookie.trim().strip_prefix(name)?.strip_prefix('=')?;
+        DeviceId::from_str_radix(hex_digits, 16).ok()
+    })
 }
 
 /// Requiring JSON prevents CSRF: forms cannot send it, and cross-origin scripts need a preflight.
 pub(super) fn is_json(headers: &HeaderMap) -> bool {
-    headers.get(CONTENT_TYPE).is_some_and(|found| found == "application/json")
+    headers.get(CONTENT_TYPE).is_some_and(|content_type| content_type == "application/json")
 }
 
 pub(super) fn json_response(json: Bytes) -> BufferedResponse {
@@ -139,8 +147,8 @@ pub(super) fn message_response((status, message): (StatusCode, &str)) -> Buffere
     http::json(status, &json!({ "said": message }))
 }
 
-pub(super) fn method_not_allowed(method: &'static str) -> BufferedResponse {
+pub(super) fn method_not_allowed(allowed_methods: &'static str) -> BufferedResponse {
     let mut response = message_response((StatusCode::METHOD_NOT_ALLOWED, "method not allowed"));
-    set_header(&mut response, "allow", method);
+    set_header(&mut response, "allow", allowed_methods);
     response
 }

@@ -1,7 +1,8 @@
-//! What a workshop adds to voting: the projector's page, the seats and each person's score.
+//! The parts of a room that only a workshop has: pictures of the projector's page, the seats, and quiz scores.
 //!
-//! Phones show the projector's page as a *still*, one picture of its start, stop or end. A *seat* is one browser's own
-//! instance of the program, in which it plays the challenges.
+//! The projector animates a lesson page, but phones show a *still*: a picture of the animation at its start, at its
+//! pause for the speaker, or at its end. A *seat* is one browser's own instance of the game. The audience takes one
+//! quiz before the lesson and one after it, and each phone then shows its owner's two scores.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -23,23 +24,25 @@ use crate::tui::challenges::Challenges;
 
 /// Runs a whole workshop around the lesson of `app`. Its stills are drawn on their own thread, once for all phones.
 pub fn open_workshop(room: &Room, phones: Phones, app: &mut App) -> io::Result<()> {
-    room.ballot.lock().workshop = Some(WorkshopState::default());
-    let server = Server { room: room.clone(), address: phones.address.clone(), reach: phones.reach };
+    room.state.lock().workshop = Some(WorkshopState::default());
+    let handle = RoomHandle { room: room.clone(), join_url: phones.address.clone(), who_can_join: phones.reach };
 
     let lesson = app.lesson_state().clone();
     let room = room.clone();
-    let keep = move |still, json: String| room.with_workshop(|workshop| _ = workshop.stills.insert(still, json.into()));
-    // It fails only for a lesson that the app could not have opened.
-    thread::Builder::new().name("stills".to_owned()).spawn(move || page::stills(&lesson, keep))?;
+    let store_still = move |still, json: String| {
+        room.update_workshop(|workshop| _ = workshop.stills.insert(still, json.into()));
+    };
+    // The thread's result is ignored, because drawing fails only for a lesson that the app could not have opened.
+    thread::Builder::new().name("stills".to_owned()).spawn(move || page::stills(&lesson, store_still))?;
 
     app.open_room(phones);
-    host_workshop(app, server);
+    host_workshop(app, handle);
     Ok(())
 }
 
 impl Room {
-    pub(super) fn with_workshop(&self, change: impl FnOnce(&mut WorkshopState)) {
-        change(self.ballot.lock().workshop.get_or_insert_default());
+    pub(super) fn update_workshop(&self, change: impl FnOnce(&mut WorkshopState)) {
+        change(self.state.lock().workshop.get_or_insert_default());
     }
 }
 
@@ -50,11 +53,12 @@ pub(super) struct WorkshopState {
     /// The host's position, which is saved so that the workshop can resume.
     pub(super) checkpoint: Checkpoint,
     /// How many devices had joined before the workshop resumed.
-    pub(super) earlier_joined: usize,
-    /// The `--bind` that it had then.
-    pub(super) earlier_bind: Option<IpAddr>,
-    /// A message that the host has not seen yet.
+    pub(super) joined_before_restart: usize,
+    /// The `--bind` option of the saved workshop that was resumed.
+    pub(super) bind_before_restart: Option<IpAddr>,
+    /// Why the workshop cannot be saved, until the host's screen takes the message.
     pub(super) problem: Option<String>,
+    /// `None` until the host has opened the levels.
     pub(super) seats: Option<Arc<SeatSite>>,
     /// The JSON of every still that has been drawn.
     stills: HashMap<Still, Bytes>,
@@ -71,71 +75,83 @@ pub(super) struct Scores {
 struct Score {
     right: usize,
     answered: usize,
+    /// The number of questions.
     of: usize,
 }
 
+impl Score {
+    fn new(answer_key: &[RightVote], vote_in: impl Fn(u32) -> Option<usize>) -> Self {
+        Self {
+            right: answer_key.iter().filter(|answer| vote_in(answer.round) == Some(answer.option)).count(),
+            answered: answer_key.iter().filter_map(|answer| vote_in(answer.round)).count(),
+            of: answer_key.len(),
+        }
+    }
+}
+
+pub(super) struct DrawnStill {
+    pub(super) id: Still,
+    pub(super) json: Bytes,
+}
+
 impl WorkshopState {
-    /// The projector's still with its JSON, once that has been drawn.
-    pub(super) fn still(&self) -> Option<(Still, Bytes)> {
-        let still = self.broadcast.still?;
-        Some((still, self.stills.get(&still)?.clone()))
+    /// The still of the projector's page. `None` during a quiz, or if it has not been drawn yet.
+    pub(super) fn current_still(&self) -> Option<DrawnStill> {
+        let id = self.broadcast.still?;
+        Some(DrawnStill { id, json: self.stills.get(&id)?.clone() })
     }
 
-    /// The scores of a device, once the second quiz has shown its results. `vote_in` gives its vote in a round.
+    /// The scores of a device, once the second quiz has shown its results. `vote_in` takes the number of a voting
+    /// round, and returns the option that the device chose.
     pub(super) fn scores(&self, vote_in: impl Fn(u32) -> Option<usize>) -> Option<Scores> {
-        let score = |quiz: &Vec<RightVote>| Score {
-            right: quiz.iter().filter(|right| vote_in(right.round) == Some(right.option)).count(),
-            answered: quiz.iter().filter_map(|right| vote_in(right.round)).count(),
-            of: quiz.len(),
-        };
-        let [before, after] = self.broadcast.right_votes.as_ref()?.each_ref().map(score);
-        Some(Scores { before, after })
+        let [quiz_before, quiz_after] = self.broadcast.right_votes.as_ref()?;
+        Some(Scores { before: Score::new(quiz_before, &vote_in), after: Score::new(quiz_after, &vote_in) })
     }
 }
 
 /// The handle through which the host's app changes what phones see.
 #[derive(Debug)]
-struct Server {
+struct RoomHandle {
     room: Room,
-    address: String,
-    /// A sentence about who can connect to `address`.
-    reach: &'static str,
+    join_url: String,
+    /// A sentence for the screen, such as "Anyone on this network can join."
+    who_can_join: &'static str,
 }
 
-impl WorkshopServer for Server {
+impl WorkshopServer for RoomHandle {
     fn publish(&mut self, broadcast: Broadcast) {
-        let mut ballot = self.room.ballot.lock();
-        ballot.handout.is_withheld = broadcast.withholds_lesson;
-        ballot.numbering.rounds.clone_from(&broadcast.quiz_rounds);
-        ballot.workshop.get_or_insert_default().broadcast = broadcast;
+        let mut state = self.room.state.lock();
+        state.handout.is_withheld = broadcast.withholds_lesson;
+        state.quiz_numbering.rounds.clone_from(&broadcast.quiz_rounds);
+        state.workshop.get_or_insert_default().broadcast = broadcast;
     }
 
     fn remember(&mut self, checkpoint: Checkpoint) {
-        self.room.with_workshop(|workshop| workshop.checkpoint = checkpoint);
+        self.room.update_workshop(|workshop| workshop.checkpoint = checkpoint);
     }
 
     fn take_problem(&mut self) -> Option<String> {
-        self.room.ballot.lock().workshop.as_mut()?.problem.take()
+        self.room.state.lock().workshop.as_mut()?.problem.take()
     }
 
     fn forget_rounds(&mut self, rounds: Range<u32>) {
-        self.room.ballot.lock().forget_rounds(&rounds);
+        self.room.state.lock().ballot.forget_rounds(&rounds);
     }
 
     fn start_afresh(&mut self) {
-        self.room.ballot.lock().forget_devices();
-        self.room.with_workshop(|workshop| {
+        self.room.state.lock().restart_talk_and_forget_devices();
+        self.room.update_workshop(|workshop| {
             workshop.seats = None;
-            workshop.earlier_joined = 0;
-            workshop.earlier_bind = None;
+            workshop.joined_before_restart = 0;
+            workshop.bind_before_restart = None;
         });
     }
 
     fn open_seats(&mut self, challenges: &Challenges) -> Result<Audience, String> {
         let seats =
             SeatSite::start(challenges).map_err(|error| format!("The seats cannot be opened: {}.", cause(&error)))?;
-        let audience = seats.audience(self.address.clone(), self.reach);
-        self.room.with_workshop(|workshop| workshop.seats = Some(seats));
+        let audience = seats.audience(self.join_url.clone(), self.who_can_join);
+        self.room.update_workshop(|workshop| workshop.seats = Some(seats));
         Ok(audience)
     }
 }

@@ -2,6 +2,9 @@
 //!
 //! The Windows console has no paste event: it delivers pasted text, and the terminal's replies to queries, as key
 //! presses. They arrive together, whereas a fast typist, a held key or a presenter remote leaves about 30 ms or more.
+//!
+//! Keys that arrive together form a *burst*. The burst `q`, `u`, `i`, `t` becomes one event, `Pasted("quit")`. A lone
+//! `q` stays a key press, and so does each space in a burst of spaces from a held key.
 
 use std::io;
 use std::time::Duration;
@@ -17,19 +20,21 @@ const PASTE_GAP: Duration = Duration::from_millis(100);
 /// Characters kept of pasted text: more than any input field accepts.
 const PASTE_MAX: usize = 1024;
 
-/// Blocks until there is input, and returns its events. `next` waits for one event, up to a time limit if there is one.
+/// Blocks until there is input, and returns its events.
+///
+/// `wait_for_event` takes an optional time limit, and returns `None` if that passes without an event.
 pub(super) fn next_events(
-    mut next: impl FnMut(Option<Duration>) -> io::Result<Option<InputEvent>>,
+    mut wait_for_event: impl FnMut(Option<Duration>) -> io::Result<Option<InputEvent>>,
 ) -> io::Result<Vec<InputEvent>> {
     let mut burst = Burst::default();
-    let following = loop {
-        match next(burst.time_limit())? {
+    let event_after_burst = loop {
+        match wait_for_event(burst.time_limit())? {
             Some(InputEvent::Key(key)) if character(key).is_some() => burst.push(key),
             other => break other,
         }
     };
     let mut events = burst.into_events();
-    events.extend(following);
+    events.extend(event_after_burst);
     Ok(events)
 }
 
@@ -42,16 +47,16 @@ struct Burst {
 
 impl Burst {
     fn push(&mut self, key: KeyEvent) {
-        // The repeats of a held key can queue up, for example in a remote session. Repeated letters still count as
-        // text, because `qq` would quit.
+        // Two different keys in a burst mean a paste. The same key twice does not, because the repeats of a held key
+        // can queue up in a remote session. A repeated letter does, because a pasted `qq` would otherwise quit.
         let is_letter = character(key).is_some_and(char::is_alphabetic);
-        self.is_paste |= self.keys.last().is_some_and(|last| *last != key || is_letter);
+        self.is_paste |= self.keys.last().is_some_and(|previous| *previous != key || is_letter);
         if self.keys.len() < PASTE_MAX {
             self.keys.push(key);
         }
     }
 
-    /// How long to wait for the next key of this burst.
+    /// How long to wait for the next key of this burst. The wait for the first key has no limit.
     fn time_limit(&self) -> Option<Duration> {
         let gap = if self.is_paste { PASTE_GAP } else { KEY_GAP };
         (!self.keys.is_empty()).then_some(gap)
@@ -61,9 +66,12 @@ impl Burst {
         if !self.is_paste {
             return self.keys.into_iter().map(InputEvent::Key).collect();
         }
-        // A control character arrives as a letter with Ctrl.
-        let plain = self.keys.into_iter().filter(|key| !key.modifiers.contains(KeyModifiers::CONTROL));
-        let text: String = plain.filter_map(character).collect();
+
+        // Drop control characters, which arrive as a letter with Ctrl.
+        let printable = self.keys.into_iter().filter(|key| !key.modifiers.contains(KeyModifiers::CONTROL));
+        let text: String = printable.filter_map(character).collect();
+
+        // The burst may be the reply to the query for the background colour. That reply's text starts after the `]`.
         match text.find("]11;rgb:") {
             Some(start) => background_event(&text.as_bytes()[start + 1..]).into_iter().collect(),
             None => vec![InputEvent::Pasted(text)],

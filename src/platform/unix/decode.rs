@@ -9,7 +9,12 @@
 //! | CSI sequence | `ESC [`, parameters and a final byte. `ESC [ 5 ~` is Page Up |
 //! | control string | `ESC ]`, `ESC P` or the like, and then text. It carries a reply to a query |
 //! | ST | The string terminator, `ESC \` |
+//! | C1 control | A byte from 0x80 to 0x9f, which is short for ESC and that byte minus 0x40. 0x9b is `ESC [` |
+//!
+//! The decoder is a state machine. For Page Up, `ESC` leads from `Idle` to `Escape`, `[` leads to `Csi`, `5` is stored
+//! as a parameter, and `~` gives the event and leads back to `Idle`.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
@@ -29,150 +34,242 @@ const CSI_MAX: usize = 64;
 /// Bytes kept of a control string: enough for a colour reply.
 const STRING_MAX: usize = 32;
 
+const BEL: u8 = 0x07;
 const ESC: u8 = 0x1b;
+const DEL: u8 = 0x7f;
+/// The string terminator as a C1 control.
+const ST: u8 = 0x9c;
 
-/// The bracketed paste delimiters.
-const PASTE: [&[u8]; 2] = [b"\x1b[200~", b"\x1b[201~"];
+const UTF8_CONTINUATION: Range<u8> = 0x80..0xc0;
+
+/// Pasted text starts with `ESC [ 200 ~`, and ends with this.
+const PASTE_END: &[u8] = b"\x1b[201~";
 
 /// Bytes kept of pasted text: more than any input field accepts.
 const PASTE_MAX: usize = 1024;
 
 #[derive(Debug, Default)]
 pub(super) struct Decoder {
-    /// The incomplete sequence read so far.
-    head: Vec<u8>,
-    /// The start of the current or most recent control string.
-    string: Vec<u8>,
+    state: State,
     replies: Replies,
+}
+
+/// The incomplete sequence that has been read so far.
+#[derive(Debug, Default)]
+enum State {
+    #[default]
+    Idle,
+    /// After `ESC`.
+    Escape,
+    /// After `ESC O`. The next byte names a key.
+    EscapeO,
+    /// After `ESC [`.
+    Csi { parameters: Vec<u8> },
+    /// After `ESC [ [`. The Linux console then sends `A` to `E` for F1 to F5.
+    LinuxFunctionKey,
+    /// After `ESC [ M`, a mouse report in the old X10 format, which is skipped.
+    X10Mouse { bytes_left: u8 },
+    /// Inside a multi-byte character. Alt is sent as an ESC before the character.
+    Utf8 { bytes: Vec<u8>, has_alt: bool },
+    /// Inside a control string.
+    String(ControlString),
+    /// After an ESC inside a control string, which may be the first half of ST.
+    StringEscape(ControlString),
+    /// Inside pasted text.
+    Paste { text: Vec<u8> },
+}
+
+#[derive(Debug)]
+struct ControlString {
+    /// The byte after the opening ESC.
+    kind: u8,
+    text: Vec<u8>,
+}
+
+impl ControlString {
+    fn push(&mut self, byte: u8) {
+        if self.text.len() < STRING_MAX {
+            self.text.push(byte);
+        }
+    }
 }
 
 impl Decoder {
     /// Consumes a byte and returns the event that it completes, if any.
-    #[expect(clippy::match_same_arms, reason = "one arm per kind of sequence")]
-    pub(super) fn byte(&mut self, byte: u8) -> Option<InputEvent> {
-        let mut head = std::mem::take(&mut self.head);
-        if head.starts_with(PASTE[0]) {
-            return self.paste(head, byte);
+    pub(super) fn feed(&mut self, byte: u8) -> Option<InputEvent> {
+        // Taking the state leaves `Idle`, so the sequence ends unless its handler sets the next state.
+        match (std::mem::take(&mut self.state), byte) {
+            (State::Escape, _) => self.after_escape(byte),
+            (State::Utf8 { bytes, has_alt }, _) => self.continue_character(bytes, has_alt, byte),
+            (State::String(string), _) => self.continue_string(string, byte),
+            (State::StringEscape(string), _) => self.after_escape_in_string(string, byte),
+            (State::Paste { text }, _) => self.continue_paste(text, byte),
+
+            // A control character aborts each of the remaining sequences, so that Ctrl-C still works.
+            (State::Idle, _) | (_, ..b' ') => self.start(byte),
+            (State::Csi { parameters }, _) => self.continue_csi(parameters, byte),
+            (State::EscapeO, _) => final_key(byte).map(unmodified_key),
+            (State::LinuxFunctionKey, b'A'..=b'E') => Some(unmodified_key(KeyCode::F(byte - b'A' + 1))),
+            (State::LinuxFunctionKey | State::X10Mouse { bytes_left: 1 }, _) => None,
+            (State::X10Mouse { bytes_left }, _) => self.wait_in(State::X10Mouse { bytes_left: bytes_left - 1 }),
         }
-
-        // An arm that does not return adds the byte to the sequence. One that returns ends the sequence, unless it puts
-        // `head` back.
-        match (&*head, byte) {
-            // A control string ends with BEL, or with ST in its one-byte or two-byte form.
-            ([ESC, b']' | b'P' | b'_' | b'^' | b'X', ..], 0x07 | 0x9c) | ([ESC, _, ESC], b'\\') => {
-                if head[1] == b'P' {
-                    self.replies.read_name(&self.string);
-                }
-                return if head[1] == b']' { background_event(&self.string) } else { None };
-            }
-            // Text inside a control string goes to `string`, so `head` keeps only the opening bytes and any ESC.
-            ([ESC, _, ESC], ESC) | ([ESC, b']' | b'P' | b'_' | b'^' | b'X'], 0x08..=0x0d | b' '..) => {
-                if self.string.len() < STRING_MAX {
-                    self.string.push(byte);
-                }
-                self.head = head;
-                return None;
-            }
-            ([ESC, b']' | b'P' | b'_' | b'^' | b'X'], ESC) => {}
-            // An ESC that is not part of ST abandons the control string, and starts a new sequence.
-            ([ESC, _, ESC], _) => return self.begin_with_escape(byte),
-
-            // Any other control character aborts the sequence, so Ctrl-C always works.
-            (_, ..b' ') if byte != ESC => return control(byte),
-            // Two ESCs in a row: the first was the Escape key, and the second may start a sequence.
-            ([ESC], ESC) => {
-                self.head = head;
-                return Some(plain(KeyCode::Esc));
-            }
-            (_, ESC) => head.clear(),
-            ([], 0x7f) => return Some(plain(KeyCode::Backspace)),
-            ([], ..0x80) => return Some(typed(char::from(byte))),
-            // A C1 control is short for ESC and the byte minus 0x40. For example, 0x9b is `ESC [`.
-            ([], 0x80..0xa0) => return self.begin_with_escape(byte - 0x40),
-
-            // A multi-byte UTF-8 character. If it is truncated, decoding restarts at this byte.
-            ([] | [ESC], 0xc2..0xf5) => {}
-            ([0xc2..0xf5, ..] | [ESC, 0xc2..0xf5, ..], 0x80..0xc0) => return self.character(head, byte),
-            ([0xc2..0xf5, ..] | [ESC, 0xc2..0xf5, ..], _) => return self.byte(byte),
-
-            // The second byte tells which kind of sequence follows.
-            ([ESC], b'[' | b'O' | b']' | b'P' | b'_' | b'^' | b'X') => self.string.clear(),
-            ([ESC, b'O'], _) => return final_key(byte).map(plain),
-            // Linux console function keys, and X10 mouse reports, which have three more bytes.
-            ([ESC, b'['], b'[' | b'M') | ([ESC, b'[', b'M'] | [ESC, b'[', b'M', _], _) => {}
-            ([ESC, b'[', b'['], b'A'..=b'E') => return Some(plain(KeyCode::F(byte - b'A' + 1))),
-            ([ESC, b'[', b'M' | b'[', ..], _) => return None,
-            // Parameter bytes. An overlong sequence stays overlong, so it is discarded at its end.
-            ([ESC, b'[', numbers @ ..], b' '..=b'?') => head.truncate(2 + numbers.len().min(CSI_MAX)),
-            // The start of pasted text.
-            ([ESC, b'[', b'2', b'0', b'0'], b'~') => {}
-            // The cursor position reply, which looks like F3.
-            ([ESC, b'[', place @ ..], b'R') => return self.replies.read_position(place),
-            ([ESC, b'[', b'<', numbers @ ..], b'M') => return click(numbers),
-            ([ESC, b'[', numbers @ ..], b'@'..=b'~') if numbers.len() <= CSI_MAX => return csi_key(numbers, byte),
-            ([ESC, b'[', ..], 0x80..) => return self.byte(byte),
-            _ => return None,
-        }
-        head.push(byte);
-        self.head = head;
-        None
     }
 
-    /// How long to wait for the rest of the current sequence, if there is one.
-    pub(super) fn timeout(&self) -> Option<Duration> {
-        match *self.head {
-            [] => None,
-            [ESC] => Some(ESCAPE_WAIT),
+    /// How long to wait for the rest of the current sequence, if there is one. After that, call [`Self::time_out`].
+    pub(super) fn time_limit(&self) -> Option<Duration> {
+        match self.state {
+            State::Idle => None,
+            State::Escape => Some(ESCAPE_WAIT),
             _ => Some(REST_WAIT),
         }
     }
 
     /// Discards an incomplete sequence. A lone ESC is the Escape key.
     pub(super) fn time_out(&mut self) -> Option<InputEvent> {
-        (std::mem::take(&mut self.head) == [ESC]).then(|| plain(KeyCode::Esc))
+        match std::mem::take(&mut self.state) {
+            State::Escape => Some(unmodified_key(KeyCode::Esc)),
+            _ => None,
+        }
     }
 
-    fn begin_with_escape(&mut self, byte: u8) -> Option<InputEvent> {
-        self.head = vec![ESC];
-        self.byte(byte)
+    /// Moves to `state`. The sequence needs more bytes, so there is no event yet.
+    fn wait_in(&mut self, state: State) -> Option<InputEvent> {
+        self.state = state;
+        None
     }
 
-    /// Consumes a UTF-8 continuation byte. Characters typed with Alt are ignored.
-    fn character(&mut self, mut head: Vec<u8>, byte: u8) -> Option<InputEvent> {
-        head.push(byte);
-        let (has_alt, bytes) = head.strip_prefix(&[ESC]).map_or((false, &*head), |bytes| (true, bytes));
-        match str::from_utf8(bytes).map(|text| text.chars().next()) {
-            Ok(Some(head @ '\u{80}'..'\u{a0}')) if !has_alt => self.begin_with_escape(u8::try_from(head).ok()? - 0x40),
-            Ok(_) if has_alt => None,
-            Ok(c) => c.map(typed),
-            Err(error) => {
-                if error.error_len().is_none() {
-                    self.head = head;
-                }
+    /// Consumes a byte that is not part of an earlier sequence.
+    fn start(&mut self, byte: u8) -> Option<InputEvent> {
+        match byte {
+            ESC => self.wait_in(State::Escape),
+            ..b' ' => control_key(byte),
+            b' '..=b'~' => Some(typed(char::from(byte))),
+            DEL => Some(unmodified_key(KeyCode::Backspace)),
+            // A C1 control.
+            0x80..0xa0 => self.after_escape(byte - 0x40),
+            // The first byte of a multi-byte UTF-8 character.
+            0xc2..0xf5 => self.wait_in(State::Utf8 { bytes: vec![byte], has_alt: false }),
+            _ => None,
+        }
+    }
+
+    /// Consumes the byte after ESC, which tells the kind of sequence.
+    fn after_escape(&mut self, byte: u8) -> Option<InputEvent> {
+        match byte {
+            b'[' => self.wait_in(State::Csi { parameters: Vec::new() }),
+            b'O' => self.wait_in(State::EscapeO),
+            b']' | b'P' | b'_' | b'^' | b'X' => {
+                self.wait_in(State::String(ControlString { kind: byte, text: Vec::new() }))
+            }
+            0xc2..0xf5 => self.wait_in(State::Utf8 { bytes: vec![byte], has_alt: true }),
+            // Two ESCs in a row: the first was the Escape key, and the second may start a sequence.
+            ESC => {
+                self.state = State::Escape;
+                Some(unmodified_key(KeyCode::Esc))
+            }
+            ..b' ' => control_key(byte),
+            _ => None,
+        }
+    }
+
+    fn continue_csi(&mut self, mut parameters: Vec<u8>, byte: u8) -> Option<InputEvent> {
+        match (parameters.as_slice(), byte) {
+            (_, b' '..=b'?') => {
+                // An overlong sequence stays one byte over the limit, so that its end is not read as a key.
+                parameters.truncate(CSI_MAX);
+                parameters.push(byte);
+                self.wait_in(State::Csi { parameters })
+            }
+            (b"", b'[') => self.wait_in(State::LinuxFunctionKey),
+            (b"", b'M') => self.wait_in(State::X10Mouse { bytes_left: 3 }),
+            (b"200", b'~') => self.wait_in(State::Paste { text: Vec::new() }),
+            // The cursor position reply, which looks like F3.
+            (position, b'R') => self.replies.read_position(position),
+            ([b'<', numbers @ ..], b'M') => click(numbers),
+            (numbers, b'@'..=b'~') if numbers.len() <= CSI_MAX => csi_key(numbers, byte),
+            // A byte outside ASCII cannot belong to the sequence.
+            (_, 0x80..) => self.start(byte),
+            _ => None,
+        }
+    }
+
+    /// Consumes the next byte of a UTF-8 character. Characters typed with Alt are ignored.
+    fn continue_character(&mut self, mut bytes: Vec<u8>, has_alt: bool, byte: u8) -> Option<InputEvent> {
+        // If the character was cut short, decoding restarts at this byte.
+        if !UTF8_CONTINUATION.contains(&byte) {
+            return self.start(byte);
+        }
+
+        bytes.push(byte);
+        let character = match str::from_utf8(&bytes) {
+            Ok(text) => text.chars().next()?,
+            // An error without a length means that the character is valid so far, but incomplete.
+            Err(error) if error.error_len().is_none() => return self.wait_in(State::Utf8 { bytes, has_alt }),
+            Err(_) => return None,
+        };
+        if has_alt {
+            return None;
+        }
+        match u8::try_from(character) {
+            Ok(c1_control @ 0x80..0xa0) => self.start(c1_control),
+            _ => Some(typed(character)),
+        }
+    }
+
+    fn continue_string(&mut self, mut string: ControlString, byte: u8) -> Option<InputEvent> {
+        match byte {
+            BEL | ST => self.finish_string(&string),
+            ESC => self.wait_in(State::StringEscape(string)),
+            // The text may contain backspaces, tabs and line breaks. Any other control character aborts it.
+            0x08..=0x0d | b' '.. => {
+                string.push(byte);
+                self.wait_in(State::String(string))
+            }
+            _ => control_key(byte),
+        }
+    }
+
+    fn after_escape_in_string(&mut self, mut string: ControlString, byte: u8) -> Option<InputEvent> {
+        match byte {
+            b'\\' | BEL | ST => self.finish_string(&string),
+            ESC => {
+                string.push(ESC);
+                self.wait_in(State::StringEscape(string))
+            }
+            // An ESC that is not part of ST abandons the control string, and starts a new sequence.
+            _ => self.after_escape(byte),
+        }
+    }
+
+    /// Reads the reply in a complete control string: the background colour or the terminal's name.
+    fn finish_string(&mut self, string: &ControlString) -> Option<InputEvent> {
+        match string.kind {
+            b']' => background_event(&string.text),
+            b'P' => {
+                self.replies.read_name(&string.text);
                 None
             }
+            _ => None,
         }
     }
 
-    fn paste(&mut self, mut head: Vec<u8>, byte: u8) -> Option<InputEvent> {
-        let [start, end] = PASTE;
-        head.push(byte);
-        if let Some(text) = head[start.len()..].strip_suffix(end) {
-            return Some(InputEvent::Pasted(String::from_utf8_lossy(text).into_owned()));
+    fn continue_paste(&mut self, mut text: Vec<u8>, byte: u8) -> Option<InputEvent> {
+        text.push(byte);
+        if let Some(pasted) = text.strip_suffix(PASTE_END) {
+            return Some(InputEvent::Pasted(String::from_utf8_lossy(pasted).into_owned()));
         }
         // Keep the start of a long paste, and enough of its tail to recognise the end delimiter.
-        if head.len() >= start.len() + PASTE_MAX + end.len() {
-            head.remove(start.len() + PASTE_MAX);
+        if text.len() >= PASTE_MAX + PASTE_END.len() {
+            text.remove(PASTE_MAX);
         }
-        self.head = head;
-        None
+        self.wait_in(State::Paste { text })
     }
 }
 
 /// The events in input that arrives at once, and is followed by a pause.
 pub fn decode_input(bytes: &[u8]) -> Vec<InputEvent> {
     let mut decoder = Decoder::default();
-    let mut events: Vec<InputEvent> = bytes.iter().filter_map(|byte| decoder.byte(*byte)).collect();
+    let mut events: Vec<InputEvent> = bytes.iter().filter_map(|byte| decoder.feed(*byte)).collect();
     events.extend(decoder.time_out());
     events
 }
@@ -181,7 +278,7 @@ const fn key(code: KeyCode, modifiers: KeyModifiers) -> InputEvent {
     InputEvent::Key(KeyEvent::new(code, modifiers))
 }
 
-const fn plain(code: KeyCode) -> InputEvent {
+const fn unmodified_key(code: KeyCode) -> InputEvent {
     key(code, KeyModifiers::NONE)
 }
 
@@ -190,11 +287,11 @@ fn typed(c: char) -> InputEvent {
 }
 
 /// A control character: Enter, Tab, Backspace, or a letter with Ctrl.
-fn control(byte: u8) -> Option<InputEvent> {
+fn control_key(byte: u8) -> Option<InputEvent> {
     match byte {
-        b'\r' => Some(plain(KeyCode::Enter)),
-        b'\t' => Some(plain(KeyCode::Tab)),
-        0x08 => Some(plain(KeyCode::Backspace)),
+        b'\r' => Some(unmodified_key(KeyCode::Enter)),
+        b'\t' => Some(unmodified_key(KeyCode::Tab)),
+        0x08 => Some(unmodified_key(KeyCode::Backspace)),
         1..=26 => Some(key(KeyCode::Char(char::from(byte - 1 + b'a')), KeyModifiers::CONTROL)),
         _ => None,
     }
@@ -215,43 +312,48 @@ const fn final_key(byte: u8) -> Option<KeyCode> {
     })
 }
 
-/// Decodes a complete CSI sequence, if it is a key. In `ESC [ 1;5 C`, Ctrl+Right, `bytes` is `1;5` and `last` is `C`.
-fn csi_key(bytes: &[u8], last: u8) -> Option<InputEvent> {
-    let mut numbers = [[0_u16; 2]; 3];
-    let text = str::from_utf8(bytes).ok()?;
-    for (n, number) in text.split(';').enumerate() {
-        // After a colon come details of the same number, such as whether the key was released.
-        for (detail, number) in number.split(':').enumerate() {
-            let number = if number.is_empty() { 0 } else { number.parse().ok()? };
-            *numbers.get_mut(n)?.get_mut(detail)? = number;
-        }
-    }
-    let [[first, _], [held, kind], [third, _]] = numbers;
-    let modifiers = modifiers(held)?;
-    let is_release = kind == 3;
+/// Decodes a complete CSI sequence, if it is a key. Ctrl+Right, `ESC [ 1;5 C`, has the parameters `1;5`.
+fn csi_key(parameters: &[u8], final_byte: u8) -> Option<InputEvent> {
+    let [[key_number, _], [modifier_number, event_type], [code_point, _]] = parse_parameters(parameters)?;
+    let modifiers = modifiers(modifier_number)?;
+    let is_release = event_type == 3;
     if is_release {
         return None;
     }
 
-    let code = match (last, first, third) {
+    let code = match (final_byte, key_number, code_point) {
+        // `M` is Enter only after `ESC O`. Here it ends a mouse report.
         (b'M', ..) => None,
         (b'Z', 0 | 1, 0) => Some(KeyCode::BackTab),
-        (b'A'..=b'S', 0 | 1, 0) => final_key(last),
+        (b'A'..=b'S', 0 | 1, 0) => final_key(final_byte),
         (b'~', 1 | 7, 0) => Some(KeyCode::Home),
         (b'~', 2, 0) => Some(KeyCode::Insert),
         (b'~', 3, 0) => Some(KeyCode::Delete),
         (b'~', 4 | 8, 0) => Some(KeyCode::End),
         (b'~', 5, 0) => Some(KeyCode::PageUp),
         (b'~', 6, 0) => Some(KeyCode::PageDown),
-        // A number is left out after F5, and another after F10.
-        (b'~', 11..=15, 0) => function_key(first - 10),
-        (b'~', 17..=21, 0) => function_key(first - 11),
-        (b'~', 23..=24, 0) => function_key(first - 12),
-        // xterm's modifyOtherKeys and kitty's keyboard protocol.
+        // F1 to F12 have the numbers 11 to 24, without 16 and 22.
+        (b'~', 11..=15, 0) => function_key(key_number - 10),
+        (b'~', 17..=21, 0) => function_key(key_number - 11),
+        (b'~', 23..=24, 0) => function_key(key_number - 12),
+        // Ctrl+C is `27;5;99~` with xterm's modifyOtherKeys, and `99;5u` in kitty's keyboard protocol.
         (b'~', 27, character) | (b'u', character, 0) => character_key(character),
         _ => None,
     }?;
     Some(key(code, modifiers))
+}
+
+/// Parses up to three parameters, each with an optional sub-parameter after a colon. A missing number is 0, so
+/// `113;1:3` gives `[[113, 0], [1, 3], [0, 0]]`.
+fn parse_parameters(parameters: &[u8]) -> Option<[[u16; 2]; 3]> {
+    let mut numbers = [[0; 2]; 3];
+    for (index, parameter) in str::from_utf8(parameters).ok()?.split(';').enumerate() {
+        for (sub_index, digits) in parameter.split(':').enumerate() {
+            let number = if digits.is_empty() { 0 } else { digits.parse().ok()? };
+            *numbers.get_mut(index)?.get_mut(sub_index)? = number;
+        }
+    }
+    Some(numbers)
 }
 
 /// Decodes an SGR mouse press, `button;column;row` counted from 1. Only the left button (0) is a click.
@@ -278,8 +380,8 @@ fn character_key(number: u16) -> Option<KeyCode> {
 }
 
 /// Decodes the modifier parameter, if it is valid. It is 1 plus the held keys: Shift 1, Alt 2 and Ctrl 4.
-fn modifiers(held: u16) -> Option<KeyModifiers> {
-    let bits = u8::try_from(held.max(1) - 1).ok()?;
+fn modifiers(number: u16) -> Option<KeyModifiers> {
+    let bits = u8::try_from(number.saturating_sub(1)).ok()?;
     // The bits match crossterm's, except that Alt and Ctrl are swapped.
     let alt_and_ctrl = (bits & 0b010) << 1 | (bits & 0b100) >> 1;
     Some(KeyModifiers::from_bits_truncate((bits & !0b110) | alt_and_ctrl))
@@ -382,7 +484,7 @@ mod tests {
     fn only_a_left_press_on_a_real_cell_is_a_click() {
         let mut decoder = Decoder::default();
         let bytes = b"\x1b[<0;12;1M\x1b[<0;12;1m\x1b[<2;3;4M\x1b[<64;3;4M\x1b[<0;0;0M\x1b[<0;99999;1M";
-        let events: Vec<_> = bytes.iter().filter_map(|byte| decoder.byte(*byte)).collect();
+        let events: Vec<_> = bytes.iter().filter_map(|byte| decoder.feed(*byte)).collect();
         assert_eq!(events, [InputEvent::Click { column: 11, row: 0 }]);
     }
 
@@ -390,7 +492,7 @@ mod tests {
     fn the_background_is_light_or_not() {
         let events = |bytes: &str| {
             let mut decoder = Decoder::default();
-            bytes.bytes().filter_map(|byte| decoder.byte(byte)).collect::<Vec<_>>()
+            bytes.bytes().filter_map(|byte| decoder.feed(byte)).collect::<Vec<_>>()
         };
         let light = ["ffff/ffff/ffff\x07", "fdfd/f6f6/e3e3\x1b\\", "ff/ff/ff\u{9c}", "f/f/f\x07", "0000/ffff/ffff\x07"];
         let dark = [
@@ -419,7 +521,7 @@ mod tests {
         let pasted = |text: &str| {
             let mut decoder = Decoder::default();
             let bytes = format!("\x1b[200~{text}\x1b[201~").into_bytes().into_iter();
-            bytes.filter_map(|byte| decoder.byte(byte)).collect::<Vec<_>>()
+            bytes.filter_map(|byte| decoder.feed(byte)).collect::<Vec<_>>()
         };
         for text in ["", "45s", "q\x1b[C\n\x1b[201", "é\u{1f600}"] {
             assert_eq!(pasted(text), [InputEvent::Pasted(text.to_owned())]);
@@ -435,12 +537,12 @@ mod tests {
         {
             let mut decoder = Decoder::default();
             for byte in head.bytes() {
-                let _ = decoder.byte(byte);
+                let _ = decoder.feed(byte);
             }
-            assert_eq!(decoder.timeout(), Some(REST_WAIT), "{head:?}");
+            assert_eq!(decoder.time_limit(), Some(REST_WAIT), "{head:?}");
             assert_eq!(decoder.time_out(), None, "{head:?}");
-            assert_eq!(decoder.timeout(), None);
-            assert_eq!(decoder.byte(b'q'), Some(typed('q')), "{head:?}");
+            assert_eq!(decoder.time_limit(), None);
+            assert_eq!(decoder.feed(b'q'), Some(typed('q')), "{head:?}");
         }
     }
 
@@ -450,11 +552,11 @@ mod tests {
             bytes in prop::collection::vec(prop_oneof![prop::sample::select(b"\x1b[]OPM<;:~201\x07".to_vec()), any::<u8>()], 0..60),
         ) {
             let mut decoder = Decoder::default();
-            for byte in bytes.iter().chain(PASTE[1]) {
-                let _ = decoder.byte(*byte);
+            for byte in bytes.iter().chain(PASTE_END) {
+                let _ = decoder.feed(*byte);
             }
             let _ = decoder.time_out();
-            assert_eq!(decoder.byte(b'w'), Some(typed('w')));
+            assert_eq!(decoder.feed(b'w'), Some(typed('w')));
         }
     }
 }

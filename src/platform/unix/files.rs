@@ -1,7 +1,7 @@
 //! Per-user directories and private files.
 
 use std::env;
-use std::fs::{self, DirBuilder, File};
+use std::fs::{self, DirBuilder, File, Metadata};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
@@ -30,15 +30,18 @@ pub fn runtime_dir() -> io::Result<PathBuf> {
 
 /// Creates `dir` if needed, and fails if another user could access it.
 pub fn ensure_private_dir(dir: &Path) -> io::Result<()> {
+    // Creation also fails if `dir` already exists, so its error is reported only if `dir` cannot be inspected either.
     let created = DirBuilder::new().mode(0o700).create(dir);
     let problem = match fs::symlink_metadata(dir) {
-        Ok(found) if found.is_dir() && found.uid() == getuid().as_raw() && found.mode() & 0o777 == 0o700 => {
-            return Ok(());
-        }
+        Ok(metadata) if is_private_dir(&metadata) => return Ok(()),
         Ok(_) => "must be a directory that only this user can open (mode 0700)".to_owned(),
         Err(error) => cause(&created.err().unwrap_or(error)),
     };
     Err(io::Error::other(format!("{}: {problem}", Text::new(&dir.to_string_lossy()))))
+}
+
+fn is_private_dir(metadata: &Metadata) -> bool {
+    metadata.is_dir() && metadata.uid() == getuid().as_raw() && metadata.mode() & 0o777 == 0o700
 }
 
 /// Creates a new file that only this user can read.

@@ -15,42 +15,53 @@ use crate::input::InputEvent;
 /// How often to check a terminal that does not support `poll`.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
+/// Blocks and passes each event to `deliver` until it returns false or reading fails.
 pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()> {
-    // xterm may draw garbage for lines in double size, so `DoubleLines` is dropped. The decoder does that if xterm
-    // replies with its name, but before patch 354 only this variable identifies it.
+    // xterm may draw garbage for lines in double size, so it must never report `DoubleLines`. The decoder recognises
+    // an xterm that replies with its name, but before patch 354 only this variable identifies it.
     let is_xterm = std::env::var_os("XTERM_VERSION").is_some();
-    let mut deliver = |event: InputEvent| (is_xterm && event == InputEvent::DoubleLines) || deliver(event);
     let mut decoder = Decoder::default();
     let mut bytes = [0; 1024];
     loop {
-        let keep_reading = match read(decoder.timeout(), &mut bytes)? {
-            None => decoder.time_out().is_none_or(&mut deliver),
-            Some(count) => bytes[..count].iter().filter_map(|byte| decoder.byte(*byte)).all(&mut deliver),
+        let events: &mut dyn Iterator<Item = InputEvent> = match read(decoder.time_limit(), &mut bytes)? {
+            Some(count) => &mut bytes[..count].iter().filter_map(|byte| decoder.feed(*byte)),
+            None => &mut decoder.time_out().into_iter(),
         };
-        if !keep_reading {
-            return Ok(());
+        for event in events {
+            if is_xterm && event == InputEvent::DoubleLines {
+                continue;
+            }
+            if !deliver(event) {
+                return Ok(());
+            }
         }
     }
 }
 
 /// Waits up to `limit` for input. Returns the number of bytes read, or `None` on timeout.
+///
+/// Zero bytes mean "try again", for example after a signal. A closed terminal is an error.
 fn read(limit: Option<Duration>, bytes: &mut [u8]) -> io::Result<Option<usize>> {
     let input = stdin();
     let output = stdout();
+    // The output is polled without flags, so it reports only a hang-up or an error.
     let mut terminals = [PollFd::new(&input, PollFlags::IN), PollFd::new(&output, PollFlags::empty())];
-    let until = limit.and_then(|limit| Timespec::try_from(limit).ok());
-    match poll(&mut terminals, until.as_ref()) {
+    let timeout = limit.and_then(|limit| Timespec::try_from(limit).ok());
+    match poll(&mut terminals, timeout.as_ref()) {
         Ok(0) => return Ok(None),
         Err(Errno::INTR) => return Ok(Some(0)),
         ready => _ = ready?,
     }
-    let has = |flags| terminals.iter().any(|fd| fd.revents().intersects(flags));
-    if has(PollFlags::HUP | PollFlags::ERR) {
+
+    let has_flag = |flags| terminals.iter().any(|fd| fd.revents().intersects(flags));
+    if has_flag(PollFlags::HUP | PollFlags::ERR) {
         return Err(Errno::IO.into());
     }
-    if has(PollFlags::NVAL) && !wait_without_poll(limit)? {
+    // `NVAL` means that `poll` does not support this terminal, and has not waited.
+    if has_flag(PollFlags::NVAL) && !wait_without_poll(limit)? {
         return Ok(None);
     }
+
     match rustix::io::read(input, bytes) {
         // An earlier program may have left the terminal in non-blocking mode.
         Err(Errno::INTR | Errno::AGAIN) => Ok(Some(0)),
@@ -60,7 +71,7 @@ fn read(limit: Option<Duration>, bytes: &mut [u8]) -> io::Result<Option<usize>> 
     }
 }
 
-/// Checks for input at intervals, because `poll` on macOS rejects `/dev/tty`.
+/// Checks for input at intervals, because `poll` on macOS rejects `/dev/tty`. Returns whether any came in time.
 fn wait_without_poll(limit: Option<Duration>) -> io::Result<bool> {
     let mut waited = Duration::ZERO;
     while limit.is_none_or(|limit| waited < limit) {

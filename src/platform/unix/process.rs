@@ -12,8 +12,7 @@ use rustix::process::{Pid, Signal, kill_process_group, test_kill_process_group};
 /// How long to wait for killed descendants. A zombie that is never reaped stays in the group forever.
 const KILL_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Lets the process's other threads go before the calling one. Outside Linux it does nothing, because `nice` would
-/// affect them all.
+/// Lowers the calling thread's priority on Linux. Elsewhere it does nothing, because `nice` would affect every thread.
 pub fn lower_thread_priority() {
     if cfg!(target_os = "linux") {
         _ = rustix::process::nice(5);
@@ -86,7 +85,8 @@ impl Drop for ProcessTree {
 
 /// Quotes an argument for a command that a person pastes into their shell.
 pub fn quoted(argument: &str) -> String {
-    // Double quotes also work in the shells of Windows, but leave these characters special.
+    // Prefer double quotes, which also work in the shells of Windows. These characters stay special inside double
+    // quotes, so they need single quotes.
     if argument.contains(['"', '$', '`', '\\', '!']) {
         format!("'{}'", argument.replace('\'', r"'\''"))
     } else {

@@ -21,56 +21,76 @@ enum Expected {
     Nothing,
 }
 
+/// Whether the terminal draws lines in double size, judged by its name alone.
+#[derive(Clone, Copy, Debug, Default)]
+enum DoubleLineSupport {
+    /// The position reports decide.
+    #[default]
+    Unknown,
+    Supported,
+    Unsupported,
+}
+
 /// The first version of iTerm2 that draws lines in double size.
 const ITERM_DOUBLES_FROM: [u32; 2] = [3, 7];
 
 #[derive(Debug, Default)]
 pub(super) struct Replies {
     expected: Expected,
-    /// Whether the terminal draws lines in double size, if its name says so better than the test does.
-    doubles_by_name: Option<bool>,
+    double_lines: DoubleLineSupport,
 }
 
 impl Replies {
     /// Takes the text of a device control string, such as the XTVERSION reply `>|XTerm(379)`.
     pub(super) fn read_name(&mut self, reply: &[u8]) {
         if let Some(name) = reply.strip_prefix(b">|") {
-            self.doubles_by_name = doubles_by_name(&String::from_utf8_lossy(name));
+            self.double_lines = double_line_support(&String::from_utf8_lossy(name));
         }
     }
 
     /// Takes a position report, `row;column` counted from 1.
     pub(super) fn read_position(&mut self, reply: &[u8]) -> Option<InputEvent> {
         let column = column(reply);
-        match (std::mem::replace(&mut self.expected, Expected::Nothing), column) {
-            (Expected::AfterTestCharacter, _) => {
+        match std::mem::replace(&mut self.expected, Expected::Nothing) {
+            Expected::AfterTestCharacter => {
                 self.expected = Expected::EndOfNormalLine;
-                (column == Some(3)).then_some(InputEvent::Ascii)
+                // The character was printed in column 1, so the cursor should be in column 2.
+                let took_two_columns = column == Some(3);
+                took_two_columns.then_some(InputEvent::Ascii)
             }
-            (Expected::EndOfNormalLine, Some(normal_columns)) if normal_columns > F3_COLUMN_MAX => {
-                self.expected = Expected::EndOfDoubleLine { normal_columns };
+            Expected::EndOfNormalLine => {
+                let normal_columns = column?;
+                if normal_columns > F3_COLUMN_MAX {
+                    self.expected = Expected::EndOfDoubleLine { normal_columns };
+                }
                 None
             }
-            (Expected::EndOfDoubleLine { normal_columns }, Some(columns)) => {
-                self.doubles_by_name.unwrap_or(columns == normal_columns / 2).then_some(InputEvent::DoubleLines)
+            Expected::EndOfDoubleLine { normal_columns } => {
+                let has_half_the_columns = column? == normal_columns / 2;
+                let has_double_lines = match self.double_lines {
+                    DoubleLineSupport::Unknown => has_half_the_columns,
+                    DoubleLineSupport::Supported => true,
+                    DoubleLineSupport::Unsupported => false,
+                };
+                has_double_lines.then_some(InputEvent::DoubleLines)
             }
-            _ => None,
+            Expected::Nothing => None,
         }
     }
 }
 
-/// `None` for a terminal whose position reports can be trusted.
-fn doubles_by_name(reply: &str) -> Option<bool> {
-    match reply.split_once([' ', '('])? {
-        // It passes the test, but draws garbage if its bitmap fonts are missing.
-        ("XTerm", _) => Some(false),
-        // These two fail the test, because they report physical columns.
-        ("WezTerm", _) => Some(true),
-        ("iTerm2", version) => {
+/// Recognises the terminals whose position reports mislead, by a name such as `XTerm(379)` or `iTerm2 3.10.2`.
+fn double_line_support(name_and_version: &str) -> DoubleLineSupport {
+    match name_and_version.split_once([' ', '(']) {
+        // xterm reports half the columns, but draws garbage if its bitmap fonts are missing.
+        Some(("XTerm", _)) => DoubleLineSupport::Unsupported,
+        // WezTerm and iTerm2 report physical columns, even on a line in double size.
+        Some(("WezTerm", _)) => DoubleLineSupport::Supported,
+        Some(("iTerm2", version)) => {
             let numbers = version.split(|c: char| !c.is_ascii_digit()).map_while(|number| number.parse::<u32>().ok());
-            Some(numbers.ge(ITERM_DOUBLES_FROM))
+            if numbers.ge(ITERM_DOUBLES_FROM) { DoubleLineSupport::Supported } else { DoubleLineSupport::Unsupported }
         }
-        _ => None,
+        _ => DoubleLineSupport::Unknown,
     }
 }
 

@@ -27,7 +27,7 @@ pub fn init() {
 
 /// Calls `handler` on a background thread for every signal from now on.
 pub fn listen(handler: impl Fn(Signal) + Send + Sync + 'static) -> io::Result<()> {
-    let mut signals = Signals::new(terminating().chain([SIGTSTP, SIGCONT, SIGWINCH]))?;
+    let mut signals = Signals::new(termination_signals().chain([SIGTSTP, SIGCONT, SIGWINCH]))?;
     thread::Builder::new().name("signals".to_owned()).spawn(move || {
         for signal in signals.forever() {
             handler(match signal {
@@ -44,7 +44,7 @@ pub fn listen(handler: impl Fn(Signal) + Send + Sync + 'static) -> io::Result<()
 /// Catches termination signals. The returned value holds the number of the latest one, or 0.
 pub fn record_termination() -> Arc<AtomicUsize> {
     let latest = Arc::new(AtomicUsize::new(0));
-    for signal in terminating() {
+    for signal in termination_signals() {
         _ = flag::register_usize(signal, Arc::clone(&latest), signal.unsigned_abs() as usize);
     }
     latest
@@ -68,7 +68,9 @@ pub fn raise(signal: i32) {
 pub fn has_job_control() -> bool {
     let session = getsid(None).ok();
     let parent_session = getppid().and_then(|parent| getsid(Some(parent)).ok());
-    Some(getpgrp()) != session && parent_session == session
+    // A shell with job control runs each command in the shell's own session, but in a new process group.
+    let is_in_session_leaders_group = Some(getpgrp()) == session;
+    !is_in_session_leaders_group && parent_session == session
 }
 
 /// Sends [`Signal::Suspend`] to the whole process group, as Ctrl-Z does, so that a wrapper script stops too.
@@ -81,11 +83,13 @@ pub fn suspend() -> io::Result<()> {
     low_level::emulate_default_handler(SIGTSTP)
 }
 
-/// The termination signals, except those that the parent chose to ignore, as `nohup` does. Only Linux reports those.
-fn terminating() -> impl Iterator<Item = i32> {
+/// The termination signals, except those that the parent chose to ignore, as `nohup` does.
+fn termination_signals() -> impl Iterator<Item = i32> {
+    // Only Linux reports the ignored signals, as a hexadecimal mask whose lowest bit is signal 1.
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     let ignored = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).unwrap_or(0);
+
     let all = [SIGABRT, SIGALRM, SIGHUP, SIGINT, SIGPROF, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGVTALRM, SIGXCPU];
-    all.into_iter().filter(move |signal| ignored >> (signal - 1) & 1 == 0)
+    all.into_iter().filter(move |signal| ignored & (1 << (signal - 1)) == 0)
 }

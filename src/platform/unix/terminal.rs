@@ -23,6 +23,7 @@ pub fn leave_raw_mode() -> io::Result<()> {
 
 /// Turns reports of mouse buttons on or off. Motion is not reported, so an idle program stays asleep.
 pub fn capture_mouse(enabled: bool) -> io::Result<()> {
+    // Mode 1000 reports the buttons, and mode 1006 selects the SGR format for those reports.
     write_all(if enabled { b"\x1b[?1000h\x1b[?1006h" } else { b"\x1b[?1006l\x1b[?1000l" })
 }
 

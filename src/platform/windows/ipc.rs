@@ -20,10 +20,11 @@ pub type ServerStream = tokio::net::TcpStream;
 
 /// Connects to the listener at `path`.
 pub fn connect(path: &Path) -> io::Result<ClientStream> {
+    // The file holds the port in 2 bytes, and then the token in 16.
     let mut contents = [0; 18];
     File::open(path)?.read_exact(&mut contents)?;
-    let [high, low, token @ ..] = contents;
-    let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, u16::from_be_bytes([high, low])))?;
+    let [port_high, port_low, token @ ..] = contents;
+    let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, u16::from_be_bytes([port_high, port_low])))?;
     stream.write_all(&token)?;
     Ok(stream)
 }

@@ -73,7 +73,7 @@ impl Drop for ProcessTree {
 
 /// Quotes a path for a command that a person pastes into their shell.
 ///
-/// cmd keeps single quotes as a part of the argument. It and PowerShell both remove double quotes, which no path
+/// cmd keeps single quotes as a part of the argument. Both cmd and PowerShell remove double quotes, which no path
 /// contains.
 pub fn quoted(argument: &str) -> String {
     format!("\"{argument}\"")

@@ -1,7 +1,7 @@
-//! The files of saved workshops, in `rooms` in the user's state folder.
+//! The files of saved workshops, in the folder `rooms` of the user's state folder.
 //!
-//! Each lesson has its own, `PORT-ID.json`, so a start with other options overwrites nothing. The first format had one
-//! for each port, `PORT.json`.
+//! Each lesson has its own file, `PORT-ID.json`, in which the ID is a hash of the lesson's questions and `--short`. So
+//! starting another lesson overwrites nothing. Format 1 had only one file for each port, `PORT.json`.
 
 use std::fmt;
 use std::fs::{self, File};
@@ -13,7 +13,7 @@ use retryscope_platform::files::{create_private, create_private_dirs, state_dir}
 use serde::{Deserialize, Serialize};
 
 use super::Snapshot;
-use super::lesson::{LessonRecord, SavedLesson};
+use super::lesson::{LessonOutline, SavedLesson};
 
 const FORMAT_VERSION: u32 = 2;
 const RESUMES_WITHIN: Duration = Duration::from_secs(12 * 3_600);
@@ -33,8 +33,8 @@ pub(super) struct SavedWorkshop {
 }
 
 impl SavedWorkshop {
-    pub(super) fn new(lesson: LessonRecord, state: Snapshot) -> Self {
-        Self { version: FORMAT_VERSION, saved_at: unix_seconds(), lesson: SavedLesson::Record(lesson), state }
+    pub(super) fn new(lesson: LessonOutline, state: Snapshot) -> Self {
+        Self { version: FORMAT_VERSION, saved_at: unix_seconds(), lesson: SavedLesson::Outline(lesson), state }
     }
 
     pub(super) fn age(&self) -> Duration {
@@ -81,11 +81,11 @@ impl Folder {
         Ok(Self { path, port })
     }
 
-    pub(super) fn file_of(&self, lesson: &LessonRecord) -> StateFile {
+    pub(super) fn file_of(&self, lesson: &LessonOutline) -> StateFile {
         StateFile { path: self.path.join(format!("{}-{}.json", self.port, lesson.id)) }
     }
 
-    /// The files that exist, without those that were set aside.
+    /// This port's files, except those that [`StateFile::set_aside`] has renamed.
     pub(super) fn files(&self) -> Vec<StateFile> {
         let Ok(entries) = fs::read_dir(&self.path) else { return Vec::new() };
         let paths = entries.flatten().map(|entry| entry.path());
@@ -95,7 +95,11 @@ impl Folder {
 
 /// `None` unless the file's name is `PORT.json` or `PORT-ID.json`.
 fn port_of(file: &Path) -> Option<u16> {
-    let (stem, "json") = file.file_name()?.to_str()?.split_once('.')? else { return None };
+    // Splitting at the first dot excludes `NAME.set-aside.json`.
+    let (stem, extension) = file.file_name()?.to_str()?.split_once('.')?;
+    if extension != "json" {
+        return None;
+    }
     stem.split('-').next()?.parse().ok()
 }
 
@@ -118,6 +122,7 @@ impl StateFile {
         let file = File::open(&self.path).map_err(|_| Unusable::Damaged)?;
         file.take(BYTES_MAX).read_to_string(&mut text).map_err(|_| Unusable::Damaged)?;
 
+        // Read the version alone first, so that a newer format is not reported as damaged.
         let Versioned { version } = serde_json::from_str(&text).map_err(|_| Unusable::Damaged)?;
         if !(1..=FORMAT_VERSION).contains(&version) {
             return Err(Unusable::OtherVersion);
@@ -134,7 +139,7 @@ impl StateFile {
         let json = serde_json::to_vec(saved)?;
 
         // A crash may have left the temporary file behind.
-        let temporary = self.temporary();
+        let temporary = self.temporary_path();
         _ = fs::remove_file(&temporary);
         let mut file = create_private(&temporary)?;
         file.write_all(&json)?;
@@ -148,15 +153,16 @@ impl StateFile {
         _ = fs::rename(&self.path, self.path.with_extension("set-aside.json"));
     }
 
+    /// Succeeds also if the file does not exist.
     pub(super) fn remove(&self) -> io::Result<()> {
-        _ = fs::remove_file(self.temporary());
+        _ = fs::remove_file(self.temporary_path());
         match fs::remove_file(&self.path) {
             Err(error) if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Err(error),
             _ => Ok(()),
         }
     }
 
-    fn temporary(&self) -> PathBuf {
+    fn temporary_path(&self) -> PathBuf {
         self.path.with_extension("new")
     }
 }

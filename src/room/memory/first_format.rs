@@ -1,8 +1,8 @@
-//! The workshops that version 0.1.5 saved.
+//! Matches the votes in a workshop that version 0.1.5 saved to the questions of the current lesson.
 //!
-//! A *beat* is one entry of a lesson file. These workshops number each vote by the index of its question's beat, but do
-//! not list the beats that had questions. If a beat has been inserted since, votes for beat 2 may belong to beat 3. So
-//! the old indices are reconstructed here.
+//! A *beat* is one entry of a lesson file, and votes are saved under the index of their question's beat. If a beat has
+//! been inserted since, the votes for beat 2 may now belong to beat 3. To move them, the caller needs the old index of
+//! every question. Later versions save those indices, but for version 0.1.5 they have to be reconstructed.
 
 use retryscope_screen::internal::QuestionBeats;
 
@@ -15,22 +15,28 @@ const BUILT_IN: [(&str, &[usize]); 2] = [
     ("ibWItqDO8SFfoYUsaBwFWxt9N34+jgXwvI0eV+sev9c=", &[2, 5, 10, 24]),
 ];
 
-/// Where the questions of `lesson` were when `state` was saved. `None` if its polls or its votes do not fit that
-/// lesson.
-pub(super) fn question_beats(hash: &str, state: &Snapshot, lesson: &LessonState) -> Option<QuestionBeats> {
-    if !state.host.has_polls_of(lesson) {
+/// The beats at which the questions of `lesson` were when `saved` was written. Returns `None` if `saved` seems to come
+/// from another lesson.
+pub(super) fn question_beats(saved_hash: &str, saved: &Snapshot, lesson: &LessonState) -> Option<QuestionBeats> {
+    // Both lessons must have the same number of questions, each with the same number of options.
+    let checkpoint = &saved.host;
+    if !checkpoint.has_polls_of(lesson) {
         return None;
     }
-    if let Some((_, beats)) = BUILT_IN.iter().find(|(known, _)| *known == hash) {
+
+    if let Some((_, beats)) = BUILT_IN.iter().find(|(hash, _)| *hash == saved_hash) {
         return Some(QuestionBeats(beats.to_vec()));
     }
 
-    let current = QuestionBeats::of(lesson);
-    let voted = QuestionBeats::of_rounds(state.votes.keys().copied());
-    if voted.0.iter().all(|beat| current.0.contains(beat)) {
-        return Some(current);
+    // If every vote is for a beat that still has a question, assume that no question has moved.
+    let current_beats = QuestionBeats::of(lesson);
+    let voted_beats = QuestionBeats::of_rounds(saved.votes.keys().copied());
+    if voted_beats.0.iter().all(|beat| current_beats.0.contains(beat)) {
+        return Some(current_beats);
     }
-    // Some votes are for a beat that has no question now, so the lesson was edited. If every question so far has votes,
-    // the first beat with votes was question 1, the next question 2, and so on.
-    state.host.has_reached_exactly(&voted).then_some(voted)
+
+    // The lesson was edited, so only the votes show the old beats. If two questions had been asked, and there are votes
+    // for beats 2 and 6, those were questions 1 and 2. That works only if no question went without votes.
+    let every_asked_question_has_votes = checkpoint.has_reached_exactly(&voted_beats);
+    every_asked_question_has_votes.then_some(voted_beats)
 }

@@ -1,4 +1,5 @@
-//! How a saved workshop names its lesson.
+//! Identifies the lesson of a saved workshop. At the next start, that tells whether the workshop has the same
+//! questions as the open lesson, and whether their pages have moved.
 
 use retryscope_screen::internal::QuestionBeats;
 use serde::{Deserialize, Serialize};
@@ -10,14 +11,14 @@ use crate::tui::lesson::LessonState;
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(untagged)]
 pub(super) enum SavedLesson {
-    Record(LessonRecord),
-    /// The first format has only a hash, which no later version can compute.
+    Outline(LessonOutline),
+    /// Version 0.1.5 saved only a hash of the lesson, which later versions cannot recompute.
     FirstFormat(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct LessonRecord {
+pub(super) struct LessonOutline {
     /// A hash of the questions, their options and `--short`. So a host can correct any other text, and resume.
     pub(super) id: String,
     pub(super) is_short: bool,
@@ -27,13 +28,14 @@ pub(super) struct LessonRecord {
     pub(super) question_beats: QuestionBeats,
 }
 
-impl LessonRecord {
+impl LessonOutline {
     pub(super) fn of(lesson: &LessonState, is_short: bool) -> Self {
         let mut questions = Vec::new();
         for (_, question, _) in lesson.items() {
             let options: Vec<&str> = question.options.iter().map(|option| option.text.as_str()).collect();
             questions.push((question.ask.as_str(), options));
         }
+
         let digest = Sha256::digest(json!([is_short, questions]).to_string());
         let id = digest.iter().take(8).fold(0, |id, byte| id << 8 | u64::from(*byte));
 

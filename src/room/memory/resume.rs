@@ -1,10 +1,10 @@
-//! What becomes of a port's saved workshops when a room starts, and what its first screen says about them.
+//! Resumes a saved workshop when a room starts. The first screen gets a notice about all that are saved for the port.
 //!
 //! | The saved workshop is | Then |
 //! |---|---|
 //! | from this lesson | It resumes |
-//! | from another lesson | It stays, for its own command |
-//! | too old, or damaged | It is set aside |
+//! | from another lesson | It is kept, and resumes when the host starts that lesson again |
+//! | too old, or damaged | It is *set aside*: renamed, so that later starts ignore it |
 //!
 //! The host may have edited the lesson meanwhile. Votes are numbered by *beat*, an entry of the lesson file, so if a
 //! question has moved from beat 2 to beat 3, its votes move too.
@@ -17,105 +17,120 @@ use retryscope_screen::internal::{JoinNotice, QuestionBeats, resume_workshop, se
 
 use super::file::{Folder, SavedWorkshop, StateFile, Unusable};
 use super::first_format;
-use super::lesson::{LessonRecord, SavedLesson};
+use super::lesson::{LessonOutline, SavedLesson};
 use crate::room::Room;
 use crate::room::ballot::Votes;
 use crate::tui::app::App;
 
+/// A saved workshop that has the same questions as the open lesson.
+struct Candidate {
+    file: StateFile,
+    saved: SavedWorkshop,
+    /// The beats at which the questions were when the workshop was saved.
+    old_beats: QuestionBeats,
+}
+
+/// A saved workshop's votes or position do not fit its lesson.
+struct Inconsistent;
+
 /// Resumes the newest workshop of this lesson, if there is one. Returns all files of this lesson.
-pub(super) fn from_folder(
+///
+/// `bind` is the current `--bind` option. The notice mentions the saved option if it differs.
+pub(super) fn resume_newest(
     folder: &Folder,
     room: &Room,
     app: &mut App,
-    lesson: &LessonRecord,
+    lesson: &LessonOutline,
     bind: Option<IpAddr>,
 ) -> Vec<StateFile> {
     let mut notice = JoinNotice::default();
-    let mut own = Vec::new();
+    let mut candidates = Vec::new();
     for file in folder.files() {
         let saved = match file.read() {
             Ok(saved) => saved,
             Err(reason) => {
-                notice.sentences.push(set_aside(&file, reason));
+                file.set_aside();
+                notice.sentences.push(set_aside_notice(reason));
                 continue;
             }
         };
-        if let Some(beats) = saved_beats(&saved, app, lesson) {
-            own.push((file, saved, beats));
+        if let Some(old_beats) = old_question_beats(&saved, app, lesson) {
+            candidates.push(Candidate { file, saved, old_beats });
         } else {
             // Sign cookies with the other workshop's key. With a new key, phones would get new IDs now, and lose their
             // votes when that workshop resumes.
-            room.ballot.lock().signer = saved.state.cookie_key;
-            notice.sentences.push(about_other_lesson(&saved.lesson, lesson));
+            room.state.lock().signer = saved.state.cookie_key;
+            notice.sentences.push(other_lesson_notice(&saved.lesson, lesson));
         }
     }
     notice.sentences.sort_unstable();
     notice.sentences.dedup();
 
-    if let Some((file, saved, beats)) = own.iter().max_by_key(|(_, saved, _)| (saved.saved_at, saved.version)) {
-        notice.has_resumed = restore(saved, beats, lesson, room, app).is_some();
-        let sentence =
-            if notice.has_resumed { about_resumed(saved, app, bind) } else { set_aside(file, Unusable::Damaged) };
+    let newest = candidates.iter().max_by_key(|candidate| (candidate.saved.saved_at, candidate.saved.version));
+    if let Some(newest) = newest {
+        notice.has_resumed = restore(newest, lesson, room, app).is_ok();
+        let sentence = if notice.has_resumed {
+            resumed_notice(&newest.saved, app, bind)
+        } else {
+            newest.file.set_aside();
+            set_aside_notice(Unusable::Damaged)
+        };
         notice.sentences.insert(0, sentence);
     }
 
     set_join_notice(app, notice);
-    own.into_iter().map(|(file, ..)| file).collect()
+    candidates.into_iter().map(|candidate| candidate.file).collect()
 }
 
-/// Where the questions of this lesson were in a saved workshop. `None` if that has another lesson.
-fn saved_beats(saved: &SavedWorkshop, app: &App, lesson: &LessonRecord) -> Option<QuestionBeats> {
+/// The beats at which the questions of `lesson` were in `saved`. `None` if `saved` is from another lesson.
+fn old_question_beats(saved: &SavedWorkshop, app: &App, lesson: &LessonOutline) -> Option<QuestionBeats> {
     match &saved.lesson {
-        SavedLesson::Record(record) if record.id == lesson.id => Some(record.question_beats.clone()),
-        SavedLesson::Record(_) => None,
+        SavedLesson::Outline(outline) if outline.id == lesson.id => Some(outline.question_beats.clone()),
+        SavedLesson::Outline(_) => None,
         SavedLesson::FirstFormat(hash) => first_format::question_beats(hash, &saved.state, app.lesson_state()),
     }
 }
 
-/// Returns `None`, and leaves the room fresh, if the saved state contradicts its lesson.
-fn restore(
-    saved: &SavedWorkshop,
-    saved_beats: &QuestionBeats,
-    lesson: &LessonRecord,
-    room: &Room,
-    app: &mut App,
-) -> Option<()> {
-    let state = &saved.state;
-    let mut checkpoint = state.host.clone();
-    let has_same_pages = matches!(&saved.lesson, SavedLesson::Record(record) if record == lesson);
+/// Restores the votes, the host's position and the players. After an error, the room is as at a fresh start.
+fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut App) -> Result<(), Inconsistent> {
+    let Candidate { saved, old_beats, .. } = candidate;
+    let snapshot = &saved.state;
+
+    // Move the host's page and the votes to their places in the current lesson.
+    let mut checkpoint = snapshot.host.clone();
+    let has_same_pages = matches!(&saved.lesson, SavedLesson::Outline(outline) if outline == lesson);
     if !has_same_pages {
-        checkpoint.follow_moved_pages(saved_beats, app.lesson_state());
+        checkpoint.follow_moved_pages(old_beats, app.lesson_state());
     }
     let mut votes = Votes::new();
-    for (round, choices) in &state.votes {
-        votes.insert(saved_beats.moved_round(*round, &lesson.question_beats)?, choices.clone());
+    for (old_round, choices) in &snapshot.votes {
+        let round = old_beats.moved_round(*old_round, &lesson.question_beats).ok_or(Inconsistent)?;
+        votes.insert(round, choices.clone());
     }
 
-    // The votes come first, because the quizzes count them as they reopen.
-    room.ballot.lock().restore_votes(&votes, Instant::now());
+    // Restore the votes first, because `resume_workshop` reopens the quizzes, which count their votes.
+    room.state.lock().ballot.restore_votes(&votes, Instant::now());
     if !resume_workshop(app, &checkpoint) {
-        room.ballot.lock().forget_devices();
-        return None;
+        room.state.lock().restart_talk_and_forget_devices();
+        return Err(Inconsistent);
     }
 
-    room.ballot.lock().signer = state.cookie_key;
-    room.with_workshop(|workshop| {
-        workshop.earlier_joined = state.joined();
-        workshop.earlier_bind = state.bind;
+    room.state.lock().signer = snapshot.cookie_key;
+    room.update_workshop(|workshop| {
+        workshop.joined_before_restart = snapshot.joined_count();
+        workshop.bind_before_restart = snapshot.bind;
         if let Some(seats) = &workshop.seats {
-            seats.expect_players(state.players.clone());
+            seats.expect_players(snapshot.players.clone());
         }
     });
-    Some(())
+    Ok(())
 }
 
-/// Returns the sentence for the screen.
-fn set_aside(file: &StateFile, reason: Unusable) -> String {
-    file.set_aside();
+fn set_aside_notice(reason: Unusable) -> String {
     format!("A saved workshop was set aside, because {reason}.")
 }
 
-fn about_resumed(saved: &SavedWorkshop, app: &App, bind: Option<IpAddr>) -> String {
+fn resumed_notice(saved: &SavedWorkshop, app: &App, bind: Option<IpAddr>) -> String {
     let remark = match (&saved.lesson, saved.state.bind) {
         (SavedLesson::FirstFormat(_), _) => " An earlier version saved it.".to_owned(),
         (_, earlier) if earlier == bind => String::new(),
@@ -124,22 +139,22 @@ fn about_resumed(saved: &SavedWorkshop, app: &App, bind: Option<IpAddr>) -> Stri
     };
     format!(
         "A workshop from {} ago has resumed. It was at {}, and {} had joined.{remark}",
-        roughly(saved.age()),
+        approximate_duration(saved.age()),
         workshop_position(app),
-        saved.state.joined(),
+        saved.state.joined_count(),
     )
 }
 
-fn about_other_lesson(other: &SavedLesson, own: &LessonRecord) -> String {
+fn other_lesson_notice(other: &SavedLesson, current: &LessonOutline) -> String {
     let difference = match other {
-        SavedLesson::Record(other) if other.is_short && !own.is_short => "with --short",
-        SavedLesson::Record(other) if !other.is_short && own.is_short => "without --short",
+        SavedLesson::Outline(other) if other.is_short && !current.is_short => "with --short",
+        SavedLesson::Outline(other) if !other.is_short && current.is_short => "without --short",
         _ => "with another lesson",
     };
     format!("A workshop {difference} is still saved, and its own command resumes it.")
 }
 
-fn roughly(time: Duration) -> String {
+fn approximate_duration(time: Duration) -> String {
     match time.as_secs() / 60 {
         0 => "a moment".to_owned(),
         minutes @ 1..60 => counted(minutes, "minute"),

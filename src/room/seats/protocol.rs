@@ -19,10 +19,11 @@ use crate::tui::view::SIZE_MIN;
 
 pub(super) const TURN_BYTES_MAX: usize = 512;
 const INPUTS_MAX: usize = 8;
+/// The allowed size of a frame, in terminal cells.
 const COLUMNS: RangeInclusive<u16> = SIZE_MIN.0..=132;
 const ROWS: RangeInclusive<u16> = SIZE_MIN.1..=48;
 
-pub(super) const INVALID: Rejection =
+pub(super) const INVALID_TURN: Rejection =
     (StatusCode::BAD_REQUEST, "A turn is a JSON object with count, frame, size, isLight and inputs.");
 const TOO_MANY_INPUTS: Rejection = (StatusCode::BAD_REQUEST, "A turn can have at most 8 inputs.");
 const WRONG_SIZE: Rejection = (StatusCode::BAD_REQUEST, "A frame has 44 to 132 columns, and 16 to 48 rows.");
@@ -30,7 +31,7 @@ const WRONG_SIZE: Rejection = (StatusCode::BAD_REQUEST, "A frame has 44 to 132 c
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Turn {
-    /// `None` if the page has just been loaded.
+    /// The seat's count of applied turns, from the latest reply. `None` if the page has just been loaded.
     pub(super) count: Option<u64>,
     /// The number of the frame that the page shows.
     pub(super) frame: Option<u64>,
@@ -45,8 +46,9 @@ pub(super) struct Turn {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// Takes a seat, or returns to the device's own.
+    /// The page has just been loaded. The device gets a new seat, unless it already has one.
     Open,
+    /// Sends the player's inputs.
     Play,
     /// Asks for the next frame of an animation, or whether the host is still there.
     Watch,
@@ -54,30 +56,35 @@ pub(super) enum Purpose {
 
 impl Turn {
     pub(super) fn parse(body: &[u8]) -> Result<Self, Rejection> {
-        let turn: Self = serde_json::from_slice(body).map_err(|_| INVALID)?;
+        let turn: Self = serde_json::from_slice(body).map_err(|_| INVALID_TURN)?;
         if turn.inputs.len() > INPUTS_MAX {
             return Err(TOO_MANY_INPUTS);
         }
-        if !COLUMNS.contains(&turn.size.0) || !ROWS.contains(&turn.size.1) {
+        let (columns, rows) = turn.size;
+        if !COLUMNS.contains(&columns) || !ROWS.contains(&rows) {
             return Err(WRONG_SIZE);
         }
         Ok(turn)
     }
 
     pub(super) const fn purpose(&self) -> Purpose {
-        match (self.count, self.inputs.is_empty()) {
-            (None, _) => Purpose::Open,
-            (Some(_), false) => Purpose::Play,
-            (Some(_), true) => Purpose::Watch,
+        if self.count.is_none() {
+            Purpose::Open
+        } else if self.inputs.is_empty() {
+            Purpose::Watch
+        } else {
+            Purpose::Play
         }
     }
 }
 
 #[derive(Serialize)]
 pub(super) struct Reply {
+    /// The seat's count of applied turns, which the page sends back in its next turn.
     pub(super) count: u64,
+    /// The number of the latest frame.
     pub(super) frame: u64,
-    /// The milliseconds until the picture changes by itself.
+    /// The milliseconds until the picture changes by itself, as in an animation. `None` if it will not.
     #[serde(serialize_with = "milliseconds")]
     pub(super) wake: Option<Duration>,
     /// `None` if the page already shows the frame.
@@ -90,6 +97,7 @@ pub(super) struct Screen {
     picture: Drawing,
     targets: Vec<Target>,
     buttons: Vec<SeatButton>,
+    /// The text for screen readers.
     announcement: Announcement,
     /// Whether a swipe or a wheel stands for the arrow keys.
     is_list: bool,
@@ -107,18 +115,18 @@ struct Target {
     label: String,
 }
 
+impl Target {
+    fn new(area: Rect, picture: &Picture) -> Self {
+        Self { column: area.x, row: area.y, columns: area.width, rows: area.height, label: text_in(picture, area) }
+    }
+}
+
 impl Screen {
+    /// Draws the seat. `stream` remembers the previous frame, so that unchanged shapes are not sent again.
     pub(super) fn new(seat: &mut Seat, stream: &mut Stream, (columns, rows): (u16, u16)) -> Self {
         let SeatFrame { picture, targets, buttons, announcement } = seat.frame(columns, rows);
-        let target = |area: &Rect| Target {
-            column: area.x,
-            row: area.y,
-            columns: area.width,
-            rows: area.height,
-            label: text_in(&picture, *area),
-        };
         Self {
-            targets: targets.iter().map(target).collect(),
+            targets: targets.iter().map(|area| Target::new(*area, &picture)).collect(),
             picture: stream.next(&picture, rows),
             buttons,
             announcement,
@@ -132,11 +140,11 @@ impl Screen {
 fn text_in(picture: &Picture, area: Rect) -> String {
     let mut text = String::new();
     let mut column = 0;
-    for (symbol, columns, _) in picture.row(area.y) {
+    for (symbol, width, _) in picture.row(area.y) {
         if (area.left()..area.right()).contains(&column) {
             text.push_str(symbol);
         }
-        column += columns;
+        column += width;
     }
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }

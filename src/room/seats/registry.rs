@@ -1,8 +1,10 @@
-//! Who has a seat, and the limits on seats and their turns. It reads no clock, and holds no seat's app.
+//! Tracks which device has which seat, and enforces the limits on seats and their turns.
 //!
 //! A *seat* is one browser's own instance of the program, and a *turn* is one request from its page. A player's
-//! *standing* is their open challenge and their *marks*: which challenges they solved, and whether at par. Each `Rate`
-//! is (burst size, refill per second).
+//! *standing* is their open challenge and their *marks*: which challenges they solved, and whether at par.
+//!
+//! For each turn, the server calls [`Registry::admit`] and gets a [`Ticket`]. A worker thread, which owns the seat's
+//! instance, plays the turn, and then calls [`Registry::finish_turn`]. A seat has only one turn at a time.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -13,198 +15,207 @@ use hyper::StatusCode;
 use retryscope_screen::internal::Standing;
 
 use super::protocol::Purpose;
-use crate::room::gate::{AddressLimiter, Device, Rate, TokenBucket};
+use crate::room::gate::{AddressLimiter, DeviceId, Rate, TokenBucket};
 use crate::room::server::Rejection;
 
 const SEATS_MAX: usize = 200;
-/// One address must not fill the room. Loopback may, because a tunnel on the host's computer brings everyone from
-/// there.
-const SEATS_OF_ADDRESS_MAX: usize = SEATS_MAX / 2;
+/// One IP address must not fill the room. The loopback address is exempt: if the host shares the room through a tunnel,
+/// all players arrive from that address.
+const SEATS_PER_ADDRESS_MAX: usize = SEATS_MAX / 2;
 /// New seats per address.
-const NEW_SEAT_RATE: Rate = (60, 2);
+const NEW_SEAT_RATE: Rate = Rate { burst: 60, per_second: 2 };
 /// Turns per seat. A key that is held down repeats 30 times a second.
-const TURN_RATE: Rate = (100, 40);
+const TURN_RATE: Rate = Rate { burst: 100, per_second: 40 };
 /// Milliseconds of a worker's time per seat.
-const WORK_RATE: Rate = (5_000, 250);
-/// After this long without input, a seat may be closed to make room for another.
+const WORK_RATE: Rate = Rate { burst: 5_000, per_second: 250 };
+/// After this long without input, a seat may be closed to make space for another.
 const IDLE_AFTER: Duration = Duration::from_secs(30 * 60);
-/// An open page sends a turn every few seconds. After this long without one, nobody is playing its challenge.
-const SILENCE_MAX: Duration = Duration::from_secs(120);
+/// An open page sends a turn every few seconds. After this long without a turn, the player counts as away.
+const AWAY_AFTER: Duration = Duration::from_secs(120);
 
-const FULL: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "All 200 seats are taken.");
+const ROOM_FULL: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "All 200 seats are taken.");
 const ADDRESS_FULL: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "Your network address already has 100 seats.");
-const CROWDED: Rejection =
+const TOO_MANY_NEW_SEATS: Rejection =
     (StatusCode::TOO_MANY_REQUESTS, "Too many seats have just been taken from your network address.");
 const BUSY: Rejection = (StatusCode::TOO_MANY_REQUESTS, "This seat is still working on its previous request.");
 const TOO_FAST: Rejection = (StatusCode::TOO_MANY_REQUESTS, "This seat has sent too many requests.");
 const OVERWORKED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "This seat has used its share of the host's computer.");
-const CLOSED: Rejection =
+const SEAT_CLOSED: Rejection =
     (StatusCode::GONE, "This seat is closed. A full room gives a seat away after 30 minutes without a move.");
 
 #[derive(Debug, Default)]
 pub(super) struct Registry {
-    seats: HashMap<Device, Entry>,
+    seats: HashMap<DeviceId, SeatEntry>,
     /// The players of a resumed workshop who have not come back yet.
-    expected: BTreeMap<Device, Standing>,
-    new_seats: AddressLimiter,
+    expected_players: BTreeMap<DeviceId, Standing>,
+    new_seat_limiter: AddressLimiter,
     /// The number of seats that have ever been opened.
-    opened: usize,
+    opened_count: usize,
     /// The latest panic of a seat, until the host has been shown it.
-    error: Option<String>,
+    panic_message: Option<String>,
 }
 
 #[derive(Debug)]
-struct Entry {
-    number: usize,
-    from: IpAddr,
-    /// Each ticket has a weak reference to this, by which a worker notices that the seat has closed.
-    lease: Arc<()>,
-    turns: TokenBucket,
-    work: TokenBucket,
-    /// Whether a worker has one of its turns.
+struct SeatEntry {
+    id: usize,
+    ip: IpAddr,
+    /// Tickets hold weak references to this. They expire when the entry is dropped, which tells the worker that the
+    /// seat has closed.
+    liveness: Arc<()>,
+    turn_limiter: TokenBucket,
+    work_limiter: TokenBucket,
+    /// Whether a turn has been admitted, and is not finished yet.
     is_busy: bool,
     last_turn: Instant,
     last_input: Instant,
     standing: Standing,
 }
 
-/// The permission for one turn, which ends with [`Registry::finish`] or [`Registry::close`].
+/// The permission for one turn, which ends with [`Registry::finish_turn`] or [`Registry::close_after_panic`].
 #[derive(Clone, Debug)]
 pub(super) struct Ticket {
-    device: Device,
-    /// Identifies the seat. A device that takes a new seat gets a new number.
-    pub(super) number: usize,
-    lease: Weak<()>,
+    device: DeviceId,
+    /// A device that loses its seat and takes another gets a new seat ID.
+    pub(super) seat_id: usize,
+    liveness: Weak<()>,
 }
 
 impl Ticket {
     pub(super) fn is_seat_open(&self) -> bool {
-        self.lease.strong_count() > 0
+        self.liveness.strong_count() > 0
     }
 }
 
 impl Registry {
+    /// Checks a turn against the limits, and opens a seat for the device if it needs one.
     pub(super) fn admit(
         &mut self,
-        device: Device,
-        from: IpAddr,
+        device: DeviceId,
+        ip: IpAddr,
         purpose: Purpose,
         now: Instant,
     ) -> Result<Ticket, Rejection> {
-        // After a restart, a player's page is still open and carries on playing, so any turn of theirs reopens the
-        // seat.
-        let may_open = purpose == Purpose::Open || self.expected.contains_key(&device);
+        // Normally, only a page that has just been loaded may open a seat. But pages do not reload when the host
+        // restarts the program, so any turn of an expected player opens one too.
+        let may_open = purpose == Purpose::Open || self.expected_players.contains_key(&device);
         if may_open && !self.seats.contains_key(&device) {
-            self.open(device, from.to_canonical(), now)?;
+            self.open_seat(device, ip.to_canonical(), now)?;
         }
 
-        let seat = self.seats.get_mut(&device).ok_or(CLOSED)?;
-        if !seat.turns.take(TURN_RATE, now) {
+        let seat = self.seats.get_mut(&device).ok_or(SEAT_CLOSED)?;
+        if !seat.turn_limiter.try_take(TURN_RATE, now) {
             return Err(TOO_FAST);
         }
         if seat.is_busy {
             return Err(BUSY);
         }
-        if !seat.work.take(WORK_RATE, now) {
+        // The turn's cost is not known yet. Take one millisecond now, and the measured time in `finish_turn`.
+        if !seat.work_limiter.try_take(WORK_RATE, now) {
             return Err(OVERWORKED);
         }
 
         seat.is_busy = true;
         seat.last_turn = now;
-        // An open page asks for the screen by itself. That must not keep an abandoned seat from becoming idle.
+        // An open page sends `Watch` turns by itself. They must not keep an abandoned seat from becoming idle.
         if purpose != Purpose::Watch {
             seat.last_input = now;
         }
-        Ok(Ticket { device, number: seat.number, lease: Arc::downgrade(&seat.lease) })
+        Ok(Ticket { device, seat_id: seat.id, liveness: Arc::downgrade(&seat.liveness) })
     }
 
-    fn open(&mut self, device: Device, from: IpAddr, now: Instant) -> Result<(), Rejection> {
-        let from_there = self.seats.values().filter(|seat| seat.from == from).count();
-        let replaced = if !from.is_loopback() && from_there >= SEATS_OF_ADDRESS_MAX {
-            Some(self.longest_idle(Some(from), now).ok_or(ADDRESS_FULL)?)
+    fn open_seat(&mut self, device: DeviceId, ip: IpAddr, now: Instant) -> Result<(), Rejection> {
+        // If there is no space, an idle seat has to close. An address at its limit can only replace one of its own.
+        let seats_at_address = self.seats.iter().filter(|(_, seat)| seat.ip == ip);
+        let is_address_full = !ip.is_loopback() && seats_at_address.clone().count() >= SEATS_PER_ADDRESS_MAX;
+        let replaced = if is_address_full {
+            Some(longest_idle(seats_at_address, now).ok_or(ADDRESS_FULL)?)
         } else if self.seats.len() >= SEATS_MAX {
-            Some(self.longest_idle(None, now).ok_or(FULL)?)
+            Some(longest_idle(self.seats.iter(), now).ok_or(ROOM_FULL)?)
         } else {
             None
         };
-        if !self.new_seats.admit(from, NEW_SEAT_RATE, now) {
-            return Err(CROWDED);
+        if !self.new_seat_limiter.admit(ip, NEW_SEAT_RATE, now) {
+            return Err(TOO_MANY_NEW_SEATS);
         }
 
         if let Some(idle) = replaced {
             self.seats.remove(&idle);
         }
-        self.opened += 1;
-        let entry = Entry {
-            number: self.opened,
-            from,
-            lease: Arc::default(),
-            turns: TokenBucket::full(TURN_RATE, now),
-            work: TokenBucket::full(WORK_RATE, now),
+        self.opened_count += 1;
+        let entry = SeatEntry {
+            id: self.opened_count,
+            ip,
+            liveness: Arc::default(),
+            turn_limiter: TokenBucket::full(TURN_RATE, now),
+            work_limiter: TokenBucket::full(WORK_RATE, now),
             is_busy: false,
             last_turn: now,
             last_input: now,
-            standing: self.expected.remove(&device).unwrap_or_default(),
+            standing: self.expected_players.remove(&device).unwrap_or_default(),
         };
         self.seats.insert(device, entry);
         Ok(())
     }
 
-    /// Ends a turn, on which a worker has spent `work`.
-    pub(super) fn finish(&mut self, ticket: &Ticket, work: Duration, standing: Standing) {
+    /// Ends a turn, on which a worker has spent `work_time`.
+    pub(super) fn finish_turn(&mut self, ticket: &Ticket, work_time: Duration, standing: Standing) {
         // During the turn, the device may have lost this seat and taken a new one.
-        if let Some(seat) = self.seats.get_mut(&ticket.device).filter(|seat| seat.number == ticket.number) {
+        if let Some(seat) = self.seats.get_mut(&ticket.device).filter(|seat| seat.id == ticket.seat_id) {
             seat.is_busy = false;
-            seat.work.spend(u32::try_from(work.as_millis()).unwrap_or(u32::MAX));
+            seat.work_limiter.spend(u32::try_from(work_time.as_millis()).unwrap_or(u32::MAX));
             seat.standing = standing;
         }
     }
 
-    /// Ends a seat that has panicked with this message.
-    pub(super) fn close(&mut self, ticket: &Ticket, error: String) {
-        self.seats.retain(|_, seat| seat.number != ticket.number);
-        self.error = Some(error);
+    pub(super) fn close_after_panic(&mut self, ticket: &Ticket, panic_message: String) {
+        self.seats.retain(|_, seat| seat.id != ticket.seat_id);
+        self.panic_message = Some(panic_message);
     }
 
-    pub(super) const fn take_error(&mut self) -> Option<String> {
-        self.error.take()
+    pub(super) const fn take_panic_message(&mut self) -> Option<String> {
+        self.panic_message.take()
     }
 
     /// The number of turns that the workers have not finished.
-    pub(super) fn backlog(&self) -> usize {
+    pub(super) fn unfinished_turns(&self) -> usize {
         self.seats.values().filter(|seat| seat.is_busy).count()
     }
 
+    /// The standings for the host's screen. A player who is away keeps their marks, but has no open challenge.
     pub(super) fn standings(&self, now: Instant) -> Vec<Standing> {
-        let standing = |seat: &Entry| {
-            let is_present = now.saturating_duration_since(seat.last_turn) < SILENCE_MAX;
+        let seated = self.seats.values().map(|seat| {
+            let is_present = now.saturating_duration_since(seat.last_turn) < AWAY_AFTER;
             Standing { open: if is_present { seat.standing.open } else { None }, marks: seat.standing.marks.clone() }
-        };
-        let expected = self.expected.values().map(|standing| Standing { open: None, ..standing.clone() });
-        self.seats.values().map(standing).chain(expected).collect()
+        });
+        let expected = self.expected_players.values().map(|standing| Standing { open: None, ..standing.clone() });
+        seated.chain(expected).collect()
     }
 
-    /// The standing with which a new seat starts.
+    /// The standing with which a new seat starts: the saved one for an expected player, and otherwise an empty one.
     pub(super) fn standing_of(&self, ticket: &Ticket) -> Standing {
         self.seats.get(&ticket.device).map(|seat| seat.standing.clone()).unwrap_or_default()
     }
 
-    /// As many players as the room has seats. Those who are present come first.
-    pub(super) fn players(&self) -> BTreeMap<Device, Standing> {
+    /// The players to save, at most [`SEATS_MAX`]. If there are more, those who have not come back are dropped first.
+    pub(super) fn players(&self) -> BTreeMap<DeviceId, Standing> {
         let present = self.seats.iter().map(|(device, seat)| (device, &seat.standing));
-        present.chain(&self.expected).take(SEATS_MAX).map(|(device, standing)| (*device, standing.clone())).collect()
+        present
+            .chain(&self.expected_players)
+            .take(SEATS_MAX)
+            .map(|(device, standing)| (*device, standing.clone()))
+            .collect()
     }
 
-    pub(super) fn expect_players(&mut self, players: BTreeMap<Device, Standing>) {
-        self.expected = players.into_iter().take(SEATS_MAX).collect();
+    pub(super) fn expect_players(&mut self, players: BTreeMap<DeviceId, Standing>) {
+        self.expected_players = players.into_iter().take(SEATS_MAX).collect();
     }
+}
 
-    /// The seat that has been idle longest, among those of an address or else of the whole room.
-    fn longest_idle(&self, address: Option<IpAddr>, now: Instant) -> Option<Device> {
-        let seats = self.seats.iter().filter(|(_, seat)| address.is_none_or(|address| seat.from == address));
-        let (device, seat) = seats.min_by_key(|(_, seat)| seat.last_input)?;
-        (now.saturating_duration_since(seat.last_input) >= IDLE_AFTER).then_some(*device)
-    }
+/// The device whose seat has gone longest without input, if that is at least [`IDLE_AFTER`].
+fn longest_idle<'a>(seats: impl Iterator<Item = (&'a DeviceId, &'a SeatEntry)>, now: Instant) -> Option<DeviceId> {
+    let (device, seat) = seats.min_by_key(|(_, seat)| seat.last_input)?;
+    let is_idle = now.saturating_duration_since(seat.last_input) >= IDLE_AFTER;
+    is_idle.then_some(*device)
 }
 
 #[cfg(test)]
@@ -229,22 +240,24 @@ mod tests {
 
         fn turn(
             &mut self,
-            device: Device,
-            from: IpAddr,
+            device: DeviceId,
+            ip: IpAddr,
             purpose: Purpose,
-            work: Duration,
+            work_time: Duration,
         ) -> Result<Ticket, Rejection> {
-            let ticket = self.registry.admit(device, from, purpose, self.now)?;
-            self.registry.finish(&ticket, work, Standing { open: Some(0), marks: vec![Some(true)] });
+            let ticket = self.registry.admit(device, ip, purpose, self.now)?;
+            self.registry.finish_turn(&ticket, work_time, Standing { open: Some(0), marks: vec![Some(true)] });
             Ok(ticket)
         }
 
         /// Opens seats until one is refused. Returns their number and the reason.
-        fn fill(&mut self, from: IpAddr) -> (usize, Rejection) {
-            let before = self.registry.opened;
+        fn fill(&mut self, ip: IpAddr) -> (usize, Rejection) {
+            let before = self.registry.opened_count;
             loop {
-                if let Err(reason) = self.turn(self.registry.opened as Device, from, Purpose::Open, Duration::ZERO) {
-                    return (self.registry.opened - before, reason);
+                if let Err(reason) =
+                    self.turn(self.registry.opened_count as DeviceId, ip, Purpose::Open, Duration::ZERO)
+                {
+                    return (self.registry.opened_count - before, reason);
                 }
             }
         }
@@ -253,13 +266,13 @@ mod tests {
     #[test]
     fn one_address_gets_a_burst_of_seats_and_never_the_whole_room() {
         let mut room = Room::new();
-        assert_eq!(room.fill(HALL), (60, CROWDED));
+        assert_eq!(room.fill(HALL), (60, TOO_MANY_NEW_SEATS));
         room.now += Duration::from_secs(5);
-        assert_eq!(room.fill(HALL), (10, CROWDED));
+        assert_eq!(room.fill(HALL), (10, TOO_MANY_NEW_SEATS));
         room.now += Duration::from_secs(60);
         assert_eq!(room.fill(HALL), (30, ADDRESS_FULL));
-        assert_eq!(room.fill(OTHER), (60, CROWDED));
-        assert_eq!(room.fill(LOOPBACK), (40, FULL));
+        assert_eq!(room.fill(OTHER), (60, TOO_MANY_NEW_SEATS));
+        assert_eq!(room.fill(LOOPBACK), (40, ROOM_FULL));
         assert!(room.turn(0, HALL, Purpose::Open, Duration::ZERO).is_ok(), "a reload needs no new seat");
     }
 
@@ -289,7 +302,7 @@ mod tests {
     fn a_silent_seat_is_on_no_challenge_but_stays_open() {
         let mut room = Room::new();
         let ticket = room.turn(1, HALL, Purpose::Open, Duration::ZERO).unwrap();
-        room.now += SILENCE_MAX;
+        room.now += AWAY_AFTER;
         assert_eq!(room.registry.standings(room.now), [Standing { open: None, marks: vec![Some(true)] }]);
 
         room.turn(1, HALL, Purpose::Watch, Duration::ZERO).unwrap();
@@ -301,12 +314,12 @@ mod tests {
     #[test]
     fn the_longest_idle_seat_closes_only_to_make_room() {
         let mut room = Room::new();
-        let [oldest, second] = [(0, OTHER), (1, HALL)].map(|(device, from)| {
-            let ticket = room.turn(device, from, Purpose::Open, Duration::ZERO).unwrap();
+        let [oldest, second] = [(0, OTHER), (1, HALL)].map(|(device, ip)| {
+            let ticket = room.turn(device, ip, Purpose::Open, Duration::ZERO).unwrap();
             room.now += IDLE_AFTER;
             ticket
         });
-        assert_eq!(room.fill(HALL), (60, CROWDED));
+        assert_eq!(room.fill(HALL), (60, TOO_MANY_NEW_SEATS));
         assert!(second.is_seat_open());
 
         // A full address gives up only its own seats.
@@ -314,9 +327,9 @@ mod tests {
         assert_eq!(room.fill(HALL), (40, ADDRESS_FULL));
         assert!(oldest.is_seat_open() && !second.is_seat_open());
 
-        assert_eq!(room.fill(LOOPBACK), (60, CROWDED));
+        assert_eq!(room.fill(LOOPBACK), (60, TOO_MANY_NEW_SEATS));
         room.now += Duration::from_secs(60);
-        assert_eq!(room.fill(LOOPBACK), (40, FULL));
-        assert_eq!(room.turn(0, OTHER, Purpose::Watch, Duration::ZERO).err(), Some(CLOSED));
+        assert_eq!(room.fill(LOOPBACK), (40, ROOM_FULL));
+        assert_eq!(room.turn(0, OTHER, Purpose::Watch, Duration::ZERO).err(), Some(SEAT_CLOSED));
     }
 }

@@ -1,6 +1,8 @@
-//! The background searches of all seats, which share a few threads. The seat that has searched least goes first.
+//! Shares a few background threads fairly between the searches of all players' seats.
 //!
-//! A search simulates many combinations of faults, to grade a player's submission or to give advice.
+//! A *search* simulates many combinations of faults, to grade a player's submission or to give advice. Each seat has an
+//! *account* of the time that its searches have used. A free thread takes the job of the seat that has used the least,
+//! so a seat that has searched for 1 s goes before one that has searched for 9 s, whichever asked first.
 
 use std::io;
 use std::sync::Arc;
@@ -12,39 +14,39 @@ use retryscope_screen::internal::{Job, Spawner, contain_panic};
 
 use super::spawn_isolated;
 
-/// The longest that one search may run, alone and while another seat waits. Its time in the queue does not count.
+/// The longest that one search may run. Its time in the queue does not count.
 const SEARCH_MAX: Duration = Duration::from_secs(60);
+/// The shorter limit that applies while another seat is waiting for a thread.
 const CONTESTED_SEARCH_MAX: Duration = Duration::from_secs(15);
 
 /// The searches of one seat.
 #[derive(Debug, Default)]
-pub(super) struct Account {
-    used: Duration,
-    /// The start of its running search. It has one at most, so that no seat can take all threads.
-    running_since: Option<Instant>,
-    /// The [`Job::subject`] of that search. Searches with the same subject share one result.
+pub(super) struct SearchAccount {
+    time_used: Duration,
+    /// A seat runs at most one search at a time, so that it cannot take all threads.
+    running: Option<RunningSearch>,
+    /// The message of the first search that has panicked.
+    pub(super) panic_message: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct RunningSearch {
+    started_at: Instant,
+    /// Identifies the result that the search computes. If two players submit the same fix, their jobs have the same
+    /// subject, and share one result.
     subject: Option<usize>,
-    /// The message of a search that has panicked.
-    pub(super) panic: Option<String>,
 }
 
-impl Account {
-    fn start(&mut self, job: &Job) {
-        self.running_since = Some(Instant::now());
-        self.subject = job.subject;
-    }
-}
-
-struct Waiting {
+struct QueuedJob {
     job: Job,
-    account: Arc<Mutex<Account>>,
+    account: Arc<Mutex<SearchAccount>>,
 }
 
 #[derive(Default)]
 pub(super) struct Searches {
     /// Oldest first.
-    queue: Mutex<Vec<Waiting>>,
-    changed: Condvar,
+    queue: Mutex<Vec<QueuedJob>>,
+    job_added: Condvar,
 }
 
 impl Searches {
@@ -53,7 +55,7 @@ impl Searches {
         for _ in 0..threads {
             let searches = Arc::clone(&searches);
             spawn_isolated("seat search", move || {
-                // The host's keys and the seats' moves go first.
+                // Searches must not delay the host's key presses or the players' moves.
                 lower_thread_priority();
                 loop {
                     searches.run_next();
@@ -63,54 +65,61 @@ impl Searches {
         Ok(searches)
     }
 
-    /// Queues a seat's jobs. A seat cancels a search before it starts another of its kind, so that bounds the queue.
-    pub(super) fn spawner(self: &Arc<Self>, account: &Arc<Mutex<Account>>) -> Spawner {
+    /// Returns the handle through which one seat queues its jobs.
+    pub(super) fn spawner(self: &Arc<Self>, account: &Arc<Mutex<SearchAccount>>) -> Spawner {
         let searches = Arc::clone(self);
         let account = Arc::clone(account);
         Spawner::new(move |job| {
             let mut queue = searches.queue.lock();
-            queue.retain(|waiting| !waiting.job.is_cancelled());
-            queue.push(Waiting { job, account: Arc::clone(&account) });
-            searches.changed.notify_one();
+            // A seat cancels a search before it starts another of the same kind, so this keeps the queue short.
+            queue.retain(|queued| !queued.job.is_cancelled());
+            queue.push(QueuedJob { job, account: Arc::clone(&account) });
+            searches.job_added.notify_one();
         })
     }
 
-    /// Whether a seat's running search has had its time.
-    pub(super) fn is_overdue(&self, account: &Arc<Mutex<Account>>, now: Instant) -> bool {
-        let Account { running_since: Some(since), subject, .. } = *account.lock() else { return false };
-        // Another waiting seat shortens the limit, unless it needs the same result, as for an equal submission.
-        // Stopping this search would only make that seat start it again.
-        let is_rival = |waiting: &Waiting| {
-            let has_same_subject = subject.is_some() && waiting.job.subject == subject;
-            !has_same_subject && !Arc::ptr_eq(&waiting.account, account) && !waiting.job.is_cancelled()
-        };
-        let limit = if self.queue.lock().iter().any(is_rival) { CONTESTED_SEARCH_MAX } else { SEARCH_MAX };
-        now.saturating_duration_since(since) > limit
+    /// Whether a seat's running search has exceeded its time limit. The caller then stops the search.
+    pub(super) fn is_overdue(&self, account: &Arc<Mutex<SearchAccount>>, now: Instant) -> bool {
+        let Some(running) = account.lock().running else { return false };
+        let is_contested = self.queue.lock().iter().any(|queued| {
+            let is_other_seat = !Arc::ptr_eq(&queued.account, account);
+            // A seat that needs the same result gains nothing if this search stops, because it would start it again.
+            let needs_same_result = running.subject.is_some() && queued.job.subject == running.subject;
+            is_other_seat && !needs_same_result && !queued.job.is_cancelled()
+        });
+        let limit = if is_contested { CONTESTED_SEARCH_MAX } else { SEARCH_MAX };
+        now.saturating_duration_since(running.started_at) > limit
     }
 
     fn run_next(&self) {
-        let Waiting { job, account } = self.take_next();
-        let panic = contain_panic(|| job.run()).err();
+        let QueuedJob { job, account } = self.take_next();
+        let result = contain_panic(|| job.run());
 
         let mut account = account.lock();
-        let time = account.running_since.take().map(|since| since.elapsed()).unwrap_or_default();
-        account.used += time;
-        account.panic = account.panic.take().or(panic);
+        if let Some(finished) = account.running.take() {
+            account.time_used += finished.started_at.elapsed();
+        }
+        if let Err(message) = result {
+            account.panic_message.get_or_insert(message);
+        }
     }
 
-    fn take_next(&self) -> Waiting {
+    /// Blocks until there is a job whose seat has no running search, and marks that job as running.
+    fn take_next(&self) -> QueuedJob {
         let mut queue = self.queue.lock();
         loop {
-            let ready = queue.iter().enumerate().filter_map(|(index, waiting)| {
-                let account = waiting.account.lock();
-                account.running_since.is_none().then_some((account.used, index))
+            let ready = queue.iter().enumerate().filter_map(|(index, queued)| {
+                let account = queued.account.lock();
+                account.running.is_none().then_some((index, account.time_used))
             });
-            if let Some((_, index)) = ready.min() {
+            // In a tie, the oldest job wins.
+            if let Some((index, _)) = ready.min_by_key(|(_, time_used)| *time_used) {
                 let next = queue.remove(index);
-                next.account.lock().start(&next.job);
+                next.account.lock().running =
+                    Some(RunningSearch { started_at: Instant::now(), subject: next.job.subject });
                 return next;
             }
-            self.changed.wait(&mut queue);
+            self.job_added.wait(&mut queue);
         }
     }
 }
@@ -128,9 +137,12 @@ mod tests {
         searches: &Arc<Searches>,
         template: &SeatTemplate,
         level: &str,
-        used: u64,
-    ) -> (Seat, Arc<Mutex<Account>>) {
-        let account = Arc::new(Mutex::new(Account { used: Duration::from_secs(used), ..Account::default() }));
+        used_secs: u64,
+    ) -> (Seat, Arc<Mutex<SearchAccount>>) {
+        let account = Arc::new(Mutex::new(SearchAccount {
+            time_used: Duration::from_secs(used_secs),
+            ..SearchAccount::default()
+        }));
         let mut seat = Seat::new(template, Theme::Dark, searches.spawner(&account));
         for key in ["Esc", level, "Enter", "Enter", "Enter", "Enter"] {
             seat.input(&SeatInput::Key(key.to_owned()));
@@ -148,7 +160,7 @@ mod tests {
         assert_eq!(searches.queue.lock().len(), 3, "a search that was replaced leaves the queue");
         assert!(Arc::ptr_eq(&searches.take_next().account, &modest));
 
-        let since = modest.lock().running_since.unwrap();
+        let since = modest.lock().running.unwrap().started_at;
         let overdue = || [15, 16, 61].map(|secs| searches.is_overdue(&modest, since + Duration::from_secs(secs)));
         assert_eq!(overdue(), [false, true, true]);
         drop(rival);

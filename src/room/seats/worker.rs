@@ -1,7 +1,8 @@
-//! A thread that owns some of the seats, and plays their turns in order. An app cannot move between threads.
+//! A thread that owns some of the seats, and plays their turns in order. A *seat* is one player's instance of the
+//! program. It cannot move between threads, so it stays with the worker that created it.
 //!
 //! A *turn* is one request from a seat's page, with any inputs, and its *ticket* shows that it passed the rate limits.
-//! The reply has a *frame*, one drawing of the screen, and `wake`, the time until that changes by itself.
+//! The reply has a *frame*, one drawing of the screen, and `wake`, the time until the screen changes by itself.
 
 use std::collections::HashMap;
 use std::io;
@@ -16,7 +17,7 @@ use tokio::sync::oneshot;
 
 use super::protocol::{Reply, Screen, Turn};
 use super::registry::{Registry, Ticket};
-use super::searches::{Account, Searches};
+use super::searches::{SearchAccount, Searches};
 use super::spawn_isolated;
 use crate::export::live::Stream;
 use crate::room::server::Rejection;
@@ -24,20 +25,21 @@ use crate::tui::theme::Theme;
 
 /// How often closed seats are dropped, and overdue searches are stopped.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
-/// The most that a late frame catches up, so that an animation does not jump.
-const ELAPSED_MAX: Duration = Duration::from_secs(1);
-/// For each turn that waits, animations wait this much longer. That keeps moves quick in a busy room.
+/// The most that one turn advances a seat's clock, so that an animation does not jump after a late request.
+const CLOCK_STEP_MAX: Duration = Duration::from_secs(1);
+/// Each unfinished turn in the room delays an animation's next frame by this much. So a busy room draws fewer frames,
+/// and still answers the players' moves quickly.
 const DELAY_PER_WAITING_TURN: Duration = Duration::from_millis(50);
 
-const FAILED: Rejection = (StatusCode::GONE, "This seat has ended because of an error in retryscope.");
+const SEAT_FAILED: Rejection = (StatusCode::GONE, "This seat has ended because of an error in retryscope.");
 
 struct Request {
     ticket: Ticket,
     turn: Turn,
-    reply: oneshot::Sender<String>,
+    reply_to: oneshot::Sender<String>,
 }
 
-/// The registry admits one turn of a seat at a time, so the queue is no longer than the room has seats.
+/// A handle to the thread. Its queue needs no size limit, because the registry admits only one turn per seat at a time.
 #[derive(Debug)]
 pub(super) struct Worker(Sender<Request>);
 
@@ -48,137 +50,165 @@ impl Worker {
         searches: Arc<Searches>,
     ) -> io::Result<Self> {
         let (sender, requests) = mpsc::channel();
-        spawn_isolated("seats", move || Seats { template, registry, searches, open: HashMap::new() }.serve(&requests))?;
+        spawn_isolated("seats", move || {
+            WorkerState { template, registry, searches, sessions: HashMap::new() }.serve(&requests);
+        })?;
         Ok(Self(sender))
     }
 
     /// Returns the reply as JSON.
     pub(super) async fn play(&self, ticket: Ticket, turn: Turn) -> Result<String, Rejection> {
-        let (reply, replied) = oneshot::channel();
-        self.0.send(Request { ticket, turn, reply }).map_err(|_| FAILED)?;
-        replied.await.map_err(|_| FAILED)
+        let (reply_to, replied) = oneshot::channel();
+        self.0.send(Request { ticket, turn, reply_to }).map_err(|_| SEAT_FAILED)?;
+        replied.await.map_err(|_| SEAT_FAILED)
     }
 }
 
-struct Seats {
+/// The message with which one of a seat's background searches has panicked.
+struct SearchPanic(String);
+
+struct WorkerState {
     template: SeatTemplate,
     registry: Arc<Mutex<Registry>>,
     searches: Arc<Searches>,
-    /// By the number on their ticket.
-    open: HashMap<usize, OpenSeat>,
+    /// The seats by their ID.
+    sessions: HashMap<usize, SeatSession>,
 }
 
-impl Seats {
+impl WorkerState {
     fn serve(mut self, requests: &Receiver<Request>) {
-        let mut swept = Instant::now();
+        let mut last_sweep = Instant::now();
         loop {
             match requests.recv_timeout(SWEEP_INTERVAL) {
                 Ok(request) => self.answer(request),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return,
             }
-            if swept.elapsed() >= SWEEP_INTERVAL {
-                swept = Instant::now();
-                self.sweep(swept);
+            if last_sweep.elapsed() >= SWEEP_INTERVAL {
+                last_sweep = Instant::now();
+                self.sweep(last_sweep);
             }
         }
     }
 
-    fn answer(&mut self, Request { ticket, turn, reply }: Request) {
+    fn answer(&mut self, Request { ticket, turn, reply_to }: Request) {
         let began = Instant::now();
-        let (mut answer, standing) = match contain_panic(|| self.play(&ticket, &turn)) {
+        let (mut reply, standing) = match contain_panic(|| self.play(&ticket, &turn)) {
             Ok(Ok(played)) => played,
-            Ok(Err(panic)) | Err(panic) => return self.registry.lock().close(&ticket, panic),
+            Err(message) | Ok(Err(SearchPanic(message))) => {
+                // Dropping `reply_to` makes the request fail with `SEAT_FAILED`.
+                self.registry.lock().close_after_panic(&ticket, message);
+                return;
+            }
         };
 
         let mut registry = self.registry.lock();
-        registry.finish(&ticket, began.elapsed(), standing);
-        let delay = DELAY_PER_WAITING_TURN * u32::try_from(registry.backlog()).unwrap_or(u32::MAX);
+        registry.finish_turn(&ticket, began.elapsed(), standing);
+        let delay = DELAY_PER_WAITING_TURN * u32::try_from(registry.unfinished_turns()).unwrap_or(u32::MAX);
         drop(registry);
-        answer.wake = answer.wake.map(|wake| wake + delay);
-        // The page may have gone.
-        _ = serde_json::to_string(&answer).map(|json| reply.send(json));
-    }
 
-    /// Fails if one of the seat's searches has panicked. The seat is out of the map meanwhile, so a panic drops it.
-    fn play(&mut self, ticket: &Ticket, turn: &Turn) -> Result<(Reply, Standing), String> {
-        let mut open = self.open.remove(&ticket.number).unwrap_or_else(|| self.new_seat(ticket, turn));
-        if let Some(panic) = open.account.lock().panic.take() {
-            return Err(panic);
+        reply.wake = reply.wake.map(|wake| wake + delay);
+        if let Ok(json) = serde_json::to_string(&reply) {
+            // This fails if the browser has disconnected.
+            _ = reply_to.send(json);
         }
-        let played = (open.play(turn), open.seat.standing());
-        self.open.insert(ticket.number, open);
-        Ok(played)
     }
 
-    fn new_seat(&self, ticket: &Ticket, turn: &Turn) -> OpenSeat {
-        let account = Arc::default();
+    /// Plays a turn, and returns the reply with the player's progress. A seat's first turn creates the seat.
+    fn play(&mut self, ticket: &Ticket, turn: &Turn) -> Result<(Reply, Standing), SearchPanic> {
+        // The seat leaves the map during the turn, so that a panic or an error drops it.
+        let mut session = self.sessions.remove(&ticket.seat_id).unwrap_or_else(|| self.new_session(ticket, turn));
+        if let Some(message) = session.search_account.lock().panic_message.take() {
+            return Err(SearchPanic(message));
+        }
+
+        let reply = session.play(turn);
+        let standing = session.seat.standing();
+        self.sessions.insert(ticket.seat_id, session);
+        Ok((reply, standing))
+    }
+
+    fn new_session(&self, ticket: &Ticket, turn: &Turn) -> SeatSession {
+        let search_account = Arc::default();
         let theme = if turn.is_light { Theme::Light } else { Theme::Dark };
         let standing = self.registry.lock().standing_of(ticket);
-        OpenSeat {
-            seat: Seat::resumed(&self.template, &standing, theme, self.searches.spawner(&account)),
+        SeatSession {
+            seat: Seat::resumed(&self.template, &standing, theme, self.searches.spawner(&search_account)),
             ticket: ticket.clone(),
-            account,
-            count: 0,
-            frame: 0,
+            search_account,
+            applied_turns: 0,
+            frame_number: 0,
             size: turn.size,
             stream: Stream::default(),
-            advanced: Instant::now(),
+            clock_advanced_at: Instant::now(),
         }
     }
 
+    /// Drops the seats that the registry has closed, and stops the searches that have exceeded their time limit.
     fn sweep(&mut self, now: Instant) {
         // Dropping a seat cancels its searches.
-        self.open.retain(|_, open| open.ticket.is_seat_open());
-        for open in self.open.values_mut().filter(|open| self.searches.is_overdue(&open.account, now)) {
-            open.seat.stop_searches();
-            // The page's frame is out of date.
-            open.frame += 1;
+        self.sessions.retain(|_, session| session.ticket.is_seat_open());
+        for session in
+            self.sessions.values_mut().filter(|session| self.searches.is_overdue(&session.search_account, now))
+        {
+            session.seat.stop_searches();
+            // The screen has changed. A new frame number makes the next turn draw it again.
+            session.frame_number += 1;
         }
     }
 }
 
-struct OpenSeat {
+/// A seat, with the state of its exchange with the player's page.
+struct SeatSession {
     seat: Seat,
     ticket: Ticket,
-    account: Arc<Mutex<Account>>,
+    search_account: Arc<Mutex<SearchAccount>>,
     /// The number of turns whose inputs were applied.
-    count: u64,
-    /// The number and the size of the latest frame. The first has the number 1.
-    frame: u64,
+    applied_turns: u64,
+    /// The number of the latest frame, or 0 before the first.
+    frame_number: u64,
+    /// The columns and rows of the latest frame.
     size: (u16, u16),
     /// The shapes of the previous frame, which the next one need not send again.
     stream: Stream,
     /// When the seat's clock was last moved forward.
-    advanced: Instant,
+    clock_advanced_at: Instant,
 }
 
-impl OpenSeat {
+impl SeatSession {
     fn play(&mut self, turn: &Turn) -> Reply {
-        let has_latest_frame = self.frame > 0 && turn.frame == Some(self.frame);
-        // A turn that is resent after a lost response has an old count, so its inputs do not apply twice. Inputs that
-        // arrive before the first frame were meant for the seat of an interrupted workshop.
-        let inputs = if turn.count == Some(self.count) && self.frame > 0 { &turn.inputs[..] } else { &[] };
-        // The screen is unchanged. A `wake` of `None` means that it does not change by itself either.
-        if has_latest_frame && inputs.is_empty() && turn.size == self.size && self.seat.wake().is_none() {
-            return Reply { count: self.count, frame: self.frame, wake: None, screen: None };
+        let has_drawn = self.frame_number > 0;
+        let page_has_latest_frame = has_drawn && turn.frame == Some(self.frame_number);
+
+        // The page sends back the count of applied turns from its latest reply. If a response is lost, the page resends
+        // the turn with the old count, and the inputs must not apply twice.
+        let has_current_count = turn.count == Some(self.applied_turns);
+        // Inputs that arrive before the first frame were meant for a screen from before the program restarted.
+        let inputs = if has_current_count && has_drawn { &turn.inputs[..] } else { &[] };
+
+        // Skip drawing if the page is up to date, and the screen is not changing by itself, as in an animation.
+        let is_only_polling = inputs.is_empty() && turn.size == self.size;
+        if page_has_latest_frame && is_only_polling && self.seat.wake().is_none() {
+            return Reply { count: self.applied_turns, frame: self.frame_number, wake: None, screen: None };
         }
 
-        let elapsed = std::mem::replace(&mut self.advanced, Instant::now()).elapsed();
-        self.seat.advance(elapsed.min(ELAPSED_MAX));
+        let elapsed = std::mem::replace(&mut self.clock_advanced_at, Instant::now()).elapsed();
+        self.seat.advance(elapsed.min(CLOCK_STEP_MAX));
         for input in inputs {
             self.seat.input(input);
         }
-        self.count += u64::from(!inputs.is_empty());
+        if !inputs.is_empty() {
+            self.applied_turns += 1;
+        }
 
         // The page lacks the previous frame, so it needs every shape again.
-        if !has_latest_frame {
+        if !page_has_latest_frame {
             self.stream = Stream::default();
         }
-        self.frame += 1;
+        self.frame_number += 1;
         self.size = turn.size;
         let screen = Screen::new(&mut self.seat, &mut self.stream, turn.size);
-        Reply { count: self.count, frame: self.frame, wake: self.seat.wake(), screen: Some(screen) }
+        Reply { count: self.applied_turns, frame: self.frame_number, wake: self.seat.wake(), screen: Some(screen) }
     }
 }
 
@@ -190,25 +220,26 @@ mod tests {
     use crate::tui::challenges::Challenges;
 
     /// Opens or reloads the page of a device, and returns whether it got a frame.
-    fn load(seats: &mut Seats, device: u128) -> bool {
+    fn load(worker: &mut WorkerState, device: u128) -> bool {
         let turn = Turn::parse(br#"{"size": [80, 24]}"#).unwrap();
-        let ticket = seats.registry.lock().admit(device, Ipv4Addr::LOCALHOST.into(), turn.purpose(), Instant::now());
-        let (reply, mut replied) = oneshot::channel();
-        seats.answer(Request { ticket: ticket.unwrap(), turn, reply });
+        let ticket = worker.registry.lock().admit(device, Ipv4Addr::LOCALHOST.into(), turn.purpose(), Instant::now());
+        let (reply_to, mut replied) = oneshot::channel();
+        worker.answer(Request { ticket: ticket.unwrap(), turn, reply_to });
         replied.try_recv().is_ok()
     }
 
     #[test]
     fn a_panic_ends_only_its_seat_and_is_kept_for_the_host() {
         let template = SeatTemplate::new(&Challenges::default());
-        let mut seats = Seats { template, registry: Arc::default(), searches: Arc::default(), open: HashMap::new() };
-        assert!(load(&mut seats, 1) && load(&mut seats, 2));
+        let mut worker =
+            WorkerState { template, registry: Arc::default(), searches: Arc::default(), sessions: HashMap::new() };
+        assert!(load(&mut worker, 1) && load(&mut worker, 2));
 
         // The number of the next frame overflows.
-        seats.open.get_mut(&1).unwrap().frame = u64::MAX;
-        assert!(!load(&mut seats, 1) && load(&mut seats, 2));
-        assert_eq!(seats.registry.lock().standings(Instant::now()).len(), 1);
-        assert!(seats.registry.lock().take_error().unwrap().contains("overflow"));
-        assert!(load(&mut seats, 1), "its owner can take a new seat");
+        worker.sessions.get_mut(&1).unwrap().frame_number = u64::MAX;
+        assert!(!load(&mut worker, 1) && load(&mut worker, 2));
+        assert_eq!(worker.registry.lock().standings(Instant::now()).len(), 1);
+        assert!(worker.registry.lock().take_panic_message().unwrap().contains("overflow"));
+        assert!(load(&mut worker, 1), "its owner can take a new seat");
     }
 }
