@@ -1,8 +1,7 @@
 //! The parts of a request that decide which task it belongs to.
 //!
-//! A *fingerprint* is a hash. *Volatile* fields, such as `timestamp`, change with each attempt, and *free text*, such
-//! as `note`, may be reworded in a retry. A *route* is a method and path, or a tool. An *endpoint* is a route without
-//! its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
+//! A retry need not equal its first attempt. It may have a new `timestamp` (a *volatile* field) or a reworded `note`
+//! (*free text*). So a request gets several hashes, or *fingerprints*, which ignore different parts of it.
 
 use serde_json::Value;
 
@@ -13,8 +12,9 @@ use super::payload::{self, Fingerprint, Fingerprints};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
     pub(super) caller: Option<Fingerprint>,
+    /// A method and path, or a tool.
     pub(super) route: Fingerprint,
-    /// The route without its ids.
+    /// The route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
     pub(super) endpoint: Fingerprint,
     pub(super) key: Option<Fingerprint>,
     pub(super) name: Option<TaskName>,
@@ -101,7 +101,7 @@ impl Identity {
         Self { caller: Some(customer), name: self.name.or(Some(TaskName::Customer(customer))), ..self }
     }
 
-    /// `None` unless both requests have the field that `--key` names.
+    /// `None` unless both requests have a [`TaskName`].
     pub(crate) fn has_same_name(&self, other: &Self) -> Option<bool> {
         Some(self.name? == other.name?)
     }
@@ -113,7 +113,9 @@ impl Identity {
 
     /// Whether the payloads differ at most in volatile fields, and in either free text or clock readings.
     pub(crate) fn resembles(&self, other: &Self) -> bool {
-        self.payload.essential == other.payload.essential || self.outline.content == other.outline.content
+        let is_equal_without_free_text = self.payload.essential == other.payload.essential;
+        let is_equal_without_clock_readings = self.outline.content == other.outline.content;
+        is_equal_without_free_text || is_equal_without_clock_readings
     }
 
     pub(super) const fn is_named_by_user(&self) -> bool {

@@ -5,10 +5,6 @@
 //! ```text
 //! FAIL mine.json: duplicate, charges=2, agent reported: completed (WRONG: …). Why: expected exactly-once
 //! ```
-//!
-//! The *horizon* is the time at which a simulation stops. A run's *spec* is its inputs, and is *plain* if it has no
-//! circumstances and no hashed or pinned key. An *observed* run was recorded from a real client. An outcome is *wrong*
-//! if it is a duplicate or a false report.
 
 use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR, fails_over_stored_error};
 use retryscope_core::internal::spec::HasSpec as _;
@@ -41,8 +37,8 @@ pub struct CheckResult {
 impl CheckResult {
     /// Checks a run. With `strict`, warnings are failures.
     ///
-    /// A request that is still in flight at the horizon fails the check if it would change the verdict. It is only a
-    /// warning if the scenario has an `expect`, or another horizon than the default.
+    /// A request that is still in flight when the simulation stops (its *horizon*) fails the check if it would change
+    /// the verdict. It is only a warning if the scenario has an `expect`, or another horizon than the default.
     pub fn of(file: Text, run: Trace, strict: bool) -> Self {
         let states_horizon = run.scenario().horizon != Scenario::HORIZON;
         Self::of_file(file, run, CheckOptions { strict, states_horizon })
@@ -112,8 +108,8 @@ impl CheckResult {
         }
     }
 
-    /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure. If a file that fails has a
-    /// pinned key, a hashed key or a circumstance, a second line names them.
+    /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure. Unless the run is *plain*,
+    /// the text also names its pinned key, hashed key or circumstances. A failure has those on a second line.
     pub fn text(&self) -> String {
         let file = &self.file;
         let facts = self.facts();
@@ -170,8 +166,8 @@ impl CheckResult {
     }
 }
 
-/// Advice for the first file that fails with a wrong outcome. If there is none, it is for the first file whose task is
-/// left undone because the service replays a stored error.
+/// Advice for the first file that fails with a wrong outcome: a duplicate or a false report. If there is none, it is
+/// for the first file whose task is left undone because the service replays a stored error.
 pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> {
     let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
     if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {
@@ -185,7 +181,8 @@ fn advice_for_wrong_outcome(file: &Text, run: &Trace, length: Length) -> String 
     let kind = run.worst();
     let mut report = Outline::default();
     report.line(format!("{file} has a {kind}. {}", run.scenario().task.effect().reword(kind.meaning())));
-    if run.observed().is_some() {
+    let is_real_client = run.observed().is_some();
+    if is_real_client {
         report.line(fix::general_recipe());
     } else {
         add_run_and_fix(&mut report, run);
@@ -217,7 +214,8 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     remarks.extend(needed_expectation(&changes, run));
     let client_fix = fix::add_changes(report, &changes, remarks);
     if client_fix == ClientFix::Needed {
-        fix::add_footer(report, client_fix, "the material arguments, and a remedy for MCP clients");
+        let shown_only_with_details = "the material arguments, and a remedy for MCP clients";
+        fix::add_footer(report, client_fix, shown_only_with_details);
     }
 }
 

@@ -7,9 +7,7 @@
 //! - Two tasks may really be one. A client orders "a book", gets no response, and orders "one book". If the second
 //!   request was a retry and both took effect, that is a duplicate.
 //!
-//! A task has *failed* if its client never received a success, and is otherwise *acknowledged*. A task's *name* is the
-//! value of the field that `--key` selects, such as an order number. A call's *bond* is what ties it to the first call
-//! of its task.
+//! A task is *acknowledged* if its client received a success, and has otherwise *failed*.
 
 use std::collections::{HashMap, HashSet};
 
@@ -29,6 +27,7 @@ impl Judge<'_> {
 
         let shared_keys = self.keys_of_several_tasks();
         for call in calls {
+            // The bond is the reason why the call was grouped with the first call of its task.
             let may_be_separate_task = match call.bond {
                 Bond::Firm => false,
                 // Only the key ties the calls together, which proves nothing if several tasks use that key.
@@ -80,7 +79,7 @@ impl Judge<'_> {
             return None;
         }
         if self.tasks_with_effect().any(|task| self.may_be_duplicated_by_other_task(task))
-            || self.has_retry_on_other_route()
+            || self.repeats_named_task_after_failure()
             || self.has_request_between_attempts()
         {
             return Some(Doubt::PossibleRetry);
@@ -98,7 +97,8 @@ impl Judge<'_> {
     }
 
     /// Whether a task that began after a failure has the name and payload of an earlier one with an effect.
-    fn has_retry_on_other_route(&self) -> bool {
+    /// For example, with `--key order_id`, order 7 times out at `/orders`, and is then sent to `/v2/orders`.
+    fn repeats_named_task_after_failure(&self) -> bool {
         let mut requests = HashSet::new();
         for index in self.tasks_with_effect() {
             let task = &self.ledger.tasks.all[index];
@@ -119,14 +119,15 @@ impl Judge<'_> {
     /// second request may be the real retry, although the third makes the first task look acknowledged.
     fn has_request_between_attempts(&self) -> bool {
         let tasks = &self.ledger.tasks;
-        // The last call of each earlier task, by its request and by the key that it kept between attempts, if any.
+        // The last call of each earlier task, by its request and the key that it kept between attempts.
         let mut last_calls = HashMap::new();
         for index in self.tasks_with_effect() {
             let task = &tasks.all[index];
             let identity = &task.identity;
             let request = (identity.caller, identity.payload.stable);
 
-            // Look up two kinds of earlier task: one that kept no key, and one that kept this task's key.
+            // A client that keeps its key would send it on the other route too. So this task can only be a retry of
+            // one that kept no key, or the same key.
             for key in [None, identity.key] {
                 let is_between_attempts = last_calls.get(&(request, key)).is_some_and(|last| *last > task.first_call);
                 if task.follows_failure && is_between_attempts {
@@ -134,7 +135,6 @@ impl Judge<'_> {
                 }
             }
 
-            // A client that keeps a task's key would have used it on the other route too.
             let kept_key = if tasks.calls[task.last_call].has_same_key { identity.key } else { None };
             last_calls.insert((request, kept_key), task.last_call);
         }

@@ -1,7 +1,7 @@
-//! What the count has shown about which requests write. The lab aims its faults with it.
+//! Tells the lab which requests write, so that it can aim its faults, and how the tasks ended, for its advice.
 //!
-//! For example, a client logs in and then orders. Only the order raises the count, so the login is the *prelude*. A
-//! request's *kind* is its route without ids, together with the names of its fields.
+//! For example, a client logs in and then orders. Only the order raises the service's count of effects, so the login is
+//! the *prelude*. A request's *kind* is its route without ids, together with the names of its fields.
 
 use std::collections::{HashMap, HashSet};
 
@@ -115,13 +115,14 @@ impl Ledger {
         self.tasks.all.iter().zip(&self.accounts).any(|(task, account)| !task.is_acknowledged() && account.effects == 0)
     }
 
-    /// Whether the client sent the key of a completed task again, in a request that had no effect.
+    /// Whether a missing effect can be blamed on a client that kept a completed task's key for its next task.
     pub(crate) fn has_stuck_key(&self) -> bool {
-        let is_lost_to_key = |task: usize| !self.has_effect(task) && self.tasks.reuses_key_of_completed_task(task);
-        // Two successes under one key may be two identical tasks, or just a job that ran again. So the key is only
-        // blamed if no task failed, which would explain a missing effect better.
-        let has_identical_task = self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key();
-        has_identical_task || self.task_indices().any(is_lost_to_key)
+        // Two identical orders under one key look like one task with two successes. So does a job that ran again, so
+        // this sign counts only if there is no failed task to explain the missing effect.
+        if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key() {
+            return true;
+        }
+        self.task_indices().any(|task| !self.has_effect(task) && self.tasks.reuses_key_of_completed_task(task))
     }
 
     /// Whether any request may be a retry: it repeats a task, or it follows a failure.

@@ -1,12 +1,10 @@
 //! The inputs and outputs of the coordinator, which takes each guarded request from its arrival to its reply.
 //!
-//! A *request* is one message from the client, a *call* is one operation in the journal, and a *send* is one message to
-//! the server. A *Stop* is a cancellation by a person. To *withhold* a request is to answer it with a warning instead
-//! of sending it.
+//! The client's *request* and its retries belong to one *call* in the journal. Each message to the server is a *send*.
 //!
-//! For example, a new request gives [`Action::Send`] with a [`SendId`]. The proxy passes the server's response back
-//! with that id, and gets [`Action::Reply`]. It writes the [`Answer`] to the client, and then passes the
-//! [`Receipt`] back, so that the journal records that the client has seen the result.
+//! 1. For a new request, the coordinator gives the proxy an [`Action::Send`] with a [`SendId`].
+//! 2. The proxy passes the server's response back with that id, and gets an [`Action::Reply`].
+//! 3. The proxy writes the [`Answer`] to the client, and returns the [`Receipt`], which marks the result as seen.
 
 use crate::guard::decision::{Doubt, EarlierCall, Policy, Relation, WithheldUntil};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
@@ -65,7 +63,7 @@ pub(in crate::guard) enum CancellationReason {
     /// The reason is missing, or is one that an SDK sends only if its caller got no result, such as "caller cancelled".
     /// Before the reply, this counts like `Other`. After the reply, it means that the client dropped the reply.
     NoResult,
-    /// Any other reason. Before the client's timeout, this is a person's Stop.
+    /// Any other reason. Before the client's timeout, it means that a person pressed Stop.
     Other,
 }
 
@@ -119,7 +117,7 @@ pub(in crate::guard) enum Answer {
     NoResponse(Citation),
     /// The request was not sent, because it repeats a call whose outcome is unknown.
     Refused(Box<Obstacle>),
-    /// The request was not sent, because it may repeat these calls. The latest call comes first.
+    /// The request gets a warning and is not sent, because it may repeat these calls. The latest call comes first.
     Withheld(Vec<Obstacle>),
     /// The call that this request waited for was deleted from the journal before this process saw its result.
     Expired,
@@ -172,7 +170,7 @@ impl Receipt {
             ReplyContent::Warning(_) if is_late => Vec::new(),
             ReplyContent::Warning(ref doubts) => doubts
                 .iter()
-                // Nor is "wait for that call to end" recorded, so the client still gets a warning with the result.
+                // A warning that only says "wait" does not count. The client gets another when that call has ended.
                 .filter(|doubt| doubt.withheld_until != WithheldUntil::CallEnds)
                 .map(|doubt| {
                     let is_repeat = doubt.relation.is_repeat();
@@ -186,6 +184,7 @@ impl Receipt {
     /// clients send a cancellation after every reply.
     pub(super) fn update_if_lost(&self) -> Option<Update> {
         let ReplyContent::Result { target, attempt, .. } = &self.content else { return None };
+        // The journal keeps the earliest `overdue_at`, so `NEVER` leaves it unchanged.
         Some(Update::new(target.clone(), Change::GiveUp { attempt: *attempt, overdue_at: NEVER }))
     }
 }

@@ -1,7 +1,8 @@
-//! The values for which an SDK's language changes the meaning of a keyword.
+//! The values for which an MCP SDK may apply a JSON Schema keyword differently from our validator.
 //!
-//! For example, JavaScript rounds integers above 2⁵³ and Python does not, so they can disagree about `maximum`. Ajv is
-//! the TypeScript SDK's validator, and `jsonschema` is the Python SDK's.
+//! For example, JavaScript rounds integers above 2⁵³, which can change the result of `maximum`. The guard then cannot
+//! predict whether the SDK accepts a tool's result. The TypeScript SDK validates with Ajv, and Python's with
+//! `jsonschema`. `SMALL_NUMBERS` and `NO_WHOLE_FLOAT` are custom formats of our validator.
 
 use serde_json::{Value, json};
 

@@ -15,6 +15,7 @@ use crate::mcp::message::Message;
 impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
+        // A line may be a batch, in which each response may end a relayed write.
         for response in message.items().filter(|item| item.get("method").is_none()) {
             self.note_unguarded_end(&response["id"]);
         }
@@ -26,7 +27,8 @@ impl Proxy<'_> {
             warn(&warning);
         }
 
-        // A successful relayed write may remove the cause of a guarded call's error. `--strict` only concerns errors.
+        // After a relayed "create folder" succeeds, the repeat of a failed "write file" needs no warning.
+        // Only success matters here, and `--strict` only changes how errors are read.
         let is_strict = false;
         if let Some(Relayed::Write { sent_at }) = self.relayed.remove(response.id())
             && classify(&response, Call::default(), is_strict) == Outcome::Success
@@ -38,6 +40,7 @@ impl Proxy<'_> {
             self.finish_send(&send, Some(&response));
             self.reconsider_waiting_requests();
         } else if self.is_guard_id(response.id()) {
+            // Besides sends, the guard makes its own `tools/list` requests.
             self.continue_discovery(&response);
         } else if let Some(request) = self.task_requests.remove(response.id()) {
             self.on_task_response(request, response);

@@ -1,11 +1,8 @@
 //! Finds a request's idempotency key, for the mocks, the proxy and the comparison of retries.
 //!
-//! A *place* is a header, a field of the body or a query parameter. A *usual* place has a well-known name for a key,
-//! such as `Idempotency-Key`. A key *counts* if the lab assumes that the service reads it.
-//!
-//! By default, a key counts in any usual place. But if a vendor's contract or `--key` names the place, a key anywhere
-//! else is *misplaced*, and does not count. For example, if the vendor reads the `Idempotency-Key` header, a key in the
-//! body is misplaced.
+//! By default, a key counts in any *usual place*: a header, body field or query parameter with a well-known name such
+//! as `Idempotency-Key`. A vendor's contract or `--key` can name the place instead. If the vendor reads only a header,
+//! a key in the body is *misplaced*, and the lab assumes that the service ignores it.
 //!
 //! `--key` has two uses. It can name the place of the key, as in `--key X-Request-Id`, or a field that only tells tasks
 //! apart, as in `--key order_id`.
@@ -43,7 +40,7 @@ pub(crate) struct KeyRule {
 /// How the name of a place is compared with a request's fields.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Matching {
-    /// A field at the top level, with exactly that name.
+    /// A field at the top level, with exactly that name. Vendors' contracts use this.
     Exact,
     /// A path from the top level, in any letter case.
     Path,
@@ -98,6 +95,7 @@ impl KeyRule {
         if options.states_keyed_contract { Self::named(name, Matching::LastResort) } else { Self::default() }
     }
 
+    /// `--key` does not say whether `name` is a header, a field or a query parameter, so the likeliest comes first.
     fn named(name: &str, matching: Matching) -> Self {
         use KeyPlace::{Field, Header, Query};
 

@@ -38,11 +38,12 @@ pub(super) struct Forwarded {
     responded_at: Option<Instant>,
 }
 
-/// Asks for a final count. The receiver sends on it when the count is recorded.
+/// Asks for a final count. Whoever takes the count replies through this channel after recording it.
 pub type CountRequest = Sender<()>;
 
 pub(super) struct UpstreamLink {
     pub count_requests: UnboundedSender<CountRequest>,
+    /// How long to wait for the responses that are still in flight when a run ends.
     pub land_timeout: Duration,
     pub counting: Counting,
     /// The longest time from a response to the count that showed its effect. It outlives a reset.
@@ -97,6 +98,7 @@ impl Engine {
             }
 
             state.add_effects_to_trace(&effects);
+            // Both branches record the response in the trace, and return false if a fault keeps it from the client.
             let reaches_client = if response.is_broken {
                 state.pass_on_broken_response(dispatch.call);
                 break_off_upstream(&mut state.live, dispatch.request)

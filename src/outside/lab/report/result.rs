@@ -234,9 +234,10 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
         }
     }
 
-    // `FailedFaultFree` does not show how many tasks the client has.
-    let is_count_inferred = matches!(judgement.expectation, None | Some(Expectation::FailedFaultFree(_)));
-    if is_count_inferred && task_count(live, Some(judgement)) > 1 {
+    // Only `--expect`, or a fault-free run that passed, establishes how many tasks the client has.
+    let is_task_count_known = matches!(judgement.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_)));
+    if !is_task_count_known && task_count(live, Some(judgement)) > 1 {
+        // The lab knows the contracts of its mocks, but not that of a real service.
         let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
         if is_payment_mock && options.key.is_none() {
             notes.push(Text::new(TASKS_BY_CUSTOMER));

@@ -7,8 +7,7 @@
 //! For example, Ann orders under the key K and gets order 1. Bob then sends K. If he gets order 1 too, the service has
 //! replayed. If he gets 403, that is a refusal of the key only if his control succeeds.
 //!
-//! `effects` is the number of effects that were counted in the trial, or `None` without a reliable count.
-//! A `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
+//! In a `Rule<Finding>`, both `Ok` and `Err` hold the trial's result. `Err` only lets a helper end the check with `?`.
 
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
 use crate::probe::Check;
@@ -37,9 +36,8 @@ impl Judge<'_> {
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
-        let (Some(original), Some(reply)) = (self.trial.first().success(), second.success()) else {
-            return Err(self.not_accepted_finding());
-        };
+        let original = self.trial.first().success().ok_or_else(|| self.not_accepted_finding())?;
+        let reply = second.success().ok_or_else(|| self.not_accepted_finding())?;
 
         let is_distinct = reply.evidence.is_distinct_from(&original.evidence);
         // If every request has the same payload, a service that deduplicates by payload writes only once, so the count
@@ -49,16 +47,17 @@ impl Judge<'_> {
             && reply.names_same_object(original);
 
         let keys = if self.observations.has_unique_paths { "2 keys and paths" } else { "2 keys" };
-        match self.effects {
-            Some(2) => Ok(pass(format!("2 effects for one payload under {keys}"))),
-            Some(3..) => Err(unknown(TOO_MANY_EFFECTS)),
+        Ok(match self.effects {
+            Some(2) => pass(format!("2 effects for one payload under {keys}")),
+            Some(3..) => unknown(TOO_MANY_EFFECTS),
             // The responses show two results, so it is the count that has missed one.
-            Some(_) if is_distinct => Err(unknown(NO_EFFECT)),
-            Some(_) => Ok(fail(Defect::WrongReplay, NEW_KEY_REPLAYED)),
-            None if reply.is_marked_replay || is_stored_result => Ok(fail(Defect::WrongReplay, NEW_KEY_REPLAYED)),
-            None if is_distinct => Ok(pass(format!("2 different results for one payload under {keys}"))),
-            None => Err(unknown(NEEDS_COUNT)),
-        }
+            Some(_) if is_distinct => unknown(NO_EFFECT),
+            Some(_) => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
+            // Without a reliable count, the responses decide.
+            None if reply.is_marked_replay || is_stored_result => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
+            None if is_distinct => pass(format!("2 different results for one payload under {keys}")),
+            None => unknown(NEEDS_COUNT),
+        })
     }
 
     pub(super) fn missing_key(&self) -> Finding {
@@ -91,7 +90,7 @@ impl Judge<'_> {
         let original = self.trial.first().success().ok_or_else(|| self.not_accepted_finding())?;
         let second = self.trial.last();
         if self.counted_more_than(2) {
-            return Err(unknown(TOO_MANY_EFFECTS));
+            return Ok(unknown(TOO_MANY_EFFECTS));
         }
         if self.effects == Some(2) && second.success().is_some() {
             return Ok(pass(BOTH_KEYLESS_RAN));
@@ -106,28 +105,34 @@ impl Judge<'_> {
             )));
         }
 
-        // Without a key, a service may deduplicate by payload. The second request is then a replay, but of an earlier
-        // request with its own payload, and not of the first request.
-        let has_own_result = second.raised_count()
-            || second.success().is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
         let handling = self.handling_of_second(original, "--other-data", control)?;
-        if handling == Handling::Replayed && second.success().is_some() && !has_own_result {
-            return Ok(fail(
-                Defect::WrongReplay,
-                "a second, different request without a key got a success response, but was not carried out",
-            ));
-        }
-        if self.effects == Some(0) {
-            return Ok(unknown(NO_EFFECT));
+        if handling == Handling::Replayed {
+            // A service that deduplicates by payload may replay an earlier request with `--other-data`. That is the
+            // right result for this payload, so no write was lost.
+            let has_own_result = second.raised_count()
+                || second
+                    .success()
+                    .is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
+            if has_own_result {
+                return Ok(match self.effects {
+                    Some(_) => unknown(NO_EFFECT),
+                    None => pass("a key is optional: two requests without one got their own results"),
+                });
+            }
+            if second.success().is_some() {
+                return Ok(fail(
+                    Defect::WrongReplay,
+                    "a second, different request without a key got a success response, but was not carried out",
+                ));
+            }
         }
 
-        Ok(match handling {
-            Handling::Replayed if has_own_result && self.effects.is_some() => unknown(NO_EFFECT),
-            Handling::Replayed if has_own_result => {
-                pass("a key is optional: two requests without one got their own results")
-            }
-            Handling::Executed => pass(BOTH_KEYLESS_RAN),
-            _ => warn(format!("one request without a key was accepted, but a different one then got {status}")),
+        Ok(if self.effects == Some(0) {
+            unknown(NO_EFFECT)
+        } else if handling == Handling::Executed {
+            pass(BOTH_KEYLESS_RAN)
+        } else {
+            warn(format!("one request without a key was accepted, but a different one then got {status}"))
         })
     }
 
@@ -255,15 +260,18 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether `reply` is the same kind of response as the control got, and differs from `original` in more than a
-    /// number that could be a timestamp.
+    /// Whether `reply` is the same kind of response as the control got, and clearly differs from `original`.
     fn is_new_result(&self, reply: &Reply, original: &Reply, control_reply: &Reply) -> bool {
-        // Without ids, `is_distinct_from` means that only numbers differ.
-        let is_reworded = !reply.has_same_content(original) && !reply.evidence.is_distinct_from(&original.evidence);
         let differs = match self.comparison.relation(reply, original) {
             Relation::Same => false,
             Relation::Different => true,
-            Relation::Unclear => is_reworded || !reply.fields.has_same_paths(&original.fields),
+            // No id decides. "Sent to Bob" after "Sent to Ann" is a new result, but "Sent at 12" after "Sent at 11"
+            // may be a replay.
+            Relation::Unclear => {
+                let only_numbers_differ = reply.evidence.is_distinct_from(&original.evidence);
+                let has_other_words = !reply.has_same_content(original) && !only_numbers_differ;
+                has_other_words || !reply.fields.has_same_paths(&original.fields)
+            }
         };
         differs && reply.resembles(control_reply)
     }

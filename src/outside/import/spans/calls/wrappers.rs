@@ -82,14 +82,14 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
 
     if wrapper.arguments.is_some() && !has_payload(&node.call) {
         node.call.arguments.clone_from(&wrapper.arguments);
-        // A tool that logs no arguments has an unknown key. Now the arguments are known, and would show a key.
+        // The inner tool's key was unknown for lack of arguments. If these have a key, it is filled in below.
         if node.call.key == Key::Unknown && enclosed_tool.is_some() {
             node.call.key = Key::Absent;
         }
     }
-    // Likewise, a wrapper without arguments must not make the key unknown if the call's own payload was logged.
-    let wrapper_hides_key = wrapper.key == Key::Unknown && wrapper.arguments.is_none();
-    if !(wrapper_hides_key && has_payload(&node.call)) {
+    // A wrapper that logged no arguments knows less about the key than a call whose payload was logged.
+    let call_knows_more = wrapper.key == Key::Unknown && wrapper.arguments.is_none() && has_payload(&node.call);
+    if !call_knows_more {
         node.call.key.fill_from(&wrapper.key);
     }
     node.task_name = node.task_name.or(wrapper.task_name);

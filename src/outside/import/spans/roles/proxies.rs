@@ -43,10 +43,12 @@ pub(super) fn find_forwarders(tree: &SpanTree, roles: &[PathRole], hops: &Neares
             Activity::Effect { .. } | Activity::Database { statement: Statement::Write(_), .. } => {
                 work[handler].does_more_than_forward = true;
             }
-            Activity::Handler(received) if !received.is_read_by_method() => {
+            // In the sketch above, `span` is the backend, `sender` is the outgoing call, and `handler` is the gateway.
+            Activity::Handler(backend_request) if !backend_request.is_read_by_method() => {
                 let sender = hops.above(index).unwrap_or(handler);
+                // Two nested handlers in one service, with no call between them, are not a gateway and its backend.
                 let is_layer_of_same_server = sender == handler && span.service == tree.spans[handler].service;
-                if !incoming.may_be_forwarded_as(received) {
+                if !incoming.may_be_forwarded_as(backend_request) {
                     work[handler].does_more_than_forward = true;
                 } else if !is_layer_of_same_server {
                     work[sender].reaches_backend = true;

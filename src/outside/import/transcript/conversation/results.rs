@@ -30,6 +30,7 @@ impl Conversation {
                 }
                 self.end_writes(writes, result, stamp);
             }
+            // The agent has asked for the output of a running command, which makes these writes.
             Some(WaitingCall::Poll(writes)) => {
                 let has_exited = result.exit_code.is_some();
                 // An agent that has already repeated the command learns its result too late.
@@ -38,6 +39,7 @@ impl Conversation {
                 }
             }
             Some(WaitingCall::Read(index)) => self.end_read(index, result),
+            // A change, such as an edit, may explain why the agent later repeats a write.
             Some(WaitingCall::Change) => {
                 if failure::of_tool_result(&result.text, result.is_error).is_success() {
                     self.change_steps.push(self.step);
@@ -74,6 +76,7 @@ impl Conversation {
             // A script may succeed although its calls failed. If the log has those calls as events, only they count.
             if outcome.is_success() && !write.is_covered_by_events {
                 self.change_steps.push(self.step);
+                // Undos are counted because "charge, refund, charge" is not a duplicate.
                 if access::undoes(&write.operation) {
                     self.undo_count += 1;
                     *self.undo_count_by_operation.entry(Arc::clone(&write.operation)).or_default() += 1;

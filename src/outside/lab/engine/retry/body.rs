@@ -6,8 +6,6 @@
 //! 1. The compression: the retry cannot be decompressed.
 //! 2. The body as a whole: it is empty, or its headers no longer describe it.
 //! 3. The content: `{"to": "ann", "text": "hi"}` has become `{"to": "ann"}`.
-//!
-//! Throughout, `first.body` has the bytes as they were sent, and `first_body` has them decompressed.
 
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_ENCODING, CONTENT_TYPE};
@@ -35,8 +33,8 @@ impl From<DefectDetail> for BodyComparison {
 
 pub(super) fn compare_bodies(first: &SentRequest, retry: &SentRequest) -> BodyComparison {
     let decode = |request: &SentRequest| encoding::try_decode(request.headers(), &request.body);
-    let first_body = decode(first).unwrap_or_else(|_| first.body.clone());
-    let retry_body = match decode(retry) {
+    let first_decoded = decode(first).unwrap_or_else(|_| first.body.clone());
+    let retry_decoded = match decode(retry) {
         Ok(body) => body,
         // A compressed body that was cut short cannot be decoded, but the cut is the defect to report.
         Err(DecodeError::Corrupt) if is_cut_short(&first.body, &retry.body) => {
@@ -46,30 +44,30 @@ pub(super) fn compare_bodies(first: &SentRequest, retry: &SentRequest) -> BodyCo
         Err(DecodeError::UnknownCoding | DecodeError::TooLarge) => retry.body.clone(),
     };
 
-    if let Some(defect) = whole_body_defect(first, &first_body, retry, &retry_body) {
+    if let Some(defect) = whole_body_defect(first, &first_decoded, retry, &retry_decoded) {
         return defect.into();
     }
-    compare_contents(first, &first_body, retry, &retry_body)
+    compare_contents(first, &first_decoded, retry, &retry_decoded)
 }
 
 /// What is wrong with the retry's body before its fields are looked at.
 fn whole_body_defect(
     first: &SentRequest,
-    first_body: &Bytes,
+    first_decoded: &Bytes,
     retry: &SentRequest,
-    retry_body: &Bytes,
+    retry_decoded: &Bytes,
 ) -> Option<DefectDetail> {
-    if is_blank(first_body) {
+    if is_blank(first_decoded) {
         return None;
     }
-    let lost_content = DefectDetail::lost_body(Sizes::of(first_body, retry_body));
-    if is_blank(retry_body) {
+    let lost_content = DefectDetail::lost_body(Sizes::of(first_decoded, retry_decoded));
+    if is_blank(retry_decoded) {
         return Some(lost_content);
     }
 
-    // Decoding the retry gives the first attempt's compressed bytes. So the client has compressed them again, or has
-    // resent them without saying that they are compressed.
-    if *retry_body == first.body && retry_body != first_body {
+    // The client has compressed the first attempt's bytes a second time, or resent them without `Content-Encoding`.
+    let is_still_compressed = *retry_decoded == first.body && retry_decoded != first_decoded;
+    if is_still_compressed {
         let is_compressed_again = retry.headers().contains_key(CONTENT_ENCODING) && retry.body != first.body;
         return Some(if is_compressed_again {
             DefectDetail::EncodedTwice
@@ -78,12 +76,12 @@ fn whole_body_defect(
         });
     }
 
-    let is_unfinished_multipart = Multipart::read(first.headers(), first_body)
+    let is_unfinished_multipart = Multipart::read(first.headers(), first_decoded)
         .is_some_and(|multipart| multipart.is_complete)
-        && Multipart::read(retry.headers(), retry_body).is_some_and(|multipart| !multipart.is_complete);
+        && Multipart::read(retry.headers(), retry_decoded).is_some_and(|multipart| !multipart.is_complete);
     let has_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
     // The bytes are the same, so the header has changed: it names another multipart boundary or media type.
-    if retry_body == first_body && (is_unfinished_multipart || has_other_type) {
+    if retry_decoded == first_decoded && (is_unfinished_multipart || has_other_type) {
         return Some(DefectDetail::Decoding(CONTENT_TYPE.to_string()));
     }
     is_unfinished_multipart.then_some(lost_content)
@@ -91,33 +89,34 @@ fn whole_body_defect(
 
 fn compare_contents(
     first: &SentRequest,
-    first_body: &Bytes,
+    first_decoded: &Bytes,
     retry: &SentRequest,
-    retry_body: &Bytes,
+    retry_decoded: &Bytes,
 ) -> BodyComparison {
-    if first_body == retry_body {
+    if first_decoded == retry_decoded {
         return BodyComparison::default();
     }
-    let sizes = Sizes::of(first_body, retry_body);
-    if content::unquoted(retry_body).is_some_and(|inner| inner == first_body) {
+    let sizes = Sizes::of(first_decoded, retry_decoded);
+    if content::unquoted(retry_decoded).is_some_and(|inner| inner == first_decoded) {
         return DefectDetail::EncodedTwice.into();
     }
-    if repeats_content(first_body, retry_body) {
+    if repeats_content(first_decoded, retry_decoded) {
         return DefectDetail::RepeatedField(WHOLE_BODY.to_owned()).into();
     }
 
     let is_json = |body: &[u8]| Node::of_json(body).is_some();
     let has_same_type = first.media_type() == retry.media_type();
     // The first body was JSON and the retry claims the same type, but is neither JSON nor a piece of that body.
-    if has_same_type && !is_cut_short(first_body, retry_body) && !is_json(retry_body) && is_json(first_body) {
+    if has_same_type && !is_cut_short(first_decoded, retry_decoded) && !is_json(retry_decoded) && is_json(first_decoded)
+    {
         return DefectDetail::Decoding(CONTENT_TYPE.to_string()).into();
     }
 
-    let first_tree = Node::of_body(first.headers(), first_body);
+    let first_tree = Node::of_body(first.headers(), first_decoded);
     // A piece of a file may happen to read as a form or as JSON.
     let retry_tree = match first_tree {
-        Node::File(_) => Node::File(retry_body.clone()),
-        _ => Node::of_body(retry.headers(), retry_body),
+        Node::File(_) => Node::File(retry_decoded.clone()),
+        _ => Node::of_body(retry.headers(), retry_decoded),
     };
     let differences = Differences::between(&first_tree, &retry_tree, first.null_meaning());
 
@@ -130,7 +129,7 @@ fn compare_contents(
     // If the whole body was cut short, the differences between its fields are only a consequence.
     let has_lost_something =
         differences.has_changed_identifying_field || !differences.missing.is_empty() || differences.defective.is_some();
-    if has_lost_something && is_cut_short(first_body, retry_body) {
+    if has_lost_something && is_cut_short(first_decoded, retry_decoded) {
         return DefectDetail::lost_body(sizes).into();
     }
 
