@@ -24,9 +24,11 @@ const PER_ATTEMPT_WORDS: &str = "attempt attempts try tries retry retries resend
     invocation execution exec run span trace correlation nonce time timestamp at ts date duration elapsed latency \
     delay backoff timeout deadline worker pod host instance node replica thread connection conn error status state \
     result response outcome ms remaining";
-/// The subset of those words that is safe to ignore in a payload too, where a date or a status is a real argument.
+/// The same for the fields of a payload. The list is shorter, because there a date or a status is a real argument.
 const RETRY_SETTING_WORDS: &str =
     "attempt attempts try tries retry retries resend nonce timestamp timeout deadline wait";
+
+// The words that give an attribute its `LabelKind`.
 const OBJECT_WORDS: &str = "order invoice payment charge booking reservation shipment parcel item ticket document \
     refund transfer subscription cart checkout";
 const DETAIL_WORDS: &str = "customer user account tenant recipient email amount price quantity sku product";
@@ -35,13 +37,13 @@ const IDENTIFIER_WORDS: &str = "id uid uuid ref reference number no name";
 /// What a span attribute says about a call's task, judged by its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum LabelKind {
-    /// Names the subject of a task, such as `order.id`. Equal values join calls and different values separate them.
+    /// The subject of a task, such as `order.id`. Equal values suggest a retry, and different values rule one out.
     Object,
-    /// Is made up by the caller, as `client_order_id` is. Equal values join calls and different values raise a doubt.
+    /// The caller's own ID, such as `client_order_id`. Equal values suggest a retry, but a retry may have a new value.
     MadeUp,
-    /// Is shared by many tasks, such as `customer`. Different values separate calls.
+    /// Something that many tasks share, such as `customer`. Different values rule out a retry.
     Detail,
-    /// Identifies something unknown, which may be the task or the attempt. Different values raise a doubt.
+    /// Any other ID. It may name the task or the attempt, so a call with a different value is only a possible retry.
     Identifier,
 }
 
@@ -137,7 +139,7 @@ impl Arguments {
         }
     }
 
-    /// Compares by `identity` instead of the whole payload.
+    /// Compares by `identity` instead of the whole payload. For a shell command, it omits options such as `--timeout`.
     pub(crate) fn identified_by(self, tool_or_route: &str, identity: &Value) -> Self {
         let unified = spelling::unified_value(identity);
         let identity = unified.as_ref().unwrap_or(identity);

@@ -38,7 +38,8 @@ pub(super) enum Target {
     Call(CallId),
     /// The call that returned this task id to this client. See [`Table::find_task`].
     Task(String, Client),
-    /// The calls whose repeat gets one warning although the client saw their result, such as an ordinary error.
+    /// All *held* calls. A call is held for a while after a result that leaves doubt, such as an error. If the client
+    /// repeats a held call, it gets one warning before the repeat is sent.
     Held,
 }
 
@@ -72,12 +73,12 @@ pub(super) trait Table {
     fn save(&mut self, record: &Record) -> Result<()>;
     fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()>;
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()>;
-    /// Marks the results of this server's other calls as out of date, because `write` is about to be sent or has ended,
-    /// and may undo them. `write` is `None` for a write without a record.
+    /// Stops the results of this server's calls from answering retries, except that of `write`. A write may undo other
+    /// calls: after "light on" and "light off", another "light on" must not get the first result.
     fn mark_results_outdated_except(&mut self, write: Option<CallId>) -> Result<()>;
     fn is_alive(&self, process: ProcessId) -> bool;
 
-    /// Marks every result of this server as out of date, because a write without a record may undo it.
+    /// Like [`Self::mark_results_outdated_except`], for a write that has no record.
     fn mark_all_results_outdated(&mut self) -> Result<()> {
         self.mark_results_outdated_except(None)
     }
@@ -87,10 +88,11 @@ pub(super) trait Table {
     }
 
     /// The call that started a task. Servers may number their tasks, so another client's task can have the same id.
-    fn find_task(&self, target: &Target, client: &Client) -> Result<Option<Record>> {
+    fn find_task(&self, task_id: &str, client: &Client) -> Result<Option<Record>> {
+        let with_same_id = self.select(&Target::Task(task_id.to_owned(), *client))?;
         // A record is *local* to a client with the same directory and environment variables. A restart may change
         // those, so a client may also follow any task whose guard has exited.
-        let candidates = self.select(target)?.into_iter().filter(|record| {
+        let candidates = with_same_id.into_iter().filter(|record| {
             record.sender == client.process || record.is_local_to(client) || !self.is_alive(record.sender)
         });
         // Prefer a call that this process sent, then a local call, and then the latest.
@@ -99,8 +101,8 @@ pub(super) trait Table {
         let Some(mut record) = best else { return Ok(None) };
 
         if !record.is_local_to(client) {
-            // The call was made in one place, and its result is fetched in another. Without an environment, the record
-            // matches no client, so its result answers no retry from either place.
+            // For example, the task was started in `/a`, and is polled from `/b`. Its result must answer no retry from
+            // either directory, and a record without an environment matches no client.
             record.environment = None;
         }
         Ok(Some(record))
@@ -118,7 +120,7 @@ pub(super) trait Table {
     /// Applies a change to each record that its target selects. There may be none, because records expire.
     fn update(&mut self, update: &Update) -> Result<()> {
         let records = match &update.target {
-            Target::Task(_, client) => Vec::from_iter(self.find_task(&update.target, client)?),
+            Target::Task(task_id, client) => Vec::from_iter(self.find_task(task_id, client)?),
             target => self.select(target)?,
         };
 
@@ -127,31 +129,32 @@ pub(super) trait Table {
             self.mark_results_outdated_except(records.first().map(|record| record.id))?;
         }
 
-        for mut record in records {
-            let had_succeeded = record.state.is_success() || record.state == State::Applied;
-            if !record.apply(&update.change) {
-                continue;
-            }
-            self.save(&record)?;
+        records.into_iter().try_for_each(|record| self.update_record(record, update))
+    }
 
-            match update.change {
-                Change::Finish { .. } | Change::LoseTask => self.set_response(record.id, update.response.as_deref())?,
-                Change::Resolve(_) => {
-                    // Only a confirmed success may be replayed as the result, and not an error or a task handle.
-                    let confirms_success = had_succeeded && record.state == State::Applied;
-                    if !confirms_success {
-                        self.set_response(record.id, None)?;
-                    }
-                }
-                _ => {}
-            }
-
-            // A success may remove the cause of an earlier error, as "create folder" does for "write file".
-            if matches!(update.change, Change::Finish { outcome: Outcome::Success | Outcome::DisputedSuccess, .. }) {
-                let change = Change::LaterWrite { directory: record.directory, sent_at: record.started_at };
-                self.update(&Update::new(Target::Held, change))?;
-            }
+    fn update_record(&mut self, mut record: Record, update: &Update) -> Result<()> {
+        let had_succeeded = record.state.is_success() || record.state == State::Applied;
+        let is_change_accepted = record.apply(&update.change);
+        if !is_change_accepted {
+            return Ok(());
         }
-        Ok(())
+        self.save(&record)?;
+
+        match update.change {
+            Change::Finish { outcome: Outcome::Success | Outcome::DisputedSuccess, .. } => {
+                self.set_response(record.id, update.response.as_deref())?;
+                // After "create folder" succeeds, the repeat of a failed "write file" needs no warning.
+                let end_hold = Change::LaterWrite { directory: record.directory, sent_at: record.started_at };
+                self.update(&Update::new(Target::Held, end_hold))
+            }
+            Change::Finish { .. } | Change::LoseTask => self.set_response(record.id, update.response.as_deref()),
+            Change::Resolve(_) => {
+                // A person has checked the call, and `Applied` means that it took effect. The stored response is kept
+                // only if it says so too, because an error or a task id must not be replayed as the result.
+                let confirms_success = had_succeeded && record.state == State::Applied;
+                if confirms_success { Ok(()) } else { self.set_response(record.id, None) }
+            }
+            _ => Ok(()),
+        }
     }
 }

@@ -140,7 +140,7 @@ struct Stamp {
     uuid: Option<Fingerprint>,
     /// Whether the log names a session. A benchmark's trajectories do not, and they reuse call ids.
     has_session_id: bool,
-    /// Whether the log has had no call since a summary of earlier messages.
+    /// Whether a summary has replaced earlier messages, with no call since. That explains a result without a call.
     follows_summary: bool,
 }
 
@@ -156,7 +156,7 @@ pub(super) struct Transcripts {
     conversation_by_line: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
     declared_session_id: Option<String>,
-    /// Whether the log has had no call since a summary of earlier messages.
+    /// The next record's [`Stamp::follows_summary`].
     follows_summary: bool,
     runs: Runs,
     unread: UnreadCalls,
@@ -243,7 +243,7 @@ impl Transcripts {
         let session = self.session_id(record);
         // A *sidechain* is Claude Code's name for a subagent's messages.
         let is_sidechain = record["isSidechain"] == true;
-        // A subagent has a conversation of its own.
+        // The *container* is the part of the file that holds the messages, such as one item in a list of chats.
         let key = Fingerprint::of((
             place.container,
             session,
@@ -279,10 +279,11 @@ impl Transcripts {
             return in_runs;
         }
         let nameless_calls = self.conversations.iter().map(|conversation| conversation.nameless_calls).sum();
+        // The three counts may include the same calls, so they are not added up.
         in_runs.max(self.unread.count()).max(nameless_calls)
     }
 
-    /// How many calls are known only by their results, in conversations that no other file can continue.
+    /// How many results lack their call (*orphans*), in conversations that no other file can continue.
     pub(super) fn calls_with_only_results(&self) -> usize {
         let standalone = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
         standalone.map(|conversation| conversation.unexplained_orphans().count()).sum()

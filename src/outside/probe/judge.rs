@@ -30,7 +30,7 @@ const NEEDS_COUNT: &str =
 const NO_EFFECT: &str = "a successful request did not raise the count; put {{unique}} in --data, use a --count that is not \
                          paginated, or raise --settle";
 const DUPLICATES_UNTESTED: &str = "the key is not stuck, but duplicates were not tested: that needs a count";
-const BLIND_COUNT: &str = "the first write did not raise the count; check --count, or raise --settle";
+const COUNT_NEVER_ROSE: &str = "the first write did not raise the count; check --count, or raise --settle";
 const NOISY_COUNT: &str = "the count changed on its own; stop other writers, or raise --settle";
 
 /// In order of severity.
@@ -90,8 +90,8 @@ fn fail(defect: Defect, summary: impl Into<String>) -> Finding {
     Finding { defect: Some(defect), ..Finding::new(Status::Fail, summary) }
 }
 
-/// A rule returns `Err` with its finding if it decides the trial, so that `?` skips the later rules.
-/// In a `Rule<Finding>`, `Ok` and `Err` both hold the result of the trial, and `Ok` need not be a pass.
+/// `Err` means "decided early", and not "failed". For example, `self.ensure_no_duplicate()?` skips the later rules if
+/// it finds a duplicate. A whole check returns a `Rule<Finding>`, whose finding counts the same in `Ok` and in `Err`.
 type Rule<T = ()> = Result<T, Finding>;
 
 /// The result of a check.
@@ -102,7 +102,7 @@ pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
         return worst;
     }
     match observations.counting {
-        Counting::NeverRose => unknown(BLIND_COUNT),
+        Counting::NeverRose => unknown(COUNT_NEVER_ROSE),
         Counting::StoppedRising => unknown(NO_EFFECT),
         Counting::Noisy => unknown(NOISY_COUNT),
         Counting::Off | Counting::Reliable { .. } => worst,

@@ -84,11 +84,12 @@ impl Observations {
         self.calibration_successes().len() > 1
     }
 
-    /// Learns which fields of a response identify its result.
+    /// Learns which fields of a response identify its result: those that differ between separate operations, but not
+    /// between repeats of one.
     pub(super) fn comparison(&self) -> Comparison {
         let repeated: Vec<_> = self.trials_of(Check::Replay).iter().flat_map(|trial| self.results(trial)).collect();
 
-        // `new-key` sends one payload twice. If the service refuses the second, a later check supplies that sample.
+        // A service may refuse an operation of `new-key` for its repeated payload. Later checks then fill the gap.
         let later =
             [Check::Concurrent, Check::VolatileHeaders, Check::ReorderedJson].map(|check| self.trials_of(check));
         let spares = later.into_iter().flatten().filter_map(|trial| self.results(trial).next());
@@ -111,8 +112,8 @@ impl Observations {
             return !is_interim(reply, usual_success);
         }
 
-        // The last retry of `replay` shows how the service answers a completed repeat. That answer may look temporary,
-        // if it quotes an order that is "processing". So `reply` need only match it in that respect.
+        // The last retry of `replay` shows how the service refuses a completed repeat, such as "409, order 1 exists".
+        // A similar refusal is final too, unless only one of the two looks temporary, as with a `Retry-After` header.
         let Some(usual_answer) = replay_trial.last().reply() else { return false };
         is_final_refusal(usual_answer, usual_success)
             && reply.resembles(usual_answer)

@@ -56,7 +56,8 @@ pub(super) fn add_example(report: &mut Outline, failure: &Failure) {
     }
 }
 
-/// Adds one indented line for each of the main moments of a run with the outcome `harm`.
+/// Adds one indented line for each of the main moments of a run with the outcome `harm`. If the report gets too
+/// long, it falls back to fewer moments, and then to the harmful event alone.
 pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
     let proof = proof(run, harm);
     let harm_alone = proof.last().map(|event| format!("  {}  {}", event.at, named_sentence(run, event)));
@@ -67,6 +68,10 @@ pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
 }
 
 /// At most two events that prove the outcome. The last is the one that does the harm.
+///
+/// - With several effects: the first two.
+/// - With one effect: that effect, and the agent's report.
+/// - With none: the event that made the agent believe in an effect, and the agent's report.
 fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     let events = run.events();
     let Some((agent, _)) = run.agents().zip(run.kinds()).find(|(_, kind)| *kind == harm) else {
@@ -82,8 +87,6 @@ fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     let effects =
         events.iter().filter(|event| matches!(event.what, EventKind::Committed { task, .. } if task == harmed_task));
     let mut proof: Vec<&Event> = effects.take(2).collect();
-    // Two effects prove a duplicate. With fewer, the proof is the agent's report, after the only effect or after the
-    // event that made the agent believe in one.
     if proof.is_empty() {
         proof.extend(events.iter().rfind(|event| event.agent == agent && suggests_effect(event)));
     }

@@ -1,8 +1,11 @@
 //! Runs two concurrent tasks against a ledger in many orders, and compares its verdict with the service's own count.
 //!
-//! The tasks share an idempotency key, and reword each retry. The first call is delivered four times. The service fails
-//! its first write after the effect, and stores the key with the second. From then on it replays that task without
-//! saying so, and rejects the other one. The total is therefore always 2, even if one task has both effects.
+//! The tasks share an idempotency key, and reword each retry. The first call is delivered four times. The service
+//! always has two effects, so its total does not show whether one task has both:
+//!
+//! 1. The first request takes effect, but gets a 500.
+//! 2. The second takes effect and gets a 201. Its task now holds the key.
+//! 3. Later requests have no effect. They get the same 201 if their task holds the key, and otherwise a 422.
 //!
 //! A seed gives every step a delay. Delays differ by orders of magnitude, so any step can overtake many others, as it
 //! does on a busy machine.
@@ -19,6 +22,8 @@ use crate::evidence::{Assessment, Doubt, Expectation, Identity, Response};
 
 const TASKS: usize = 2;
 const ATTEMPTS: usize = 3;
+/// The call that a fault delivers [`COPIES`] times.
+const FAULTED_CALL: usize = 0;
 const COPIES: usize = 4;
 const SEEDS: u64 = 1_500;
 
@@ -107,7 +112,7 @@ impl Run {
 
         run.ledger.record_count(run.service.total());
         run.ledger.mark_settled();
-        run.ledger.mark_tested(0);
+        run.ledger.mark_tested(FAULTED_CALL);
         run
     }
 
@@ -126,7 +131,7 @@ impl Run {
                 let call = self.calls.len();
                 self.calls.push(Call { task, attempt, has_response: false });
                 self.ledger.add_call(&client.requests[task][attempt]);
-                let copies = if call == 0 { COPIES } else { 1 };
+                let copies = if call == FAULTED_CALL { COPIES } else { 1 };
                 (0..copies).for_each(|_| self.schedule(Step::Start { call }));
             }
             Step::Start { call } => {
@@ -167,7 +172,7 @@ impl Run {
 }
 
 impl Client {
-    /// `name` gives the value of `--key` for an order number.
+    /// `name` turns an order number into its task's name, which the lab would read from the field that `--key` selects.
     fn new(name: fn(usize) -> Option<String>, retried_statuses: &'static [u16]) -> Self {
         let request = |order: usize, attempt: usize| {
             let payload = json!({ "order": order, "item": "book", "wording": format!("try{attempt}") });

@@ -17,6 +17,11 @@ const METHOD_NOT_FOUND: i64 = -32_601;
 pub(crate) const INVALID_PARAMS: i64 = -32_602;
 const INTERNAL_ERROR: i64 = -32_603;
 
+// The codes of MCP 2026-07-28.
+const HEADER_MISMATCH: i64 = -32_020;
+const MISSING_CAPABILITY: i64 = -32_021;
+const UNSUPPORTED_VERSION: i64 = -32_022;
+
 /// The server asks the user to visit a URL, and the client to call again afterwards (MCP 2025-11-25).
 const URL_ELICITATION_REQUIRED: i64 = -32_042;
 
@@ -50,9 +55,11 @@ fn read_error(error: &Value, reader: ContentReader<'_>) -> Reading {
         Some(URL_ELICITATION_REQUIRED) => Rule::InputRequired.into(),
         // A running tool asked the client for input, and passed on the answer "Elicitation not supported".
         Some(INVALID_REQUEST) if message.ends_with("not supported") => Rule::WordedRefusal.into(),
-        // The range is for invalid headers, capabilities or version (MCP 2026-07-28). All these codes mean a rejection,
-        // but a tool can raise them too, so a message such as "upstream timed out" overrules the code.
-        Some(PARSE_ERROR | METHOD_NOT_FOUND | INVALID_REQUEST | -32_022..=-32_020) => match by_message() {
+        // These codes mean a rejection. But a tool can raise them too, so "upstream timed out" overrules the code.
+        Some(
+            PARSE_ERROR | METHOD_NOT_FOUND | INVALID_REQUEST | HEADER_MISMATCH | MISSING_CAPABILITY
+            | UNSUPPORTED_VERSION,
+        ) => match by_message() {
             reading if reading.kind == Kind::AmbiguousError => reading,
             _ => Rule::InvalidRequest.into(),
         },

@@ -20,7 +20,7 @@ const REMEMBERED_BYTES_MAX: usize = 4 * 1024;
 /// The shortest start of a secret that is masked where a text was cut off, as in `hun...`.
 const CUT_BYTES_MIN: usize = 3;
 
-/// Secrets in the order in which they were found.
+/// Secrets in the order in which they were found: either those of one input, or those remembered from all inputs.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KnownSecrets(Vec<String>);
 
@@ -47,7 +47,8 @@ impl KnownSecrets {
         input.0.iter().filter(|secret| secret.len() <= REMEMBERED_BYTES_MAX).for_each(|secret| self.add(secret));
     }
 
-    /// Adds the first `count` of the remembered secrets.
+    /// Adds the first `count` of the remembered secrets to those of an input. A retry passes the same `count` as its
+    /// first attempt, so that both are masked alike even if more secrets were found between them.
     pub(super) fn add_oldest(&mut self, remembered: &Self, count: usize) {
         self.0.extend_from_slice(&remembered.0[..count]);
     }

@@ -1,6 +1,7 @@
 //! Records what the client's own requests show about a call that returned a task handle.
 //!
 //! A *task* here is MCP's background job: the server returns its id (the handle), and the client polls for the result.
+//! While the journal fails, updates are queued in a *backlog*, except for polls, which are safe to drop.
 
 use std::mem::discriminant;
 
@@ -26,18 +27,18 @@ impl<M: Clone> Coordinator<M> {
     /// Records that the client no longer waits for a task.
     pub(in crate::guard) fn abandon_task(&mut self, store: &mut impl Store, task_id: String, now: Timestamp) {
         let change = Change::GiveUp { attempt: None, overdue_at: self.settings.overdue_at(now) };
-        self.commit_unless_queued(store, Update::new(self.task_target(task_id), change));
+        self.commit_or_queue_once(store, Update::new(self.task_target(task_id), change));
     }
 
     /// Records that the client has cancelled a task. It need not ask about that task again.
     pub(in crate::guard) fn stop_task(&mut self, store: &mut impl Store, task_id: String) {
-        self.commit_unless_queued(store, Update::new(self.task_target(task_id), Change::StopTask));
+        self.commit_or_queue_once(store, Update::new(self.task_target(task_id), Change::StopTask));
     }
 
     /// Records the server's `response` that it does not know a task.
     pub(in crate::guard) fn lose_task(&mut self, store: &mut impl Store, task_id: String, response: String) {
         let update = Update { target: self.task_target(task_id), change: Change::LoseTask, response: Some(response) };
-        self.commit_unless_queued(store, update);
+        self.commit_or_queue_once(store, update);
     }
 
     /// Records the end of a task. `request_id` and `arrived_at` describe the client's request that asked about it. Pass
@@ -63,9 +64,9 @@ impl<M: Clone> Coordinator<M> {
         Target::Task(id, self.settings.client)
     }
 
-    /// Commits the update, unless the backlog of uncommitted updates has one of the same kind for the same task.
-    /// Otherwise a client that repeats a request could grow the backlog without limit while the journal fails.
-    fn commit_unless_queued(&mut self, store: &mut impl Store, update: Update) {
+    /// Skips the update if the backlog has one of the same kind for the same task. Otherwise a client that repeats a
+    /// request could grow the backlog without limit.
+    fn commit_or_queue_once(&mut self, store: &mut impl Store, update: Update) {
         let kind = discriminant(&update.change);
         if !self.backlog.iter().any(|queued| queued.target == update.target && discriminant(&queued.change) == kind) {
             self.commit_or_queue(store, Durability::PowerLoss, [update]);

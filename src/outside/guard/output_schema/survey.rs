@@ -1,7 +1,8 @@
 //! Checks a tool's output schema itself, including the parts that no result reaches.
 //!
 //! The Python SDK makes such a check only after the tool has run. So with an invalid `"type": "text"`, even in an
-//! unused definition, it throws on every result.
+//! unused definition, it throws on every result. The guard therefore expects a client to accept a result only if the
+//! schema is *supported*: valid, and with a known meaning to both official MCP SDKs, Python's and TypeScript's.
 
 use std::sync::OnceLock;
 
@@ -25,7 +26,6 @@ const UNSUPPORTED_KEYWORDS: [&str; 7] = [
     "formatExclusiveMaximum",
 ];
 
-/// Whether a schema is valid in its draft, and has only parts whose meaning to both SDKs is known.
 pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
     let mut survey = Survey { draft, subschema_count: 0, has_reference: false, has_inner_id: false };
     let mut without_patterns = schema.clone();

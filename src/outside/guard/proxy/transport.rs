@@ -126,7 +126,9 @@ impl Transport {
         if jobs == BackgroundJobs::KeepIfServerExits && status.is_some() {
             self.process.leave_running();
         } else {
-            self.process.wait_for_exit(grace.saturating_sub(started.elapsed()), &AtomicBool::new(false));
+            // The descendants get the rest of the grace period.
+            let never_hurry = AtomicBool::new(false);
+            self.process.wait_for_exit(grace.saturating_sub(started.elapsed()), &never_hurry);
         }
         // A signal, or a Windows status beyond one byte, is a plain failure.
         status.map(|status| status.code().and_then(|code| code.try_into().ok()).unwrap_or(1))

@@ -31,20 +31,8 @@ enum Judgement {
 
 /// Completes the effects of a task's deliveries, and sets the task's number of uncertain effects.
 pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Coverage) {
-    // First, go through the deliveries that already have an effect.
-    let mut known_effects = KnownEffects::default();
-    for call in &mut task.calls {
-        for delivery in call.deliveries.iter_mut().filter(|delivery| !delivery.effect_times.is_empty()) {
-            // A second effect under one key needs better evidence than a status code.
-            if delivery.source == Some(Source::Inferred) && known_effects.has_key(&call.key) {
-                delivery.effect_times.clear();
-                delivery.uncertain_effects += 1;
-            }
-            known_effects.add(&call.key);
-        }
-    }
+    let mut known_effects = review_logged_effects(task);
 
-    // Then judge the others.
     let mut presumed_replays = 0_usize;
     for call in &mut task.calls {
         let delivery_count = call.deliveries.len();
@@ -90,6 +78,22 @@ pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Cove
         let requests = counted(presumed_replays, "repeated request");
         task.note(format!("{requests} succeeded without a write. The service is assumed to have deduplicated."));
     }
+}
+
+/// Collects the effects that the deliveries already have. A second effect under one key becomes uncertain if its only
+/// evidence is a status code, because the service may have replayed that status.
+fn review_logged_effects(task: &mut Task) -> KnownEffects {
+    let mut known_effects = KnownEffects::default();
+    for call in &mut task.calls {
+        for delivery in call.deliveries.iter_mut().filter(|delivery| !delivery.effect_times.is_empty()) {
+            if delivery.source == Some(Source::Inferred) && known_effects.has_key(&call.key) {
+                delivery.effect_times.clear();
+                delivery.uncertain_effects += 1;
+            }
+            known_effects.add(&call.key);
+        }
+    }
+    known_effects
 }
 
 fn judge_success(

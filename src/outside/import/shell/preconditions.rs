@@ -45,10 +45,12 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
     let mut by_command = Vec::new();
 
     for (index, command) in commands.iter().enumerate() {
+        // A command inside `$(...)` is not treated as part of the chain, and its output is not printed.
         if command.is_substituted {
             by_command.push(for_rest_of_line.clone());
             continue;
         }
+        // An assignment is not a command, so in `A=1 && curl ...`, curl starts the chain.
         let starts_chain =
             matches!(command.follows, Separator::Sequence | Separator::AndAfterAssignment | Separator::Or);
         if starts_chain {

@@ -41,8 +41,8 @@ pub(in crate::import) enum Boundary {
     RollbackTo(Fingerprint),
 }
 
-/// Classifies statements that are separated by `;`, by their strongest write or else the first that is recognised.
-/// `None` if none of them is recognised as a read, a write of rows or a boundary.
+/// Classifies a script of statements that are separated by `;`. The write that is least safe to repeat decides, so
+/// `UPDATE ...; INSERT ...` is an insert. Without a write, the first recognised statement decides, if there is one.
 pub(in crate::import) fn classify(script: &str) -> Option<Statement> {
     let script = unquoted(script).to_lowercase();
     let tokens = tokens(&script);
@@ -77,9 +77,9 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
     }
 
     match (verb, &tokens[1..]) {
-        // `CREATE TABLE` changes the schema, whereas an operation that is only named `create` inserts.
-        ("create", [object, ..])
-            if words::list_contains("table index unique temp temporary view or schema", object) =>
+        // `CREATE TABLE` and `CREATE OR REPLACE VIEW` change the schema, whereas an operation named `create` inserts.
+        ("create", [next_word, ..])
+            if words::list_contains("table index unique temp temporary view or schema", next_word) =>
         {
             return None;
         }

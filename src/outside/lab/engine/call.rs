@@ -6,7 +6,7 @@
 //! | payload | The body or the tool's arguments, as JSON | `{"order_id": 42}` |
 //! | `key_name` | The header or field that the user names with `--key` | `order_id` |
 //! | task name | The value of that field, which all attempts at one task share | `42` |
-//! | procedure | What the request asks for, in a protocol that has only one route | `SendMessage` at AWS |
+//! | procedure | What the request asks for, in a protocol that has only one route | AWS's *action* `SendMessage` |
 //!
 //! The *trace* is the run's list of events, which the lab shows and can save to a file.
 
@@ -52,7 +52,7 @@ pub(crate) struct Call {
     pub url_write: Option<UrlWrite>,
 }
 
-/// What the value in [`Call::deduplication_key`] is.
+/// What the value in [`Call::key`] is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum KeyKind {
     /// An idempotency key in a place where the service reads it.

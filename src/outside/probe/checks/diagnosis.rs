@@ -33,6 +33,7 @@ impl Runner<'_> {
             }
         }
 
+        // `send_first_request` has already waited for the only effect that is due.
         let effects_to_await = 0;
         self.observations.diagnosis = Some(self.take_settled_trial(effects_to_await).await);
     }

@@ -1,7 +1,7 @@
 //! Counts the effects in the writes of one delivery, which is one arrival of a call at the service.
 //!
-//! A *handler* is the span that processes a request or a message. Handlers that process the same input in the same way
-//! are *runs* of one *job*.
+//! A span that `--effect` names is one effect by itself. Database statements are grouped by their *handler*, the span
+//! that processes a request or a message. Handlers that process the same input in the same way are *runs* of one *job*.
 //!
 //! | Writes | Effects |
 //! |---|--:|
@@ -20,12 +20,12 @@ use crate::import::task::Delivery;
 pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Delivery) {
     delivery.source = Some(Source::Observed);
     let surviving = writes.iter().filter(|write| write.durability != Durability::RolledBack);
-    // Only statements of the strongest kind count. For example, an overwrite next to an `INSERT` is ignored.
+    // Only the kind of statement that is least safe to repeat counts, so an overwrite next to an `INSERT` is ignored.
     let kinds = surviving.clone().filter_map(|write| match write.span {
         WriteSpan::Statement(kind) => Some(kind),
         WriteSpan::Effect => None,
     });
-    let strongest_kind = kinds.max();
+    let counted_kind = kinds.max();
 
     // Writes without a handler are one run of one job, under the key `None`.
     let mut jobs: BTreeMap<Option<Fingerprint>, Job> = BTreeMap::new();
@@ -40,7 +40,7 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Deli
                     delivery.uncertain_effects += 1;
                 }
             }
-            WriteSpan::Statement(kind) if Some(kind) == strongest_kind => {
+            WriteSpan::Statement(kind) if Some(kind) == counted_kind => {
                 delivery.write_count += 1;
                 let job_id = write.handler.map(|handler| tree.spans[handler].job_id());
                 let last_commit = jobs.entry(job_id).or_default().runs.entry(write.handler).or_default();
@@ -56,7 +56,7 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Deli
     // with more runs, and then to the one that committed last.
     let most_repeated = jobs.values().max_by_key(|job| (job.commits().count(), job.runs.len(), job.commits().max()));
     if let Some(job) = most_repeated {
-        delivery.write_kind = strongest_kind;
+        delivery.write_kind = counted_kind;
         delivery.effect_times.extend(job.commits());
         delivery.uncertain_effects += job.runs.len() - job.commits().count();
     }
