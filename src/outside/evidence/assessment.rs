@@ -6,14 +6,15 @@ use retryscope_core::trace::Verdict;
 use serde::Serialize;
 use strum::Display;
 
-/// The source of a fact, the stronger first.
+/// How the lab knows which requests are one task, or how many effects there were. The stronger source sorts first.
 #[derive(Clone, Copy, Debug, Display, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum Source {
-    /// Tasks: a field that the user named, or the same key, caller, route and payload. Effects: a ledger or a count.
+    /// Requests were matched by a field that the user named, or by their key, caller, route and payload. Effects were
+    /// read from a ledger or a count.
     Observed,
-    /// Tasks: similar payloads, or a failure just before. Effects: status codes and response bodies.
+    /// Requests were matched because they look alike or follow a failure. Effects were deduced from the responses.
     Inferred,
 }
 

@@ -1,20 +1,14 @@
 //! The journal's record of one tool call: how the call ended, and what its client knows about that.
 //!
-//! | Term | Meaning |
-//! |---|---|
-//! | request | One message from the client. A call has several if the client retries. |
-//! | send | One message to the server. |
-//! | process | One running guard. Guards share the journal, so a retry may come through another process. |
-//! | environment | A guard's environment variables. Other variables may mean another account. |
-//! | repeat | A new call of the same operation, as opposed to another call to the same tool |
-//! | withhold once | Answer a call with a warning, and send it only if the client makes it again |
-//! | suspect response | A response that may stand for a timeout without saying so |
-//! | task | MCP's background job. The server returns a handle, and the client polls for the result. |
-//! | Stop | A cancellation by a person |
+//! A call can have several *requests* from the client, and several *sends* to the server. Each running guard is a
+//! *process*. Processes share the journal, so a retry may come through another one.
 //!
 //! For example, process A sends an email, so A is the record's `sender` and `waiter`. The client times out
 //! (`was_abandoned`) and retries through process B, which becomes the `waiter` for attempt 2. The server's response
 //! makes the state `Succeeded`, and B's reply sets `seen_at`. From then on, the same arguments mean a new email.
+//!
+//! Had the server returned an error, the email might still have gone out. A *repeat*, which is a new call with the same
+//! arguments, is then *withheld once*: it gets a warning, and is sent only if the client calls yet again.
 
 mod change;
 
@@ -38,10 +32,9 @@ pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const NEVER: Timestamp = Timestamp::MAX;
 /// The value of [`Record::request_deadline`] once the latest request has been answered or cancelled.
 const NO_OPEN_REQUEST: Timestamp = 0;
-/// How long a finished call stays, for a cancellation that crosses its result and for requests in other processes.
+/// How long a finished call is kept, in case its client cancels late or another process has yet to read the result.
 pub(super) const BRIEF_RETENTION: i64 = 10 * SECOND;
-/// How long the same operation is withheld once after an ordinary error, a disputed result or a late reply, and
-/// another call to the tool after a suspect response.
+/// The time from a doubtful reply to [`Record::held_until`].
 pub(super) const HOLD_PERIOD: i64 = 600 * SECOND;
 /// How long the result of a call that has ended may be shared, counted from its first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
@@ -58,7 +51,7 @@ pub(super) fn now() -> Timestamp {
 pub(super) enum State {
     #[default]
     Running,
-    /// The server returned a task handle, and is still working.
+    /// The server started a *task*, MCP's background job, and returned a handle that the client polls.
     Task,
     /// The server asked for input, which the client supplies by calling again.
     NeedsInput,
@@ -96,7 +89,7 @@ impl State {
         matches!(self, Self::Succeeded | Self::Disputed)
     }
 
-    /// Whether the response may stand for a timeout, without saying so. That costs a warning, and needs no person.
+    /// Whether the response may stand for a timeout, without saying so.
     pub(super) const fn may_hide_timeout(self) -> bool {
         matches!(self, Self::GuessedTimeout | Self::HiddenCause)
     }
@@ -121,6 +114,7 @@ pub enum Resolution {
 pub(super) struct Client {
     pub(super) process: ProcessId,
     pub(super) directory: DirectoryId,
+    /// The guard's environment variables. Other values may mean another account.
     pub(super) environment: Environment,
 }
 
@@ -186,8 +180,10 @@ pub(super) struct Record {
     pub(super) was_abandoned: bool,
     /// When the result reached the client.
     pub(super) seen_at: Option<Timestamp>,
-    /// Until when the same operation is withheld once, although the result was seen. After a suspect response, which
-    /// never counts as seen, it is the time until which other calls to the tool are withheld once.
+    /// Until when a doubtful reply makes the guard withhold a call once:
+    ///
+    /// - After a result such as an ordinary error or a late success, this applies to a repeat.
+    /// - If the response may hide a timeout, it applies to other calls to the tool. A repeat has no time limit.
     pub(super) held_until: Option<Timestamp>,
     /// Until when the result may answer a retry. `None` once another write has been sent or has ended, because that
     /// write may have undone this one.
@@ -209,7 +205,7 @@ impl Record {
         }
     }
 
-    /// Whether an error or a Stop makes the call unknown, so that a person must resolve it. Normally a warning will do.
+    /// Whether a person must resolve this call if it fails or is stopped. Normally a warning will do.
     const fn treats_failure_as_unknown(&self) -> bool {
         self.is_strict || self.identity.is_some() || self.is_resent
     }
@@ -261,19 +257,16 @@ impl Record {
     /// The warnings that `client` is presumed to have read.
     pub(super) fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
         self.warnings.iter().copied().filter(move |warning| {
-            // The guard with this call's latest request counts only its own warnings.
+            // This client is still on the guard that took its latest request, so other guards warned other clients.
             if client.process == self.waiter {
                 return warning.process == client.process;
             }
 
-            // Some clients start a guard for each call, or change a variable each time. So a warning to any guard in
-            // the same directory counts, with one exception: a client in this call's environment has not read a warning
-            // that went to another environment.
-            if warning.directory.is_some_and(|directory| directory != client.directory) {
-                return false;
-            }
-            let went_to_other_environment = warning.is_foreign && self.has_environment(&client.environment);
-            !went_to_other_environment
+            // Some clients start a guard for each call, so they are recognised by their directory.
+            let went_to_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
+            // Some also change a variable each time. But if this client still has the call's environment, a warning to
+            // another environment went to someone else.
+            went_to_same_directory && !(warning.is_foreign && self.has_environment(&client.environment))
         })
     }
 

@@ -110,6 +110,7 @@ fn is_mcp_item(item: &Value) -> bool {
     }
     // A response has no method to check.
     let Some(method) = item["method"].as_str() else { return true };
+    // Another API may have a `tasks/get` too, so such a method counts only with MCP's parameter.
     if method.starts_with("tasks/") {
         return item["params"].get("taskId").is_some();
     }

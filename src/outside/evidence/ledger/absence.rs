@@ -8,10 +8,8 @@
 //! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
 //! | An order gets 500, and a different order then takes effect | `Unknown` |
 //!
-//! A task has *failed* if its client never received a success, and is otherwise *acknowledged*. A task's *name* is the
-//! value of the field that `--key` selects, such as an order number. An *endpoint* is a route without its ids, such as
-//! `PUT /orders/ID`. A *rerun* is a request that differs from another only as it would if a job ran again, such as in
-//! its key or a timestamp.
+//! The lab can mistake a changed retry for a new task, so most rules look for a similar task that did take effect.
+//! A task has *failed* if its client received no success. Its *name* is its `--key` field, such as an order number.
 
 use super::judgement::Judge;
 use super::links::Link;
@@ -22,7 +20,7 @@ use crate::evidence::{Doubt, Outcome};
 pub(super) enum Absence {
     /// The task is really an attempt at another task.
     Retried,
-    /// Its endpoint writes nothing that is counted.
+    /// Its endpoint, such as `POST /login`, writes nothing that is counted.
     Uncounted,
     Missing,
     /// The task is missing, because the service replayed another task's response to it.
@@ -62,6 +60,7 @@ impl Judge<'_> {
         } else if self.links.may_have_been_retried(task) || self.links.failed_task_took_effect(task, Link::SameName) {
             Absence::Unknown(Doubt::PossibleRetry)
         } else if self.is_rerun_of_task_with_effect(task) {
+            // A job may have run again, and sent a completed order with a new key or timestamp.
             Absence::Unknown(Doubt::PossibleRepeat)
         } else {
             Absence::Missing
@@ -80,6 +79,7 @@ impl Judge<'_> {
             }
         }
 
+        // A login succeeds without an effect. But a replay suggests a write that the service has skipped.
         let got_other_tasks_response = self.got_other_tasks_response(task);
         let got_only_replays = self.has_outcome(task, Outcome::Replay) && !self.has_outcome(task, Outcome::Success);
         let looks_deduplicated = got_only_replays || got_other_tasks_response;
@@ -93,19 +93,19 @@ impl Judge<'_> {
             return if shares_key { Absence::MistakenForOtherTask } else { Absence::Missing };
         }
 
+        // The count has risen for other requests, and the service seems to have taken this task for another one.
         let count_is_known_to_work = !self.ledger.writing_endpoints.is_empty();
         if count_is_known_to_work && (shares_key || got_other_tasks_response) {
             return self.explain_replay_of_other_task(task);
         }
 
-        if got_only_replays {
-            if self.is_rerun_of_task_with_effect(task) {
-                return Absence::Unknown(Doubt::PossibleRepeat);
-            }
-            let original_may_be_from_this_run = shares_key && self.has_original_response;
-            if !original_may_be_from_this_run {
-                return Absence::Unknown(Doubt::StaleKey);
-            }
+        if got_only_replays && self.is_rerun_of_task_with_effect(task) {
+            return Absence::Unknown(Doubt::PossibleRepeat);
+        }
+        // A replay repeats an original success under the same key. If this run has none, an earlier run used the key.
+        let original_may_be_from_this_run = shares_key && self.has_original_response;
+        if got_only_replays && !original_may_be_from_this_run {
+            return Absence::Unknown(Doubt::StaleKey);
         }
 
         // Nothing else explains the success, so the count may have missed the write.
@@ -113,24 +113,24 @@ impl Judge<'_> {
     }
 
     /// A task that the service took for another one is lost, unless the two really are one task.
-    fn explain_replay_of_other_task(&self, index: usize) -> Absence {
-        let task = &self.ledger.tasks.all[index];
-        let has_failed = self.ledger.failed_for_client(index);
-        // Without a name, nothing tells a task from the retry of any failed task.
-        let may_be_attempt = if task.identity.name.is_some() {
-            self.links.failed_task_took_effect(index, Link::SameName)
-                || (has_failed && self.links.later_task_took_effect(index, Link::SameName))
-        } else {
-            task.follows_failure
-                || self.links.failed_task_took_effect(index, Link::AnyTask)
-                || (has_failed && self.links.may_have_been_retried(index))
-        };
-        if may_be_attempt {
+    fn explain_replay_of_other_task(&self, task: usize) -> Absence {
+        // Without a name, nothing tells a task from an attempt at any other task.
+        let identity = self.ledger.identity(task);
+        let link = if identity.name.is_some() { Link::SameName } else { Link::AnyTask };
+
+        // Another task timed out, say, and this task may be its retry.
+        let is_unnamed_after_failure = identity.name.is_none() && self.ledger.tasks.all[task].follows_failure;
+        if is_unnamed_after_failure || self.links.failed_task_took_effect(task, link) {
+            return Absence::Unknown(Doubt::PossibleRetry);
+        }
+        // Or this task timed out, and a later task may be its retry.
+        if self.ledger.failed_for_client(task) && self.links.later_task_took_effect(task, link) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
 
-        let may_be_repeat = self.is_rerun_of_task_with_effect(index)
-            || task.identity.keyed_payload().is_some_and(|payload| self.keyed_payloads_with_effect.contains(&payload));
+        // The client may have sent a completed order again: in a rerun of its job, or under the same key on any route.
+        let may_be_repeat = self.is_rerun_of_task_with_effect(task)
+            || identity.keyed_payload().is_some_and(|payload| self.keyed_payloads_with_effect.contains(&payload));
         if may_be_repeat { Absence::Unknown(Doubt::PossibleRepeat) } else { Absence::MistakenForOtherTask }
     }
 

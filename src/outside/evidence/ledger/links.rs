@@ -79,11 +79,12 @@ impl Link {
 /// An index of the failed tasks, by the fingerprints of all their links.
 pub(super) struct Links<'a> {
     ledger: &'a Ledger,
-    /// For each link of a failed task, the last later task that shares the link and took effect, if there is one.
+    /// A failed task enters each of its fingerprints with `None`. Every later task that has the same fingerprint and
+    /// took effect overwrites the value with its own index.
     last_task_with_effect: HashMap<Fingerprint, Option<usize>>,
-    /// The links of the failed tasks that took effect.
+    /// The fingerprints of the failed tasks that took effect.
     failed_with_effect: HashSet<Fingerprint>,
-    /// The links of the failed tasks that a fault touched.
+    /// The fingerprints of the failed tasks that a fault touched.
     failed_under_fault: HashSet<Fingerprint>,
 }
 
@@ -104,13 +105,13 @@ impl<'a> Links<'a> {
                 continue;
             }
 
-            for link in Link::all_fingerprints(&task.identity) {
-                links.last_task_with_effect.entry(link).or_insert(None);
+            for fingerprint in Link::all_fingerprints(&task.identity) {
+                links.last_task_with_effect.entry(fingerprint).or_insert(None);
                 if task.was_faulted {
-                    links.failed_under_fault.insert(link);
+                    links.failed_under_fault.insert(fingerprint);
                 }
                 if has_effect {
-                    links.failed_with_effect.insert(link);
+                    links.failed_with_effect.insert(fingerprint);
                 }
             }
         }
@@ -149,19 +150,18 @@ impl<'a> Links<'a> {
 
     /// Whether a linked task took effect without its client learning of it.
     pub(super) fn failed_task_took_effect(&self, task: usize, link: Link) -> bool {
-        self.fingerprint(task, link).is_some_and(|link| self.failed_with_effect.contains(&link))
+        self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
     /// Whether a linked task failed under a fault.
     pub(super) fn failed_task_had_fault(&self, task: usize, link: Link) -> bool {
-        self.fingerprint(task, link).is_some_and(|link| self.failed_under_fault.contains(&link))
+        self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 
     /// Whether a later task with an effect may be this failed task's retry.
     ///
-    /// A retry can change anything: its payload, its credentials, even its route. So only two different names rule a
-    /// retry out. Even they do not if the requests differ only in a header or a UUID, because the client may then
-    /// generate the name for each attempt.
+    /// A retry can change its payload, its credentials and even its route, so only another name rules a task out. The
+    /// exception is a request that differs only in a header or a UUID: its client may generate a name for each attempt.
     pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
         if self.ledger.identity(task).name.is_none() {
             return self.later_task_took_effect(task, Link::AnyTask);

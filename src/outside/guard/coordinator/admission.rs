@@ -7,12 +7,9 @@
 //! 2. Otherwise load the earlier calls to the tool, and let [`Case::decide`] choose.
 //! 3. Write the choice to the journal, and tell the coordinator what to send or reply.
 //!
-//! A *request* is one message from the client, a *call* is one operation in the journal, and a *send* is one message to
-//! the server. A *binding* links a request to the call that it waits for. A *foreign* call was made with other
-//! environment variables, so perhaps for another account.
-//!
-//! For example, call 7 is still running when its retry arrives. Stage 2 chooses to join call 7, and stage 3 saves the
-//! retry as that call's second attempt. At each later poll, stage 1 says to wait, until call 7 has a response.
+//! For example, call 7 in the journal is still running when the client sends a request that retries it. Stage 2 chooses
+//! to join call 7. Stage 3 saves the request as that call's second attempt, and links the two with a [`Binding`]. The
+//! coordinator keeps asking, and stage 1 says to wait until call 7 has a response.
 
 use super::{Answer, Binding, Obstacle, PendingRequest, ReplyContent, Role, Settings};
 use crate::guard::decision::{Case, Decision, Doubt, EarlierCall, NewCall, Relation, Sharing, WithheldUntil};
@@ -25,7 +22,7 @@ const QUOTED_CALLS_MAX: usize = 3;
 
 /// What the coordinator must do with a request.
 pub(super) enum Step {
-    /// Nothing yet. The next poll asks again.
+    /// Nothing yet. The coordinator asks again later.
     Wait,
     /// Let the request wait for a call that is running.
     Join(Binding),
@@ -41,12 +38,16 @@ pub(super) fn next_step<M>(
     settings: Settings,
     now: Timestamp,
 ) -> Result<Step> {
-    let Some(binding) = request.binding else { return Admission { table, request, settings, now }.decide_and_save() };
-    if let Some(step) = check_awaited_call(table, binding, now)? {
+    if let Some(binding) = request.binding
+        && let Some(step) = check_awaited_call(table, binding, now)?
+    {
         return Ok(step);
     }
+
     let step = Admission { table, request, settings, now }.decide_and_save()?;
-    if matches!(step, Step::Reply(Answer::Refused(_) | Answer::Withheld(_), _)) {
+    if let Some(binding) = request.binding
+        && matches!(step, Step::Reply(Answer::Refused(_) | Answer::Withheld(_), _))
+    {
         // The journal still shows this request as waiting for the result, which it will not get.
         table.update(&binding.give_up_without_time_limit())?;
     }
@@ -63,7 +64,7 @@ fn check_awaited_call(table: &dyn Table, binding: Binding, now: Timestamp) -> Re
         return Ok(Some(Step::Wait));
     }
 
-    // Since the last poll, a new write may have reused the record (see `Admission::forward`). Or the stored response
+    // Since the last check, a new write may have reused the record (see `forward_in_place_of`). Or the stored response
     // may be the handle of a task (MCP's background job) that has been cancelled.
     let was_record_reused = record.started_at != binding.sent_at;
     if binding.sharing == Sharing::Denied || was_record_reused || record.has_dead_task(now) {
@@ -103,7 +104,7 @@ impl<M> Admission<'_, M> {
     fn case(&self) -> Case<'_> {
         let call = &self.request.call;
         let mut policy = self.settings.policy;
-        // A former sender has already been resent under an earlier call's key. It must not be resent again, or a
+        // If this request has already been resent under an earlier call's key, it must not be resent again. Otherwise a
         // response that leaves the outcome unknown would start an endless loop.
         if self.request.has_role(Role::FormerSender) {
             policy.trust_keys = false;
@@ -126,44 +127,50 @@ impl<M> Admission<'_, M> {
         let mut record = self.new_record();
         if let Some(polled) = polled {
             // The new record inherits the warning about the first poll, so that a polling model is warned only once.
+            // `is_foreign` marks a warning to another environment than the record's, and this record is the client's.
             let repeat_warnings = polled.record.warnings_to(client).filter(|warning| warning.is_repeat);
             record.warnings = repeat_warnings.map(|warning| Warning { is_foreign: false, ..warning }).collect();
         }
 
-        // A continued call keeps its record, unless it is foreign: its late response must not answer this environment.
-        let reuses_record = continued.is_some_and(|earlier| earlier.record.has_environment(&client.environment));
         if let Some(EarlierCall { record: previous, .. }) = continued {
             inherit_key(&mut record, previous, call);
-            if reuses_record {
-                // The counters go on, so that a late response to the previous send is recognised as such.
-                record = Record {
-                    id: previous.id,
-                    latest_send: previous.latest_send,
-                    latest_attempt: previous.latest_attempt,
-                    ..record
-                };
-                // A person can resolve a call while a request still waits for it. The record stops tracking that
-                // request here, so it counts as abandoned.
-                record.was_abandoned = previous.state == State::NotApplied;
-            } else {
-                // The key moves from the foreign record to the new one.
-                self.table.save(&Record { key: None, ..previous.clone() })?;
+            if previous.has_environment(&client.environment) {
+                return self.forward_in_place_of(previous, record);
             }
+            // Other environment variables may mean another account, whose late response must not answer this request.
+            // So the records stay separate, and only the key moves.
+            self.table.save(&Record { key: None, ..previous.clone() })?;
         }
 
-        record.begin_attempt(client.process, self.request.deadline);
-        record.begin_send(client.process);
-        // This write may undo earlier ones, so their stored results become out of date.
-        self.table.mark_all_results_outdated()?;
-        if reuses_record {
-            self.table.save(&record)?;
-            self.table.set_arguments(record.id, &call.arguments)?;
-            self.table.set_response(record.id, None)?;
-        } else {
-            record.id = self.table.insert(&record, &call.arguments)?;
-        }
+        self.begin_write(&mut record)?;
+        record.id = self.table.insert(&record, &call.arguments)?;
         let binding = Binding::new(&record, Role::Sender, Sharing::Allowed);
         Ok(Step::Send { binding, arguments: call.arguments.clone(), key: record.key })
+    }
+
+    /// Sends the request as a new write, whose `record` overwrites `previous` in the journal.
+    fn forward_in_place_of(&mut self, previous: &Record, mut record: Record) -> Result<Step> {
+        record.id = previous.id;
+        // The counters go on, so that a late response to the previous send is recognised as such.
+        record.latest_send = previous.latest_send;
+        record.latest_attempt = previous.latest_attempt;
+        // A request may have been waiting when a person resolved the call. The record no longer tracks that request.
+        record.was_abandoned = previous.state == State::NotApplied;
+
+        let arguments = &self.request.call.arguments;
+        self.begin_write(&mut record)?;
+        self.table.save(&record)?;
+        self.table.set_arguments(record.id, arguments)?;
+        self.table.set_response(record.id, None)?;
+        let binding = Binding::new(&record, Role::Sender, Sharing::Allowed);
+        Ok(Step::Send { binding, arguments: arguments.clone(), key: record.key })
+    }
+
+    fn begin_write(&mut self, record: &mut Record) -> Result<()> {
+        record.begin_attempt(self.settings.client.process, self.request.deadline);
+        record.begin_send(self.settings.client.process);
+        // This write may undo earlier ones, so their stored results become out of date.
+        self.table.mark_all_results_outdated()
     }
 
     fn new_record(&self) -> Record {
@@ -189,8 +196,8 @@ impl<M> Admission<'_, M> {
         record.is_resent = true;
         record.was_abandoned = true;
 
-        // A retry may share the result of a running call at any age. This resend makes the call run again, so a result
-        // that could no longer be shared, such as yesterday's, must be marked as out of date.
+        // If yesterday's backup is resent, the server may replay yesterday's result. The call counts as running again,
+        // so today's requests could be given that result. Clearing `replay_until` prevents this.
         let has_replay_period_ended = record.replay_until.is_some_and(|until| until <= self.now);
         let is_too_old_to_share = has_replay_period_ended && earlier.state != State::Running;
         if is_too_old_to_share || sharing == Sharing::Denied {

@@ -139,8 +139,8 @@ impl Parser {
         for token in tokens {
             match *token {
                 Token::Redirection(operator) => {
-                    // `< <(render)` reads the output of commands that have not been parsed yet. Any fixed fingerprint
-                    // serves to say that there is an input.
+                    // In `mail < <(render)`, a second `<` comes in place of a file name. `render` is not parsed yet, so
+                    // the operator's fingerprint is a placeholder for its output.
                     if pending_redirection == Some("<") {
                         command.input = Some(Input::Output(Fingerprint::of(operator)));
                     }

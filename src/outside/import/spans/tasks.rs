@@ -69,6 +69,7 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
         options,
     };
 
+    // From the top down, decide which calls are attempts at the same task.
     let mut levels = into_levels(tree, nodes);
     let mut above = None;
     for level in &mut levels {
@@ -76,19 +77,21 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
         above = Some(&*level);
     }
 
+    // From the bottom up, build the tasks. The worst nested ones are kept until their top task is built.
     let mut worst_by_top_task: HashMap<NodeIndex, WorstTasks> = HashMap::new();
     while let Some(level) = levels.pop() {
         let depth = levels.len();
-        let level_calls = level.nodes.into_iter().zip(level.top_tasks).collect();
-        for task_calls in split_into_tasks(level_calls, &level.memberships, |(node, _)| &mut node.call) {
+        let nodes_with_top_task = level.nodes.into_iter().zip(level.top_tasks).collect();
+        for task_calls in split_into_tasks(nodes_with_top_task, &level.memberships, |(node, _)| &mut node.call) {
             let (_, top_task) = task_calls[0];
-            let nodes = task_calls.into_iter().map(|(node, _)| node).collect();
+            let nodes = task_calls.into_iter().map(|(node, _top_task)| node).collect();
             let task = builder.build_task(nodes, levels.last_mut());
 
             if depth == 0 {
                 let worst_below = worst_by_top_task.remove(&top_task).unwrap_or_default();
                 match task {
                     Some(task) if FindingKind::of(&task) >= worst_below.severity => emit(task),
+                    // The top task only reads, or a nested task is worse.
                     _ => worst_below.tasks.into_iter().for_each(&mut *emit),
                 }
             } else if let Some(task) = task {
@@ -127,7 +130,8 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
     let mut ancestors_first: Vec<NodeIndex> = (0..nodes.len()).collect();
     ancestors_first.sort_unstable_by_key(|node| top_down_rank[nodes[*node].outermost_span]);
 
-    // An outer call is either an ancestor or at depth 0, so its depth is always known when it is needed.
+    // In this order, an outer call's depth is set before it is read. The exception is a call that was matched to its
+    // server by content instead of by ancestry. Such a call is never nested, so the initial 0 is right.
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
         depths[node] = nodes[node].outer_delivery.map_or(0, |outer| depths[outer.node] + 1);

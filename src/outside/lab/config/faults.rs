@@ -1,7 +1,7 @@
 //! The named faults of the lab: the simulator's presets, and five that only matter to real clients and services.
 //!
-//! Those five are `concurrent` and the four `SUBSTITUTES`. If a lost message has no substitute, the option `--lost`
-//! decides what the client sees, such as a timeout or a connection reset.
+//! One of those five is `concurrent`. The other four lose the response and give the client a *substitute*, such as a
+//! gateway's 502. For any other lost message, `--lost` decides what the client sees, such as a timeout or a reset.
 
 use std::sync::LazyLock;
 
@@ -66,13 +66,6 @@ pub(in crate::lab) const RESET_SUFFIX: &str = " (reset)";
 /// Ends the name of a run in which the reset comes before the headers of an MCP response.
 pub(in crate::lab) const EARLY_RESET_SUFFIX: &str = " (early reset)";
 
-/// The same fault named as in `lost-ack (early reset)`, for a run in which the MCP mock responds without an event
-/// stream. `None` if the fault loses no message, or has a `LostResponseSubstitute` for the lost response.
-pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
-    let name = Text::new(&format!("{}{EARLY_RESET_SUFFIX}", fault.name));
-    for_reset(fault).map(|fault| Fault { name, ..fault })
-}
-
 /// The same fault named as in `lost-ack (reset)`, for a run with `--lost reset`. `None` if that option would make no
 /// difference.
 pub fn for_reset(fault: &Fault) -> Option<Fault> {
@@ -85,6 +78,12 @@ pub fn for_reset(fault: &Fault) -> Option<Fault> {
     // A fault with a substitute, such as `gateway-502`, ignores `--lost`.
     let can_reset = fault.plan.calls.iter().any(loses_message) && substitute(fault).is_none();
     if can_reset { Some(Fault { name, ..fault.clone() }) } else { None }
+}
+
+/// Like [`for_reset`], but named as in `lost-ack (early reset)`.
+pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
+    let name = Text::new(&format!("{}{EARLY_RESET_SUFFIX}", fault.name));
+    for_reset(fault).map(|fault| Fault { name, ..fault })
 }
 
 /// Gives a real API a processing time of at least 1 ms under the fault `concurrent`, so that the copies find the first

@@ -1,8 +1,8 @@
 //! `--any-path`: a mock that stands in for any vendor's API, by accepting every request.
 //!
 //! A *write* is a request that `--match` selects, or by default a POST or PATCH. It goes through the engine, which
-//! injects faults and records an effect, except for a PUT that changes nothing. For example, `POST /v2/messages` gets
-//! `{"id":"ch_1","ok":true}`. Any other request succeeds at once, and has no effect.
+//! injects faults and records an effect. For example, `POST /v2/messages` gets `{"id":"ch_1","ok":true}`. Any other
+//! request succeeds at once, and has no effect.
 
 use std::io;
 
@@ -35,6 +35,7 @@ impl AnyPath {
     /// An error resets the connection.
     pub(super) async fn handle(&self, request: Request<Incoming>) -> io::Result<Reply> {
         let (head, body) = request.into_parts();
+        // The engine compares attempts, to find a retry that has lost a part of the first request.
         let mut attempt = self.engine.begin_attempt(&head);
         let reply = self.respond(&head, body, &mut attempt).await;
         attempt.end(reply)
@@ -58,8 +59,9 @@ impl AnyPath {
             self.engine.record_refused_write(&error);
             return Ok(into_reply(ErrorFormat::Problem.response(&error)));
         }
-        drop((body, buffer_space));
 
+        // A fault may delay the call, so free its share of the buffer for other requests.
+        drop((body, buffer_space));
         self.submit(call).await
     }
 
@@ -108,6 +110,7 @@ impl AnyPath {
         let rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.key.as_deref(), &rule);
         call.identity = call.identity.with_declared_write(has_match_option);
+        // Lets the engine recognise a repeated PUT that only overwrites, and so is no second effect.
         call.url_write = Some(UrlWrite::of(head, body));
         // With `--key order_id`, `call.key` may hold an order id instead of an idempotency key. The vendor does not
         // deduplicate by order id, so the mock must not either.

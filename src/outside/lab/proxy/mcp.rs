@@ -54,10 +54,12 @@ const NOT_INTERCEPTED: &str = "A tool call in a batch or a malformed message pas
 #[derive(Debug)]
 struct Interceptor {
     engine: Engine,
+    /// Counts the server's effects before and after a delivery.
     meter: Arc<Meter>,
     read_only_tools: Mutex<HashSet<Fingerprint>>,
     /// The calls that a client is waiting for, by scope and request id.
     calls: Mutex<HashMap<Fingerprint, Weak<TrackedCall>>>,
+    /// Notices if a client reconnects to a broken stream, and gets its response after all.
     resumption: Resumption,
 }
 
@@ -181,15 +183,15 @@ impl Interceptor {
             // already cancelled gets a fresh id. So does each copy, because servers confuse requests that share an id.
             let is_first = !call.was_delivered.swap(true, Ordering::Relaxed);
             let keeps_client_id = is_first && !*call.is_cancelled.borrow();
-            let exchange = send_with_id(if keeps_client_id { id.clone() } else { pending::fresh_id() });
+            let unsent_exchange = send_with_id(if keeps_client_id { id.clone() } else { pending::fresh_id() });
 
-            let waiting_to_send = Arc::clone(&call.waiting_to_send).try_read_owned();
+            let cancellation_blocker = Arc::clone(&call.waiting_to_send).try_read_owned();
             let cancellation_timeout = Arc::clone(&call).cancellation_timeout(engine.clone());
             let exchange_with_timeout = async move {
-                // The meter starts this future only after it has counted. From here on, a cancellation may follow.
-                drop(waiting_to_send);
+                // The meter runs this block after it has counted. The call is sent now, so a cancellation may follow.
+                drop(cancellation_blocker);
                 let Exchange { evidence, response } = tokio::select! {
-                    result = timeout(RESPONSE_TIMEOUT, exchange) => result.unwrap_or(Exchange::unanswered()),
+                    result = timeout(RESPONSE_TIMEOUT, unsent_exchange) => result.unwrap_or(Exchange::unanswered()),
                     () = cancellation_timeout, if keeps_client_id => Exchange::unanswered(),
                 };
                 (evidence, response)

@@ -2,15 +2,13 @@
 //!
 //! The retry may fail again, or succeed with one effect. It must not write a second time, find its key still locked,
 //! or be told that the operation is done although nothing was written.
-//!
-//! `effects` is the number of effects of both requests, or `None` without a reliable count. A retry is *answered* if it
-//! gets the result, or the refusal that this service gives to every completed repeat. A `Rule` returns `Err` with a
-//! finding as soon as it decides the check, so `?` skips the later rules.
 
 use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
 use crate::probe::trial::{Ending, Exchange};
 
 impl Judge<'_> {
+    /// The first rule that applies gives the finding, which counts the same in `Ok` and in `Err`. `self.effects` is the
+    /// total of both requests, or `None` without a reliable count.
     pub(super) fn after_error(&self) -> Rule<Finding> {
         let first = self.trial.first();
         let retry = self.trial.last();
@@ -29,12 +27,13 @@ impl Judge<'_> {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
         }
 
+        // The retry must fail again, or be answered with a success or with the service's usual "already done" refusal.
         let failed_again = has_failed_again(first, retry);
         if !failed_again && !self.retry_is_answered() {
             return Ok(self.stuck_key_finding());
         }
 
-        // The service must not treat the operation as done if it had no effect.
+        // Both answers claim that the operation is done, which is wrong if it had no effect.
         let is_refused_as_done = !failed_again && retry.success().is_none();
         if self.effects == Some(0) && is_refused_as_done {
             return Ok(self.stuck_key_finding());

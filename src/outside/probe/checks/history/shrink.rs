@@ -20,9 +20,10 @@ const SHRINK_LATENCIES: u32 = 20;
 const ISOLATION_TRIES: usize = 3;
 
 impl Runner<'_> {
-    /// If `history` has failed, tries shorter histories while time and requests last.
+    /// If [`Check::History`] has failed, tries shorter histories while time and requests last.
     pub(in crate::probe::checks) async fn shrink_history(&mut self) {
         let Some(defect) = judge::finding_of(Check::History, &self.observations).defect else { return };
+        // Shrinking explains nothing if any check would show the defect, as when even a plain retry duplicates.
         if judge::has_general_cause(defect, &self.observations) {
             return;
         }
