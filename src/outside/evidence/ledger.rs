@@ -1,24 +1,16 @@
 //! Follows a run and decides which request caused which effect.
 //!
-//! A *call* is a request that the client sends; calls are indexed from 0 in sending order. A *delivery* is a call, or a
-//! copy of one, reaching the service. A *task* is one intended operation, and its *account* holds the deliveries and
-//! effects of all its calls. A *doubt* is a reason why the evidence may mislead, and makes a verdict unknown.
+//! For example, a client orders a book, gets no response, and retries without a key:
 //!
-//! The *count* is the service's total number of effects, which the lab asks for. A *batch* is the deliveries between
-//! two counts of an idle service. An *endpoint* is a route without its ids, such as `PUT /orders/ID`. A task's *name*
-//! is the value of the field that `--key` selects, such as an order number.
+//! 1. The client's first request is *call* 0, and starts task 0. Its arrival at the service is a *delivery*. A call
+//!    that the network copies has several deliveries.
+//! 2. When the delivery ends, the lab counts the service's orders, and finds one more than before. Nothing else was in
+//!    flight, so the effect belongs to that delivery, and is credited to the *account* of task 0.
+//! 3. Call 1 has the same route and payload, so it joins task 0. The count rises again. The account now has two
+//!    effects, and the verdict is a duplicate.
 //!
-//! # Example
-//!
-//! A client orders a book, gets no response, and retries without a key. The lab counts the service's rows:
-//!
-//! 1. Call 0 is sent, and starts task 0. Its delivery ends, and the count has risen by one. Nothing else was in flight,
-//!    so the effect belongs to that delivery.
-//! 2. Call 1 has the same route and payload, so it joins task 0. The count rises again.
-//! 3. The account of task 0 now has two effects, and the verdict is a duplicate.
-//!
-//! If another task's delivery had been running in step 2, the effect could have been either's. The ledger would then
-//! guess, mark the account as guessed, and raise a doubt if the guess matters for the verdict.
+//! If another task's delivery had been running in step 3, the effect could have been either's. The ledger would then
+//! guess. If the guess matters, it raises a *doubt*, which makes the verdict unknown.
 //!
 //! This file records the events of a run. The verdict is made in `judgement`.
 
@@ -88,7 +80,7 @@ struct Delivery {
     response: Response,
     returned_object: ReturnedObject,
     effects: u32,
-    /// Identifies the batch by its first delivery.
+    /// The first delivery of its *batch*: the deliveries between two counts of an idle service.
     batch: DeliveryId,
     /// Whether the batch also has a delivery of another task.
     overlaps_other_task: bool,
@@ -143,19 +135,21 @@ pub struct Ledger {
     in_flight: usize,
     total_effects: usize,
     attribution: Attribution,
+
     /// The objects that responses have named, per task.
     returned_objects: HashSet<(usize, Fingerprint)>,
     /// The task that first received each response body with an id.
     first_recipients: HashMap<Fingerprint, usize>,
     /// The keys under which each task has taken effect.
     keys_with_effect: HashSet<(usize, Fingerprint)>,
-    /// The endpoints that have been credited with an effect.
+    /// The endpoints that were credited with an effect. An *endpoint* is a route without its ids: `PUT /orders/ID`.
     writing_endpoints: HashSet<Fingerprint>,
     /// The caller, key, route and payload of each task that took effect in an earlier run against the same service.
     earlier_run_tasks: HashSet<Fingerprint>,
     calls_with_effect: HashSet<usize>,
     /// For each delivered call, whether any delivery got further than a rejection or a request for input.
     reached_handler: HashMap<usize, bool>,
+
     expectation: Option<Expectation>,
     /// Whether the lab refused a write that no later call can make up for.
     has_dropped_write: bool,
@@ -168,6 +162,7 @@ pub struct Ledger {
     has_bulk_effect: bool,
     /// Whether the time of `--settle` has passed, so that no further effects are expected.
     is_settled: bool,
+
     /// The effects that have been credited, but not yet returned to the ledger's caller.
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
@@ -201,7 +196,7 @@ impl Ledger {
         self.expectation
     }
 
-    /// Whether any call had the field that `--key` selects.
+    /// Whether any call had the field that `--key` selects, such as an order number. Its value is the task's *name*.
     pub fn has_named_task(&self) -> bool {
         self.tasks.all.iter().any(|task| task.identity.is_named_by_user())
     }

@@ -95,7 +95,7 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
-    /// Whether it is an ambiguous error although nothing reports a lost outcome.
+    /// Whether the kind is `AmbiguousError` only as a precaution, as for "Closed issue #12: Login timed out".
     pub(crate) fn is_guess(self) -> bool {
         self.basis == Basis::Guess
     }
@@ -120,7 +120,7 @@ impl From<Rule> for Reading {
 /// Why a response counts as an ambiguous error. Every other kind of reading has the basis `Report`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Basis {
-    /// The words may be stored data, as in "Closed issue #12: Login timed out", or an error hides its cause.
+    /// The words may be stored data, such as an issue's title, or an error hides its cause.
     Guess,
     /// The protocol flags an error, the text starts like one, or the JSON has a failure at the top level.
     Report,
@@ -137,7 +137,7 @@ pub(crate) enum Kind {
     Rejection,
     /// Any other error. It may have followed an effect, but nothing suggests that the outcome was lost.
     OrdinaryError,
-    /// The outcome was lost: a timeout, a broken connection, a 5xx status or a killed process.
+    /// The outcome may be lost: a timeout, a broken connection, a 5xx status or a killed process.
     AmbiguousError,
 }
 

@@ -1,34 +1,21 @@
 //! Takes each guarded request from its arrival to its reply.
 //!
-//! # Terms
-//!
-//! | Term | Meaning |
-//! |---|---|
-//! | request | One `tools/call` message from the client. It is *pending* until it has a reply. |
-//! | call | One operation in the journal, which all guards share. Several requests can wait for one call. |
-//! | send | One message to the server, named by a [`SendId`]. A call may be sent again, as with `--trust-keys`. |
-//! | attempt | The number of a request among those of its call. Only the reply to the latest attempt counts as seen. |
-//! | binding | The link from a request to the call that it waits for. See [`Binding`]. |
-//! | receipt | What the client learns from a reply. It is recorded once the reply is written. See [`Receipt`]. |
-//! | unguarded write | A write that the proxy passes on without a check, such as a call to an idempotent tool. |
-//!
-//! # Example
-//!
-//! A client sends an email, times out and retries:
+//! A *request* is one message from the client, and a *call* is one operation in the journal, which all guards share.
+//! Several requests can wait for one call. For example, a client sends an email, times out and retries:
 //!
 //! 1. Request 1 arrives. [`Coordinator::submit`] finds no earlier call, records call 7 and returns [`Action::Send`].
-//!    Request 1 is bound to call 7 as its sender.
+//!    Request 1 is *bound* to call 7 as its sender.
 //! 2. The client cancels request 1 at its timeout. [`Coordinator::cancel`] drops the request and records that the
 //!    client gave up. The server is not told, so call 7 keeps running.
 //! 3. Request 2 has the same arguments. `submit` finds that call 7 is still running. Request 2 *joins* it: the
-//!    request is bound to call 7 as attempt 2, and nothing is sent.
+//!    request is bound to call 7 too, and nothing is sent.
 //! 4. The server responds. [`Coordinator::finish_send`] records the success and returns [`Action::Reply`] for
 //!    request 2.
-//! 5. The proxy writes the reply and passes its receipt to [`Coordinator::note_reply_written`]. Call 7 now counts
-//!    as seen, so a third request with those arguments is a new email.
+//! 5. The proxy writes the reply, and passes its *receipt*, which says what the client has learned, to
+//!    [`Coordinator::note_reply_written`]. Call 7 now counts as seen, so a third such request is a new email.
 //!
-//! If another write had been sent before step 3, request 2 would still wait, but `finish_send` would not answer it. The
-//! next [`Coordinator::poll`] would decide on it again, and reply with a warning that shows the result.
+//! If another write was sent before step 3, it may have undone call 7. Request 2 then still waits, but does not get the
+//! response. The next [`Coordinator::poll`] decides on it again, and replies with a warning that shows the result.
 //!
 //! The coordinator returns an [`Action`] only after the journal has recorded it. The caller passes in the time, and
 //! `M`, its own form of a request.
@@ -94,7 +81,7 @@ pub(super) struct Coordinator<M> {
     /// Updates that could not be committed, for example because the disk was full. Every transaction starts with them,
     /// so no request is sent until they are in the journal.
     backlog: Vec<Update>,
-    /// Whether the journal has yet to learn that an unguarded write was sent or has ended.
+    /// Whether the journal has yet to learn that an *unguarded* write, as to an idempotent tool, was sent or has ended.
     has_unrecorded_unguarded_write: bool,
 }
 
@@ -172,8 +159,8 @@ impl<M: Clone> Coordinator<M> {
         action
     }
 
-    /// Records the end of a send, and returns the replies to the requests that waited for it, even if the journal
-    /// fails. `response` is `None` if there will be none, for example because the server has exited.
+    /// Records the end of an [`Action::Send`], and returns the replies to the requests that waited for it, even if the
+    /// journal fails. `response` is `None` if there will be none, for example because the server has exited.
     pub(super) fn finish_send(
         &mut self,
         store: &mut impl Store,
@@ -197,7 +184,7 @@ impl<M: Clone> Coordinator<M> {
             }
         }
 
-        // If no client waits, the journal has the only copy of the result, so it must reach the disk.
+        // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
         let is_awaited = answered.iter().any(|pending| now < pending.deadline);
         let durability = if is_awaited { Durability::ProcessCrash } else { Durability::PowerLoss };
         let update = Update::of_call(send_id.call, Change::Finish { send: Some(send_id.send), outcome });

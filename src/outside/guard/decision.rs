@@ -1,25 +1,17 @@
 //! Decides whether a new tool call is safe to send, given the earlier calls to the same tool. [`Case::decide`]
 //! implements the table in `docs/reference/guard.md`.
 //!
-//! A *repeat* is a call of the same operation: it has the same arguments, apart from the idempotency key. With
-//! `--identity`, the user names the arguments that count, and says that each operation may run only once. To *withhold*
-//! a call is to answer it with a warning instead of sending it. A *task* is MCP's background job.
-//!
-//! | An earlier call is | If |
-//! |---|---|
-//! | awaited | a client still waits for its result |
-//! | seen | its result reached the client before the new call arrived |
-//! | on hold | its response may cause a retry, as an error does, and its `held_until` time has not passed |
-//! | foreign | it was made with other environment variables, so perhaps for another account |
-//!
 //! For example, call 7 emails "Hello" to Ada, and its client times out. The next call gets this decision:
 //!
-//! | Call 7 | "Hello" again | "Hi", which may be a rewording |
+//! | Call 7 | "Hello" again, a *repeat* | "Hi", which may be a rewording |
 //! |---|---|---|
 //! | is still running | `Join` | `Wait`, and then `Withhold` |
-//! | has succeeded, but is not seen | `Replay` | `Withhold` |
+//! | has succeeded, but the client has not seen the result | `Replay` | `Withhold` |
 //! | has an unknown outcome | `Refuse` | `Withhold` |
 //! | has succeeded, and a retry has already got the result | `Forward` | `Forward` |
+//!
+//! A repeat has the same arguments, apart from the idempotency key. With `--identity`, the user names the arguments
+//! that count, and says that each operation may run only once. A *task* here is MCP's background job.
 
 mod sharing;
 #[cfg(test)]
@@ -47,7 +39,7 @@ pub(super) enum Decision {
     Replay(CallId),
     /// Answer that this call of the same operation has an unknown outcome, which a person must resolve.
     Refuse(CallId),
-    /// Answer with a warning about these calls.
+    /// Do not send the call, but answer with a warning about these earlier calls.
     Withhold(Vec<Doubt>),
     /// Decide again later.
     Wait,
@@ -69,7 +61,8 @@ impl Case<'_> {
     /// `earlier_calls` must be sorted from the oldest to the latest.
     pub(super) fn decide(&self, earlier_calls: &[EarlierCall]) -> Decision {
         // First, a call of the same operation may have a result to share, or may forbid a repeat. The latest is tried
-        // first, but foreign calls go last, because their results cannot be shared.
+        // first. *Foreign* calls, made with other environment variables, go last: they may be for another account, so
+        // their results cannot be shared.
         let mut same_operation: Vec<_> = earlier_calls
             .iter()
             .rev()
@@ -129,6 +122,7 @@ impl Case<'_> {
     /// then still need a warning.
     fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
+        // A result may not be shared if, for example, a later write may have undone it.
         let may_share = may_share(self.call, &self.client, earlier);
         let is_foreign = self.is_foreign(record);
 
@@ -247,8 +241,10 @@ impl Case<'_> {
             return true;
         }
 
-        // A foreign call may be this client's own, from before a restart or an upgrade. It can pass on only its key.
+        // A foreign call may really be this client's own, so in two cases the new call still inherits its key.
+        // A person found no effect, but the request may only be late.
         let may_still_reach_service = earlier.state == State::NotApplied;
+        // Older releases stored no environment, so all their calls count as foreign.
         let may_predate_upgrade = record.environment.is_none();
         record.key.is_some() && (may_still_reach_service || may_predate_upgrade)
     }
@@ -267,6 +263,7 @@ impl Case<'_> {
         record.seen_at.is_some_and(|at| at <= self.call.arrived_at)
     }
 
+    /// A response that may cause a retry, like an error, puts its call *on hold*: for a while, repeats get a warning.
     fn is_on_hold(&self, record: &Record) -> bool {
         record.held_until.is_some_and(|until| self.call.arrived_at < until)
     }
@@ -318,6 +315,7 @@ pub(super) struct EarlierCall {
     pub(super) record: Record,
     /// The current state. Unlike `record.state`, it is `Unknown` for a running call whose guard has died.
     pub(super) state: State,
+    /// Whether a client still waits for its result.
     pub(super) is_awaited: bool,
 }
 

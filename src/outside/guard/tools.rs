@@ -45,7 +45,8 @@ impl Catalog {
         warnings
     }
 
-    /// `None` if the tool has no output schema.
+    /// `None` if the tool has no output schema. If two different schemas have the `$id` "order", the second is
+    /// *shadowed*: a client may validate with the first, so the guard cannot tell which results it will accept.
     fn learn_schema(&mut self, source: &Value) -> Option<OutputSchema> {
         let Some(id) = source.as_object()?.get("$id").and_then(Value::as_str) else {
             return Some(OutputSchema::new(source.clone()));

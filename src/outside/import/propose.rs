@@ -62,7 +62,7 @@ pub(super) fn propose(task: &Task, recorded: Option<&Scenario>) -> Proposal {
     proposal.name_task(task, recorded);
     proposal.infer_strategy(task);
     if let Some(recorded) = recorded
-        && is_fully_recorded(&recorded.contract)
+        && !is_placeholder(&recorded.contract)
     {
         proposal.copy_service(recorded);
     } else {
@@ -101,15 +101,11 @@ fn is_redelivery(call: &Call, next: &Call) -> bool {
     call.succeeded() || next.sent_at < ended_at
 }
 
-/// Whether a saved run has the service's real settings.
-///
-/// If the lab was a proxy for someone else's service, it did not know them. It then saved a contract with a name of its
-/// own and the default settings. Any other contract is real.
-fn is_fully_recorded(contract: &Contract) -> bool {
+/// If the lab was a proxy for someone else's service, it did not know that service's settings. It then saved a
+/// placeholder: the default contract under another name.
+fn is_placeholder(contract: &Contract) -> bool {
     let default = Contract::default();
-    let has_default_name = contract.name == default.name;
-    let has_own_settings = *contract != Contract { name: contract.name.clone(), ..default };
-    has_default_name || has_own_settings
+    contract.name != default.name && *contract == Contract { name: contract.name.clone(), ..default }
 }
 
 /// Converts nanoseconds to a round duration. For example, 12.4 ms gives 12 ms, 1,234 ms gives 1.2 s, and 90.4 s gives

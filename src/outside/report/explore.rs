@@ -3,14 +3,10 @@
 //! The verdict is `FAIL` if a run ends in an outcome that `--forbid` names, `UNKNOWN` if the search is incomplete, and
 //! otherwise `pass`. A failure is followed by an example run and a fix.
 //!
-//! | Term | Meaning |
-//! |---|---|
-//! | Plan | One combination of faults, such as a lost response and then a late request |
-//! | Bounds | The limits of the plans, such as 4 calls and 3 faults |
-//! | Extra run | A run besides the plans, with an event such as a crash. The event is the run's *trigger*. |
-//! | Ordinary events | Extra runs with everyday faults, such as a 503, that are tried on every policy |
-//! | Witness | An extra run in which one of the policy's assumptions does not hold |
-//! | Wrong outcome | A duplicate or a false report. Every other outcome is *honest*. |
+//! The search tries every *plan*, such as a lost response and then a late request, within *bounds* such as 4 calls and
+//! 3 faults. It also makes *extra runs*, each with one *trigger*, such as a crash or an *ordinary event* like a 503.
+//!
+//! An outcome is *wrong* if it is a duplicate or a false report, and otherwise *honest*.
 
 use retryscope_core::internal::assumption::{Assumptions, PERSON_WAITS, harm_of};
 use retryscope_core::internal::coverage::{
@@ -139,8 +135,8 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     }
 }
 
-/// Whether the failure is that the client's operation never takes effect, even without a fault. That is the only case
-/// in which a witness fails the search although its outcome is honest.
+/// A *witness* is an extra run that tests an assumption of the policy. It normally fails the search by a wrong outcome.
+/// If it fails with an honest one, it has shown that the operation never takes effect, even without a fault.
 fn never_takes_effect(failure: &Failure) -> bool {
     failure.trigger == Trigger::Witness && !is_wrong(failure.counterexample.kind)
 }

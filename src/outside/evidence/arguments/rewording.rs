@@ -23,7 +23,7 @@ const LONG_TEXT_WORDS: usize = 25;
 pub(super) fn may_be_rewording(first: &Map<String, Value>, second: &Map<String, Value>) -> bool {
     let mut comparison = Comparison::default();
     comparison.compare_objects(first, second);
-    // Long payloads are stored in part. If no change is visible, they differ in a part that cannot be judged.
+    // Long payloads are shortened before they get here. If two then look equal, a dropped field may hide a conflict.
     comparison.has_change && comparison.has_match && !comparison.has_conflict
 }
 

@@ -3,10 +3,9 @@
 //! Each task is judged first. One with an effect may have had a second that nobody saw. One without an effect may be
 //! missing, or may be only a login or a retry. Any such doubt makes the verdict unknown, unless there is a duplicate.
 //!
-//! A *delivery* is one arrival of a request at the service. A task's *account* holds its deliveries and effects. A task
-//! is *tested* if an injected fault touched it. An *endpoint* is a route without its ids, such as `PUT /orders/ID`. A
-//! *rerun* is a request that differs from another only as it would if a job ran again, such as in its key or a
-//! timestamp.
+//! For example, a request and its retry are two *deliveries* to the service, and the responses name orders 1 and 2. If
+//! two effects were counted, the verdict is a duplicate. If only one was, the count may be incomplete, so the verdict
+//! is unknown.
 
 use std::collections::HashSet;
 
@@ -23,15 +22,16 @@ pub(super) struct Judge<'a> {
     pub ledger: &'a Ledger,
     pub links: Links<'a>,
     pub coverage: Coverage,
-    /// The endpoints that succeeded at least once.
+    /// The endpoints that succeeded at least once. An *endpoint* is a route without its ids: `PUT /orders/ID`.
     pub successful_endpoints: HashSet<Fingerprint>,
-    /// The `Identity::rerun_fingerprint` of each task with an effect.
+    /// A fingerprint of each task with an effect. It also fits the task's *rerun*: the same request with a new key or
+    /// timestamp, as when a job runs again.
     rerun_fingerprints_with_effect: HashSet<Fingerprint>,
     /// The caller, key and payload of each task with an effect.
     pub keyed_payloads_with_effect: HashSet<Fingerprint>,
     /// Whether any success was not a replay, so that a replay may stem from this run.
     pub has_original_response: bool,
-    /// Whether a task that no fault touched may have caused an effect that was credited to another task.
+    /// Whether an *untested* task, which no fault touched, may have caused an effect that was credited to another task.
     may_have_untested_cause: bool,
     /// Whether any call had the field that `--key` selects.
     pub has_named_task: bool,
@@ -51,6 +51,7 @@ impl Ledger {
             untested: Vec::new(),
             has_tested_effect: false,
             uncounted: Vec::new(),
+            // `--key` named the tasks, as by an order number, but none has an idempotency key.
             has_only_names: self.has_named_task() && self.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: if is_inferred { Source::Inferred } else { Source::Observed },
             effects: if self.counting == Counting::Responses { Source::Inferred } else { Source::Observed },

@@ -15,7 +15,7 @@ fn check(schema: &Value, content: &Value) -> Conformance {
 }
 
 #[test]
-fn a_missing_field_or_a_wrong_type_is_rejected() {
+fn a_missing_field_or_a_wrong_type_is_a_wrong_shape() {
     let schema = OutputSchema::new(json!({
         "type": "object",
         "required": ["id"],
@@ -51,7 +51,7 @@ fn a_missing_field_or_a_wrong_type_is_rejected() {
 }
 
 #[test]
-fn any_other_keyword_is_disputed() {
+fn an_sdk_may_throw_if_any_other_keyword_is_violated() {
     // Each row has a schema, a valid value and an invalid one.
     let rows = json!([
         [{ "properties": { "a": {} }, "additionalProperties": false }, { "a": 1 }, { "b": 1 }],
@@ -110,14 +110,14 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         [{ "$schema": "http://json-schema.org/draft-04/schema#", "type": "integer" }, 1, 1.0],
     ]);
     for row in rows.as_array().unwrap() {
-        let [source, accepted, disputed] = [&row[0], &row[1], &row[2]];
+        let [source, accepted, doubtful] = [&row[0], &row[1], &row[2]];
         let schema = OutputSchema::new(source.clone());
-        assert_eq!([schema.check(accepted), schema.check(disputed)], [BothSdksAccept, SdkMayThrow], "{row}");
+        assert_eq!([schema.check(accepted), schema.check(doubtful)], [BothSdksAccept, SdkMayThrow], "{row}");
     }
 }
 
 #[test]
-fn a_part_that_cannot_be_used_disputes_every_result_but_does_not_hide_the_shape() {
+fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let remote = format!("http://{}/schema.json", listener.local_addr().unwrap());
@@ -141,7 +141,7 @@ fn a_part_that_cannot_be_used_disputes_every_result_but_does_not_hide_the_shape(
 }
 
 #[test]
-fn an_invalid_circular_or_explosive_schema_disputes_everything() {
+fn an_sdk_may_throw_on_an_invalid_circular_or_explosive_schema() {
     // Each level refers to the next one 30 times, so the schema explodes when its references are replaced.
     let next = |level: usize| json!({ "$ref": format!("#/levels/{}", level + 1) });
     let levels: Value = (0..8).map(|level| json!({ "allOf": vec![next(level); 30] })).collect();
@@ -162,7 +162,7 @@ fn nested_lists(depth: usize) -> Value {
 }
 
 #[test]
-fn a_validation_that_would_never_end_is_disputed() {
+fn an_sdk_may_throw_on_a_validation_that_would_never_end() {
     let list = json!({ "items": { "$ref": "#" } });
     assert_eq!(check(&json!({ "allOf": [list, list, list, list] }), &nested_lists(20)), SdkMayThrow);
 }

@@ -80,15 +80,15 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
 
     let mut tasks: Vec<Task> = Vec::new();
     for calls in split_into_tasks(calls, &memberships, |call| call) {
-        // Unless the verdict is a duplicate, no task may have two effects. So a call with an effect ends its task if
-        // another effect follows.
-        let mut effects_left: usize = calls.iter().map(Call::effects).sum();
+        // Unless the verdict is a duplicate, each effect needs its own task. So the calls "lost, charged, charged,
+        // replayed" are split after the first charge.
+        let last_with_effect = calls.iter().rposition(|call| call.effects() > 0);
         let mut current = Vec::new();
-        for call in calls {
-            let effects = call.effects();
-            effects_left -= effects;
+        for (index, call) in calls.into_iter().enumerate() {
+            let ends_task =
+                trace.verdict() != Verdict::Duplicate && call.effects() > 0 && Some(index) != last_with_effect;
             current.push(call);
-            if trace.verdict() != Verdict::Duplicate && effects > 0 && effects_left > 0 {
+            if ends_task {
                 tasks.push(Task { calls: std::mem::take(&mut current), ..agent_task.clone() });
             }
         }
@@ -203,11 +203,11 @@ impl Reader<'_> {
     fn read_sent(&mut self, at: u64, message: &Message) {
         let is_lost = message.delivery == trace::Delivery::Lost;
         match message.payload {
-            Payload::Request { copy_of: None, attempt, call, key, args } => {
+            Payload::Request { copy_of: None, attempt, call: number, key, args } => {
                 let index = self.task.calls.len();
                 let previous = self.last_call_by_attempt.insert(attempt, index);
                 let arguments = self.trace.args(args).map();
-                self.call_by_number.insert(call, index);
+                self.call_by_number.insert(number, index);
                 self.task.calls.push(Call {
                     sent_at: at,
                     is_logged_by_client: true,
@@ -242,8 +242,8 @@ impl Reader<'_> {
 
     fn read_arrived(&mut self, at: u64, id: MessageId) {
         match self.trace.message(id).payload {
-            Payload::Request { call, .. } => {
-                let Some(&call) = self.call_by_number.get(&call) else { return };
+            Payload::Request { call: number, .. } => {
+                let Some(&call) = self.call_by_number.get(&number) else { return };
                 let deliveries = &mut self.task.calls[call].deliveries;
                 self.delivery_by_request.insert(id, DeliveryIndex { call, delivery: deliveries.len() });
                 deliveries.push(Delivery { arrived_at: at, ..Delivery::default() });

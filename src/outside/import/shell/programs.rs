@@ -134,9 +134,11 @@ fn is_dry_run_option(word: &str) -> bool {
 fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
     let has_outward_verb =
         arguments.first().is_some_and(|word| words::list_contains(OUTWARD_VERBS, word.trim_start_matches("--")));
+    // `cli.py` and `./cli` are files, but in `npm run cli`, `path` is only the name of a task.
+    let looks_like_file = path.contains('.');
     let access = match access::of_script(base_name(path)) {
         Some(access) => access,
-        None if path.contains('.') && has_outward_verb => Access::MayWrite,
+        None if looks_like_file && has_outward_verb => Access::MayWrite,
         None => return None,
     };
     Some(ProgramWrite {
@@ -337,7 +339,8 @@ fn is_http_or_database_client(program: &str) -> bool {
     words::list_contains("curl wget", program) || words::list_contains(DATABASE_CLIENTS, unversioned(program))
 }
 
-/// Whether the words are certainly a client's write, and not a list of packages such as `gh aws`.
+/// Whether some arguments of another program are certainly a client's write. `gh issue create` after `retry` is, but
+/// `gh aws` after `brew install` is not, although [`write_of`] assumes that an unknown subcommand may write.
 pub(super) fn is_certain_write(words: &[String]) -> bool {
     let Some(path) = words.first().filter(|path| is_client(path)) else { return false };
     let write = write_of(&Command { words: words.to_vec(), ..Command::default() });

@@ -2,6 +2,9 @@
 //!
 //! A *lookup* is a read with which the client may have checked on a failed call. A *deletion* makes a repeat a new
 //! task: after `DELETE /orders/7`, another `POST /orders` is intended. `/orders` is the *collection* of both.
+//!
+//! A [`CallNode`] has a call's own `span`, such as `POST /orders`. If a tool or an SDK made the call, `outermost_span`
+//! is the span of that wrapper.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -21,7 +24,7 @@ const READS_MAX: usize = 200;
 
 pub(super) struct Surroundings<'a> {
     tree: &'a SpanTree,
-    // An annotation, such as the name of a task, applies to its span and to all descendants.
+    // A span inherits annotations, such as its task's name. These three find the nearest span that has each annotation.
     tasks: Nearest<'a>,
     conversations: Nearest<'a>,
     complete_ledgers: Nearest<'a>,

@@ -1,7 +1,7 @@
 //! A run's result together with its evidence. [`RunSummary::failure`] decides whether the run passes.
 //!
-//! By default, a run passes if each task took effect exactly once, every retry was a complete repeat, and the fault did
-//! test a write. Three settings change that:
+//! By default, a run passes if each task took effect exactly once, the fault hit a write, and no retry had a *defect*,
+//! such as a lost field. Three settings change that:
 //!
 //! | Setting | Change |
 //! |---|---|
@@ -128,7 +128,8 @@ impl ExpectedEffects {
 impl RunSummary {
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        // A report that has arrived since the result was taken does not count.
+        // `result` has the client's report only as text, so ask the engine for it. If `result` has none, any report
+        // arrived too late to count.
         let latest_report = engine.inspect(|live, _| live.report_so_far()).map(|(_, report)| report);
         let report = if result.report.is_some() { latest_report } else { None };
 
