@@ -3,10 +3,8 @@
 //! One action can mean another. Space turns a finished page, and Enter in the menu opens the selected screen. That is
 //! settled first, so that the next step, the *gate*, can refuse or question a command however it was given.
 //!
-//! - A *place* is an open screen. Places form a stack, in which the first screen has *depth* 0.
-//! - A *cover* is an overlay or a list that hides the top place, such as the help or the menu.
-//! - The *join screen* is the overlay with the address that the audience's phones open.
-//! - A *prepared answer* is an advanced chapter of the lesson, which the speaker opens if the audience asks for it.
+//! The open screens, or *places*, form a stack that starts at depth 0. A *cover* may hide the top place: the help, the
+//! menu, or the join screen with the address for the audience's phones.
 
 use retryscope_core::model::Time;
 
@@ -28,7 +26,7 @@ pub(super) enum Command {
     InCover(Action),
     /// An action for the top place, or for the app as a whole.
     Act(Action),
-    /// An entry of the menu or of the list of prepared answers.
+    /// An entry of the menu or of the list of *prepared answers*: advanced chapters, for the audience's questions.
     Choose(Target),
     /// Closes the screens that cover a page.
     BackToPage,
@@ -77,24 +75,25 @@ impl App {
             Layer::Join if action == Action::ShowJoinAddress && self.has_address_choice() => Command::Act(action),
             Layer::Join if action == Action::Replay && self.has_workshop_just_resumed() => Command::StartAfresh,
             Layer::Blank | Layer::Join => Command::AnyKey,
-            Layer::Place(_) => self.resolve_in_place(self.action_on_page(action)),
+            Layer::Place(_) => match self.action_on_page(action) {
+                Action::FirstPage if self.home_restarts() => Command::Restart,
+                action => Command::Act(action),
+            },
             cover => self.resolve_in_cover(cover, action),
         }
-    }
-
-    fn resolve_in_place(&self, action: Action) -> Command {
-        if action == Action::FirstPage && self.home_restarts() { Command::Restart } else { Command::Act(action) }
     }
 
     /// Whether Home means "restart". Usually the first press jumps to the first page, and only the second restarts.
     fn home_restarts(&self) -> bool {
         let Some(lesson) = self.lesson_if_on_page() else { return false };
-        let is_second_press = self.is_awaiting_confirmation_of(Command::Restart);
+        if self.is_awaiting_confirmation_of(Command::Restart) {
+            return true;
+        }
 
-        // If the jump would disturb an audience's vote, the first press means "restart" too, so that the gate asks.
+        // A jump must not close or reopen an audience's vote by accident. As a restart, it has to be confirmed first.
         let would_close_vote = !lesson.is_quiz() && lesson.page().kind == PageKind::Question;
         let would_reopen_vote = lesson.is_quiz() && lesson.page().kind == PageKind::Results;
-        is_second_press || (self.has_voting_audience() && (would_close_vote || would_reopen_vote))
+        self.has_voting_audience() && (would_close_vote || would_reopen_vote)
     }
 
     /// Asks the cover what it would do with the action. `cover` is a copy, so the real selection does not move yet.
@@ -173,7 +172,8 @@ impl App {
         if is_prepared_answer { depth } else { self.depth_down_to(View::Page, depth) }
     }
 
-    /// The depth just below the lowest place that was opened in this way. If there is none, it is the top depth.
+    /// The depth just below the lowest place with such an origin, or the top depth if there is none. With a quiz opened
+    /// over the lesson's page, `depth_below(Origin::is_quiz)` is 0.
     pub(super) fn depth_below(&self, is_wanted: fn(&Origin) -> bool) -> usize {
         match self.places().position(|place| is_wanted(&place.origin)) {
             Some(depth) => depth - 1,

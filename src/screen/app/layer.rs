@@ -1,9 +1,10 @@
 //! Which layer of the screen is active. Keys, the key bar and drawing all take that from here.
 //!
-//! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the top
-//! place. For example, the help can cover the menu, which covers a lesson page.
+//! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the *place*: the
+//! screen that was opened last. For example, the help can cover the menu, which covers a lesson page.
 //!
-//! The *top place* is the screen that was opened last. A *context* names a set of key bindings, such as "in the menu".
+//! A [`Context`] names a set of key bindings. In that example, the help lists the keys of `Context::Menu`, but a key
+//! that is pressed is looked up in `Context::Help`.
 
 use super::{App, Modal, Overlay, View};
 use crate::keys::Context;
@@ -44,7 +45,7 @@ impl App {
         self.overlay.is_some() || self.modal.is_some()
     }
 
-    /// The context of the top layer. The help, the blank screen and the join screen take that of the layer below them.
+    /// Where the user is. Opening the help, the blank screen or the join screen does not change it.
     pub(crate) fn context(&self) -> Context {
         self.context_of(self.layer())
     }
@@ -53,6 +54,7 @@ impl App {
     pub(super) fn context_for_input(&self) -> Context {
         match self.layer() {
             Layer::Help { .. } => Context::Help,
+            // The join screen's keys, such as `k` for another address, are among the lesson's bindings.
             Layer::Join => Context::Lesson,
             _ => self.context_for_hints(),
         }

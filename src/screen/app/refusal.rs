@@ -7,12 +7,6 @@
 //! | `view()` | Which screen is open | `View::Page` |
 //! | `drawn_view()` | As which screen it is drawn | `View::Run` |
 //! | `context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
-//!
-//! `live` is `Some` while the app follows a real client in the lab.
-//!
-//! The *prepared answers* are the lesson's advanced chapters, which a speaker opens if the audience asks a question.
-//! `Action::PreparedAnswers` lists them. A *planned stop* is a point at which a page pauses its run and waits for the
-//! speaker.
 
 use super::command::Command;
 use super::message::hint;
@@ -30,7 +24,7 @@ use crate::screens::challenges::actions as challenges;
 use crate::screens::why::actions as why;
 
 impl App {
-    /// The message to show instead of running a command, if it is unavailable.
+    /// The message to show instead of running a command. Most reasons come from [`Self::refusal`] of its action.
     pub(super) fn reason_to_refuse(&self, command: Command) -> Option<StatusMessage> {
         let action = match command {
             // The action stays inside the help, the details or a list, so the screen below has no say.
@@ -43,6 +37,7 @@ impl App {
             _ => command.action()?,
         };
 
+        // `refusal` would find this reason too, but it must always appear as a hint.
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(hint(reason));
         }
@@ -76,6 +71,7 @@ impl App {
         }
 
         match action {
+            // This key lists the advanced chapters, with which a speaker answers the audience's questions.
             Action::PreparedAnswers if self.lesson_or_quiz.advanced_chapters().is_empty() => {
                 Some("This lesson has no prepared questions.")
             }
@@ -181,13 +177,8 @@ impl App {
             }
             Open if self.context() == Context::Why => self.reason_not_to_play_fix(),
             Move(_) | Open => self.empty_list_reason(action),
-            _ => {
-                if self.is_observed() {
-                    self.refused_for_recording(action)
-                } else {
-                    None
-                }
-            }
+            _ if self.is_observed() => self.refusal_for_recording(action),
+            _ => None,
         }
     }
 
@@ -229,8 +220,8 @@ impl App {
         }
     }
 
-    /// The reason if the action needs a simulated run.
-    fn refused_for_recording(&self, action: Action) -> Option<&'static str> {
+    /// The rules for the run of a real client, which was recorded earlier or is `live` in the lab.
+    fn refusal_for_recording(&self, action: Action) -> Option<&'static str> {
         let changes_run = action.reruns() && self.context() == Context::Recorded;
         let needs_simulation =
             changes_run || matches!(action, Action::PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_));
@@ -263,8 +254,8 @@ impl App {
         // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays
         // hidden until they reach the end of that run.
         let shows_run_of_question = self.drawn_view() != View::Summary && *self.spec() == lesson.beat_run();
-        let is_over_page = self.depth_of(View::Page).is_some();
-        is_over_page && lesson.has_open_question() && shows_run_of_question && self.place.at < self.end_of_run()
+        let has_page_below = self.depth_of(View::Page).is_some();
+        has_page_below && lesson.has_open_question() && shows_run_of_question && self.place.at < self.end_of_run()
     }
 
     fn is_on_uniform_map(&self) -> bool {

@@ -26,11 +26,12 @@ impl App {
     }
 
     /// Whether `←` leaves the summary instead of moving the cursor. The rule in the table also applies to the summary
-    /// screen, if the speaker came to it from a page, or with `→` from the end of a run.
+    /// screen, if it was opened at the end of a run, or from any page but the selectable summary.
     pub(in crate::app) fn left_arrow_leaves_summary(&self) -> bool {
-        let came_from_other_page =
-            self.place_below().is_some_and(|below| below.view() == View::Page) && !self.is_over_summary();
-        let has_way_back = self.is_on_page() || came_from_other_page || matches!(self.place.origin, Origin::EndOfRun);
+        let came_from_page = self.place_below().is_some_and(|below| below.view() == View::Page);
+        let came_from_summary = self.is_over_summary();
+        let came_from_run = matches!(self.place.origin, Origin::EndOfRun);
+        let has_way_back = self.is_on_page() || came_from_run || (came_from_page && !came_from_summary);
         has_way_back && (!self.place.has_moved_summary_cursor || self.grid().choice.strategy == 0)
     }
 
@@ -68,14 +69,14 @@ impl App {
             Action::Move(_) | Action::Nth(_) => return self.act_in(Layer::Place(View::Summary), action),
             Action::Open => self.open_selected_run(),
             Action::Summary if !self.lesson_or_quiz.is_advanced() => {
-                let hint = "This is the summary. Enter opens the selected run.";
-                self.show_hint(hint);
+                self.show_hint("This is the summary. Enter opens the selected run.");
             }
             // These change the runs, so the page's text would be wrong. They open a separate summary over the page.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
                 self.push(Place::new(View::Summary, self.grid().clone(), self.at()));
                 return self.act_in(Layer::Place(View::Summary), action);
             }
+            // The page's own contract never changes, so there is nothing to reset.
             Action::ResetContract => {}
             _ => return self.act_in_lesson(action),
         }

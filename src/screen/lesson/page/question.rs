@@ -43,10 +43,12 @@ pub(super) fn add_above_stage(
     question: &ResolvedQuestion,
     columns: usize,
 ) {
-    let premise = &input.lesson.beat().say;
-    // A premise that was written for a page without a picture is too long here, so only its last sentence is shown.
-    let last_sentence = &premise[premise.len().saturating_sub(1)..];
-    let sentences = if input.lesson.asks_without_picture() { last_sentence } else { premise };
+    // A question without a picture also gets here, while the run that answers it plays. Its premise was written for a
+    // whole page, and is too long to stay above the stage.
+    let sentences = match &input.lesson.beat().say[..] {
+        [.., last_sentence] if input.lesson.asks_without_picture() => std::slice::from_ref(last_sentence),
+        premise => premise,
+    };
     add_sentences(text, input, sentences, StyleRole::Text, columns);
     if !sentences.is_empty() {
         text.add(Priority::High, [Line::default()]);
@@ -69,13 +71,13 @@ pub(super) fn add_without_picture(
 fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
+    // In a room, the marker is on the option whose hands are being counted. A single user's is on their answer.
     let selected = if lesson.room { lesson.poll().choice } else { lesson.poll().picked };
     headline::add(text, appearance, &question.ask, columns);
     text.add_space();
     for (index, option) in question.options.iter().enumerate() {
         let is_selected = selected == Some(index);
         let row = LineBuilder::list_row(appearance, is_selected);
-        // In a room, the selection only says whose hands are being counted.
         let row = if is_selected && !lesson.room {
             row.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::Key))
         } else {
@@ -99,7 +101,7 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
         text.add(Priority::High, prose(appearance, StyleRole::Text, &question.ask, columns));
     }
 
-    // The chosen option gets feedback, unless it is right and the headline already says why.
+    // The user's pick or the room's favourite gets feedback, unless it is right and the headline already says why.
     let option_with_feedback = match lesson.reply(question) {
         Some(chosen) if chosen.right && has_headline => None,
         chosen => chosen,

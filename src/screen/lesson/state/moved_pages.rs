@@ -25,7 +25,7 @@ impl QuestionBeats {
         Self((0..beats.len()).filter(|beat| beats[*beat].question.is_some()).collect())
     }
 
-    /// The questions to which these round numbers belong. The rounds of a workshop's quizzes are ignored.
+    /// Recovers the questions' old positions from the round numbers of saved votes. Votes in a quiz are ignored.
     pub fn of_rounds(numbers: impl Iterator<Item = u32>) -> Self {
         let beats: BTreeSet<usize> = numbers.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
         Self(beats.into_iter().collect())
@@ -37,7 +37,8 @@ impl QuestionBeats {
         let Some((old_beat, round)) = beat_of_round(number) else { return Some(number) };
         let question_index = self.0.binary_search(&old_beat).ok()?;
         let new_beat = *new_beats.0.get(question_index)?;
-        Some(round_number(None, new_beat, round))
+        let quiz = None;
+        Some(round_number(quiz, new_beat, round))
     }
 
     /// The index of each question's page. Every earlier question adds the page of its answer.
@@ -62,8 +63,8 @@ impl LessonCheckpoint {
         self.page = moved_page.min(first_unrevealed_page).min(last_main_page);
     }
 
-    /// Whether `questions` has one entry for each question that the talk had reached. Those are the revealed questions,
-    /// and one more if the talk was saved while asking it.
+    /// Whether `questions` has as many entries as the talk had asked. A list from [`QuestionBeats::of_rounds`] is too
+    /// short if nobody voted on some question, and would then give the wrong landmarks.
     pub(crate) fn has_reached_exactly(&self, questions: &QuestionBeats) -> bool {
         let QuestionBeats(beats) = questions;
         let revealed = self.revealed_questions();

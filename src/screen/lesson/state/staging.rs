@@ -42,7 +42,8 @@ impl LessonState {
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
     pub(crate) fn is_on_text_only_page(&self, medium: Medium) -> bool {
         match self.page().kind {
-            PageKind::Question => medium == Medium::Terminal && self.asks_without_picture(),
+            // An export has its own place for the text, so only its picture is drawn.
+            PageKind::Question => !medium.is_export() && self.asks_without_picture(),
             PageKind::Results => true,
             PageKind::Text | PageKind::Answer => false,
         }
@@ -100,7 +101,7 @@ impl LessonState {
                 texts.extend(sentences);
                 texts.extend(roles.each().map(|(name, provides)| Text::new(&format!("{name}: {provides}."))));
             }
-            // A slide of code without sentences is described by its title.
+            // The only other slide is `Slide::Code`. Without sentences, it is described by its title.
             Some(slide) if sentences.is_empty() => {
                 let title = match (slide, &staging.code) {
                     (Slide::Code, Some(Code::Own(listing))) => listing.title.clone(),

@@ -138,8 +138,10 @@ impl Edit {
             _ => {}
         }
 
-        // The field accepts presets by name, so step from `"naive-retry"` and not from the object with its settings.
+        // If the field holds a preset, step from its name, such as `"naive-retry"`, and not from its settings.
         row.value = self.spec().to_json_with_names().pointer(&row.pointer).cloned().or(row.value);
+
+        // An edited strategy joins the values to step through, so that stepping to a preset and back restores it.
         self.custom_values.remember(&row);
         row.accepts = self.custom_values.accepted_by(&row);
 

@@ -70,14 +70,16 @@ impl Stage<'_> {
         arrow_says_all && self.shows(Pane::Wire) && trace.agents().len() == 1
     }
 
-    /// The label beside a wait's bar: the second line of the attempt above, or the length of the wait.
+    /// The label beside a wait's bar: the saved arguments that the attempt above resends, or the length of the wait.
     fn indented_label(&self, index: usize, row: &Row) -> Option<Label> {
         let above = self.diagram.rows.get(index.checked_sub(1)?)?;
-        if let Some((args, cell)) = above.resent_arguments().zip(above.agent) {
-            if cell.at > self.scene.revealed_until() {
+        if let Some(attempt) = above.agent
+            && let Some(args) = above.resent_arguments()
+        {
+            if attempt.at > self.scene.revealed_until() {
                 return None;
             }
-            return Some(self.faded_unless_lit(self.saved_arguments_label(cell.agent, args), index - 1));
+            return Some(self.faded_unless_lit(self.saved_arguments_label(attempt.agent, args), index - 1));
         }
         if !row.has_wait_label() {
             return None;
@@ -92,8 +94,8 @@ impl Stage<'_> {
 
     /// `waits 30 s`: what the agent did between two of its entries. `None` until that period is over.
     ///
-    /// An event that the agent cannot see, such as a charge, divides the period into two waits of the diagram. Only the
-    /// last wait gets a label, which covers the whole period.
+    /// If the service charges 10 s into that wait, the diagram has a gap of 10 s and another of 20 s. The agent cannot
+    /// see the charge, so the first gap has no label, and the second says `waits 30 s`.
     fn wait_label(&self, index: usize) -> Option<Label> {
         let (verb, since) = match self.diagram.rows[index].activities.activity {
             Activity::Idle => return None,
@@ -105,6 +107,7 @@ impl Stage<'_> {
         let previous_entry = self.diagram.rows[..index].iter().rev().find_map(|row| row.agent)?;
 
         // If an entry such as a progress notification divides a wait, the second part reads `waits 20 s more`.
+        // A first part of up to `longest_pause` is too short to be drawn, and does not count.
         let is_continued = previous_entry.at > since + longest_pause(self.scene.trace);
         let (from, more) = if is_continued { (previous_entry.at, " more") } else { (since, "") };
         let duration = until.since(from);
@@ -117,11 +120,11 @@ impl Stage<'_> {
         Some(self.empty_label().with(StyleRole::Text, forms).whole_or_nothing())
     }
 
-    /// The time of the agent's next entry or activity after a row. `None` if another wait comes first.
+    /// The time of the agent's next entry or backoff after a row. `None` if a later gap carries this wait's label.
     fn end_of_activity(&self, index: usize) -> Option<Time> {
         let activity = self.diagram.rows[index].activities.activity;
         for row in &self.diagram.rows[index + 1..] {
-            // One pause can follow another without an entry.
+            // A backoff can start without an entry.
             if let Activity::BackingOff { since } = row.activities.activity
                 && row.activities.activity != activity
             {
@@ -328,7 +331,6 @@ impl Stage<'_> {
         marked.chain(forms.last().map(|form| (*form).to_owned())).collect()
     }
 
-    /// An empty label.
     pub(super) fn empty_label(&self) -> Label {
         Label::new(self.scene.appearance)
     }
@@ -352,14 +354,14 @@ impl Stage<'_> {
     }
 
     pub(super) fn chip_style(&self, key: Key) -> Style {
-        // The colour alternates with this number.
+        // Even and odd keys have different colours. Attempts and runs count from 1, so `+ 1` makes the first key even.
         let number = match key {
             Key::Intent(args) => args.index(),
             Key::Attempt(agent, number) => agent.index() + number as usize + 1,
             Key::Run(agent, number) => agent.index() + usize::from(number) + 1,
             Key::Given(id) => id.index(),
         };
-        // A page that compares arguments uses the colour of odd keys for operation IDs, so odd keys change colour.
+        // On a page that compares arguments, operation IDs already have the colour of odd keys.
         let clashes_with_ids = self.highlight == Highlight::Arguments && number % 2 == 1;
         if clashes_with_ids {
             self.scene.appearance.filled(StyleRole::Late)

@@ -124,13 +124,15 @@ impl<T: Clone + Send + 'static> Search<T> {
         // Equal searches share a slot, so its address tells the spawner which jobs have the same result.
         let result_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
-        task.start_with(&spawner.about(result_id), None, move |publisher| {
+        let initial_result = None;
+        task.start_with(&spawner.about(result_id), initial_result, move |publisher| {
             let mut cached = slot.lock();
             let result = cached.clone().unwrap_or_else(|| search(&monitored_challenge));
             // A cancelled search has an incomplete result, which could pass a wrong fix.
             if !worker_monitor.is_cancelled() {
                 *cached = Some(result.clone());
-                publisher.publish(result, (1, 1));
+                let full_progress = (1, 1);
+                publisher.publish(result, full_progress);
             }
         });
         Self { task, monitor }

@@ -9,8 +9,7 @@ use crate::explain::causes::History;
 use crate::screens::game::buttons;
 use crate::screens::game::view::win::{Note, NotePriority, Win};
 
-/// The banner and notes for an accepted fix. On a small screen, a note with the weight `Aside` is dropped first, and
-/// then one with `Main`. The other notes here are always shown.
+/// The banner and notes for an accepted fix. A note's priority decides whether a small screen shows it.
 pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
     let challenge = input.challenges.chosen_spec();
     let feedback = grade.told.clone();

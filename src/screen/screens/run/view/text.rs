@@ -1,4 +1,5 @@
-//! The rows (the *band*) above the stage: a caption or a lesson page's text, and a code listing if one is asked for.
+//! The run screen is a stack of horizontal *bands*. This one is above the stage, and holds a caption or a lesson page's
+//! text, and a code listing if one is asked for.
 //!
 //! ```text
 //!  Code beside the text          Code below the text
@@ -53,7 +54,7 @@ enum Placement {
 }
 
 impl TextBand {
-    /// `usual_rows` is the height of the band if the text does not exceed it.
+    /// `usual_rows` is the height that the layout offers. A longer text asks for more in [`Self::reserve_rows`].
     pub(super) fn new(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>, usual_rows: u16) -> Self {
         let band_columns = content_area(screen).width;
         let listing = code_to_show(screen, input, scene).map(|code| Listing::new(code, input, band_columns));
@@ -101,8 +102,8 @@ impl TextBand {
             Some(Listing { placement: Placement::BelowText, size, .. }) => size.height,
             _ => 0,
         };
-        // If nothing else separates the text from the stage, the text's optional parts leave the last row blank.
-        let blank_rows = u16::from(bands.area(Band::BelowText).is_empty() && code_rows_below == 0);
+        let would_touch_stage = bands.area(Band::BelowText).is_empty() && code_rows_below == 0;
+        let blank_rows = u16::from(would_touch_stage);
         self.block.fit(band.height.saturating_sub(code_rows_below + blank_rows));
 
         let [text_area, beside_text] = split_at_column(band, capped_u16(self.text_columns) + 2 * TEXT_MARGIN);

@@ -58,15 +58,15 @@ impl Aligned {
         let covers_whole_runs = separate.iter().all(|diagram| diagram.earlier.is_none() && !diagram.continues);
 
         if covers_whole_runs {
+            // Take the most detail that fits in compact spacing, and then spread its rows over the height.
             for detail in [Detail::All, Detail::WithoutUnread, Detail::WithoutUnreadOrRewording] {
                 let shown = shown_rows(&traces, &separate, &period, detail);
-                let heights = rows_per_instant(&separate, &shown);
-                if axis_rows(&heights, Spacing::COMPACT, longest_pause).len() <= height {
-                    let longest_wait = longest_interval(&heights).filter(|interval| *interval > longest_pause);
-                    let spacing = Spacing::filling(height, longest_wait, |spacing| {
-                        axis_rows(&heights, spacing, longest_pause).len()
-                    });
-                    return Self::new(separate, &shown, axis_rows(&heights, spacing, longest_pause), spacing);
+                let instants = rows_per_instant(&separate, &shown);
+                let axis_with = |spacing| axis_rows(&instants, spacing, longest_pause);
+                if axis_with(Spacing::COMPACT).len() <= height {
+                    let longest_wait = longest_interval(&instants).filter(|interval| *interval > longest_pause);
+                    let spacing = Spacing::filling(height, longest_wait, |spacing| axis_with(spacing).len());
+                    return Self::new(separate, &shown, axis_with(spacing), spacing);
                 }
             }
         }
@@ -93,17 +93,18 @@ impl Aligned {
     }
 }
 
+/// Lays out a run of up to two screenfuls of events in full, and a longer run only around `now`.
 fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -> Diagram {
     let input = LayoutInput { trace, until: trace.end(), options, hidden_panes: &[], is_side_by_side: true };
     let event_count = trace.event_count();
-    let events_per_stage = EVENTS_PER_ROW * height.max(1);
-    if event_count <= 2 * events_per_stage {
+    let screenful = EVENTS_PER_ROW * height.max(1);
+    if event_count <= 2 * screenful {
         return Builder::build(input, 0..event_count);
     }
 
     // Nothing after the clock is drawn, so a few later events are enough to place the next rows.
-    let events_ahead = events_per_stage / 8 + 1;
-    let around = events_around(trace, event_count, events_per_stage, now);
+    let events_ahead = screenful / 8 + 1;
+    let around = events_around(trace, event_count, screenful, now);
     Builder::build(input, around.start..around.end.min(event_count_until(trace, now) + events_ahead))
 }
 
@@ -143,32 +144,32 @@ fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool 
 }
 
 /// The longest time between two successive instants.
-fn longest_interval(heights: &RowsPerInstant) -> Option<SimDuration> {
-    heights.keys().zip(heights.keys().skip(1)).map(|(from, until)| until.since(*from)).max()
+fn longest_interval(instants: &RowsPerInstant) -> Option<SimDuration> {
+    instants.keys().zip(instants.keys().skip(1)).map(|(from, until)| until.since(*from)).max()
 }
 
 fn rows_per_instant(diagrams: &[Diagram], shown: &[Vec<usize>]) -> RowsPerInstant {
-    let mut heights = RowsPerInstant::new();
+    let mut instants = RowsPerInstant::new();
     for (diagram, shown) in diagrams.iter().zip(shown) {
         for rows in shown.chunk_by(|one, next| diagram.rows[*one].at == diagram.rows[*next].at) {
-            let most = heights.entry(diagram.rows[rows[0]].at).or_default();
+            let most = instants.entry(diagram.rows[rows[0]].at).or_default();
             *most = rows.len().max(*most);
         }
     }
-    heights
+    instants
 }
 
 /// Empty rows for the instants, with the waits and the spacing between them.
-fn axis_rows(heights: &RowsPerInstant, spacing: Spacing, longest_pause: SimDuration) -> Vec<Row> {
+fn axis_rows(instants: &RowsPerInstant, spacing: Spacing, longest_pause: SimDuration) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut previous: Option<Time> = None;
-    for (&at, &height) in heights {
+    for (&at, &row_count) in instants {
         match previous {
             None => rows.extend([Row::empty(at, RowKind::Filler)].repeat(spacing.margin)),
             Some(from) if at.since(from) > longest_pause => rows.extend(spacing.wait(from, at)),
             Some(from) => rows.extend([Row::empty(from, RowKind::Filler)].repeat(spacing.before_event)),
         }
-        rows.extend([Row::empty(at, RowKind::Event)].repeat(height));
+        rows.extend([Row::empty(at, RowKind::Event)].repeat(row_count));
         previous = Some(at);
     }
     rows
