@@ -38,6 +38,7 @@ impl App {
     }
 
     pub(super) fn click(&mut self, click: Click) {
+        // Another crate may have changed screens by assigning to `App::screen`.
         self.follow_public_screen_field();
         let command = match click {
             Click::Action(action) => self.resolve(Some(action)),
@@ -50,7 +51,8 @@ impl App {
     /// Handles a click that names a run: on a cell of the summary, or on a strategy or a fault of the run screen.
     pub(super) fn open_clicked_run(&mut self, cell: Cell) {
         if self.drawn_view() != View::Summary {
-            // After Esc on a lesson page, PgDn leads back, in case Esc was an accident. Picking a run ends that.
+            // A speaker who left a lesson page with Esc can return with PgDn, in case Esc was an accident. Picking a
+            // run shows that it was not, so PgDn no longer returns.
             if self.place.origin.is_escape_from_page() {
                 self.place.origin = Origin::Ordinary;
             }

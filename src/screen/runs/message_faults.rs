@@ -63,7 +63,7 @@ impl WhatIf {
         what_if
     }
 
-    /// Drops the delivery that the run already has, and puts those that change its outcome first.
+    /// Drops the present alternative, moves those that change the run's outcome to the top, and selects the first.
     fn list_changes_by_impact(&mut self, trace: &Trace) {
         if let Ok(alternatives) = &mut self.alternatives {
             alternatives.retain(|alternative| !alternative.is_present());
@@ -73,17 +73,16 @@ impl WhatIf {
     }
 
     fn with_selection(trace: &Trace, messages: Vec<Message>, message: usize) -> Self {
-        let mut what_if = Self {
+        let alternatives = alternatives_for(trace, messages.get(message));
+        Self {
             asked_at: trace.end(),
             opened_at: trace.end(),
             messages,
             message,
-            alternatives: Ok(Vec::new()),
+            alternatives,
             alternative: 0,
             runs: None,
-        };
-        what_if.choose_message(trace, message);
-        what_if
+        }
     }
 
     /// Selects the message's actual delivery if `is_present`, and otherwise the first different one.
@@ -134,24 +133,24 @@ impl WhatIf {
         true
     }
 
+    /// Selects the next or the previous message, and the first alternative that changes its delivery.
     fn step_message(&mut self, trace: &Trace, way: StepDirection) {
-        self.choose_message(trace, wrapping_step(self.message, self.messages.len(), way));
-    }
+        self.message = wrapping_step(self.message, self.messages.len(), way);
+        self.alternatives = alternatives_for(trace, self.messages.get(self.message));
 
-    /// Selects a message and its first alternative that differs from the original.
-    fn choose_message(&mut self, trace: &Trace, message: usize) {
-        self.message = message;
-        self.alternatives = match self.messages.get(message) {
-            Some(message) => alternatives(trace, message.id),
-            None => Ok(Vec::new()),
-        };
-        self.select_first_where(|alternative| !alternative.is_present());
-
-        // If the original run is on screen for comparison, the list does not need the present alternative.
-        let shows_original_run = self.runs.is_some();
-        if shows_original_run {
+        let is_deprecated_picker = self.runs.is_none();
+        if is_deprecated_picker {
+            self.select_first_where(|alternative| !alternative.is_present());
+        } else {
             self.list_changes_by_impact(trace);
         }
+    }
+}
+
+fn alternatives_for(trace: &Trace, message: Option<&Message>) -> Result<Vec<Alternative>, AlternativesError> {
+    match message {
+        Some(message) => alternatives(trace, message.id),
+        None => Ok(Vec::new()),
     }
 }
 

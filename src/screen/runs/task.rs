@@ -69,7 +69,7 @@ pub struct Task<T> {
     /// Polls since the start; drives the activity indicator.
     polls: usize,
     /// Tells when the latest worker has ended. A worker may run on briefly after it is cancelled.
-    worker: Option<Arc<Completion>>,
+    completion: Option<Arc<Completion>>,
 }
 
 #[derive(Debug)]
@@ -100,35 +100,36 @@ pub trait AnyTask {
 
 impl<T> Default for Task<T> {
     fn default() -> Self {
-        Self { latest: None, progress: (0, 1), state: State::Due, polls: 0, worker: None }
+        Self { latest: None, progress: (0, 1), state: State::Due, polls: 0, completion: None }
     }
 }
 
 impl<T: Send + 'static> Task<T> {
-    /// Starts `job` in place of any running one. `initial` is the result until the job publishes its own. If the
+    /// Starts `compute` in place of any running job. `initial` is the result until `compute` publishes its own. If the
     /// spawner cannot run the job, the task ends at once.
     pub(crate) fn start_with(
         &mut self,
         spawner: &Spawner,
         initial: Option<T>,
-        job: impl FnOnce(&Publisher<T>) + Send + 'static,
+        compute: impl FnOnce(&Publisher<T>) + Send + 'static,
     ) {
-        self.cancel(State::Due);
-        let previous_worker = self.worker.take();
-        let worker = Arc::new(Completion::default());
+        self.cancel_if_running(State::Due);
+        let previous_completion = self.completion.take();
+        let completion = Arc::new(Completion::default());
         let publisher = Arc::new(Publisher { published: Mutex::default(), stop: AtomicBool::default() });
 
         let work = {
             let publisher = Arc::clone(&publisher);
-            let completion_guard = CompleteOnDrop(Arc::clone(&worker));
+            let completion_guard = CompleteOnDrop(Arc::clone(&completion));
             Box::new(move || {
+                // The closure owns the guard, so the task also ends if the spawner drops the job without running it.
                 let _completion_guard = completion_guard;
                 // Wait for the cancelled worker, so that two never run at once.
-                if let Some(previous_worker) = previous_worker {
-                    previous_worker.wait();
+                if let Some(previous) = previous_completion {
+                    previous.wait();
                 }
                 if !publisher.is_stopped() {
-                    job(&publisher);
+                    compute(&publisher);
                 }
             })
         };
@@ -140,14 +141,14 @@ impl<T: Send + 'static> Task<T> {
         spawn(Job { subject: None, work, is_cancelled });
 
         let state = State::Running(publisher);
-        *self = Self { latest: initial, progress: (0, 1), state, polls: 0, worker: Some(worker) };
+        *self = Self { latest: initial, progress: (0, 1), state, polls: 0, completion: Some(completion) };
     }
 }
 
 impl<T> Task<T> {
     /// A task whose result is already known.
     pub(crate) const fn done(result: T) -> Self {
-        Self { latest: Some(result), progress: (1, 1), state: State::Done, polls: 0, worker: None }
+        Self { latest: Some(result), progress: (1, 1), state: State::Done, polls: 0, completion: None }
     }
 
     /// Whether the task should be started: it is unfinished and the user has not stopped it.
@@ -155,7 +156,7 @@ impl<T> Task<T> {
         matches!(self.state, State::Due)
     }
 
-    /// Whether the worker has finished.
+    /// Whether the worker has ended without being cancelled. Its result may still be partial: see [`Self::is_whole`].
     pub const fn is_over(&self) -> bool {
         matches!(self.state, State::Done)
     }
@@ -166,10 +167,9 @@ impl<T> Task<T> {
         FRAMES[self.polls / POLLS_PER_DOT % FRAMES.len()]
     }
 
-    /// Marks the task for a restart.
+    /// Marks the task for a restart, even if it is stopped or done.
     pub fn renew(&mut self) {
-        self.cancel(State::Due);
-        // `cancel` leaves a stopped or finished task as it is.
+        self.cancel_if_running(State::Due);
         self.state = State::Due;
     }
 
@@ -180,7 +180,7 @@ impl<T> Task<T> {
     }
 
     /// Cancels a running worker and enters state `then`. Returns whether one was running.
-    fn cancel(&mut self, then: State<T>) -> bool {
+    fn cancel_if_running(&mut self, then: State<T>) -> bool {
         let State::Running(publisher) = &self.state else { return false };
         publisher.stop.store(true, Ordering::Relaxed);
         self.state = then;
@@ -190,7 +190,7 @@ impl<T> Task<T> {
 
 impl<T> Drop for Task<T> {
     fn drop(&mut self) {
-        self.cancel(State::Done);
+        self.cancel_if_running(State::Done);
     }
 }
 
@@ -199,7 +199,7 @@ impl<T: Send + 'static> AnyTask for Task<T> {
         let State::Running(publisher) = &self.state else { return };
         self.polls += 1;
         // Check this before reading, so that the final result cannot be missed.
-        let is_over = self.worker.as_ref().is_none_or(|worker| *worker.is_done.lock());
+        let is_over = self.completion.as_ref().is_none_or(|completion| *completion.is_done.lock());
         if let Some((latest, progress)) = publisher.published.lock().take() {
             self.latest = Some(latest);
             self.progress = progress;
@@ -211,8 +211,8 @@ impl<T: Send + 'static> AnyTask for Task<T> {
 
     fn finish(&mut self) {
         if self.is_running() {
-            if let Some(worker) = &self.worker {
-                worker.wait();
+            if let Some(completion) = &self.completion {
+                completion.wait();
             }
             self.poll();
         }
@@ -220,12 +220,12 @@ impl<T: Send + 'static> AnyTask for Task<T> {
 
     fn leave(&mut self) {
         self.poll();
-        self.cancel(State::Due);
+        self.cancel_if_running(State::Due);
     }
 
     fn stop(&mut self) -> bool {
         self.poll();
-        self.cancel(State::Stopped)
+        self.cancel_if_running(State::Stopped)
     }
 
     fn is_running(&self) -> bool {

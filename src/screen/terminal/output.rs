@@ -194,80 +194,76 @@ impl Screen {
 
     /// Writes the changed cells as one synchronized update. Does nothing while the terminal is restored.
     ///
-    /// `paint` returns the upper one of two rows that form a line in double size, if the frame has one.
+    /// `paint` draws the frame, and returns its doubled row if it has one.
     pub(crate) fn draw(&mut self, size: Size, paint: impl Fn(&mut Frame<'_>) -> Option<u16>) -> io::Result<()> {
         if !*ACTIVE.lock() {
             return Ok(());
         }
 
+        let size = (size.width, size.height);
+        let previous = self.canvas.take().filter(|canvas| canvas.size() == size);
+        let is_new_canvas = previous.is_none();
+        let canvas = self.canvas.insert(previous.unwrap_or_else(|| Canvas::new(size)));
+
         let doubled_before = *DOUBLED_ROW.lock();
-        let Update { mut text, is_full_redraw, doubled_row } = self.update(size, &paint);
-        // A row that changes its size may lose its text.
-        let has_doubling_changed = doubled_row != doubled_before;
-        let needs_every_cell = self.overwrites_next_frame || has_doubling_changed;
-        if needs_every_cell
-            && !is_full_redraw
-            && let Some(canvas) = &self.canvas
-        {
-            // A newly doubled row gets its size only after this text, so it is still written at full width.
-            text = canvas.overwrite(if has_doubling_changed { None } else { doubled_row });
-        }
+        let mut doubled_row = None;
+        let changes = canvas.update(|frame| {
+            if !frame.area().is_empty() {
+                doubled_row = paint(frame);
+            }
+        });
+
+        let text = if is_new_canvas {
+            // The first changes of a canvas erase the screen and draw everything.
+            with_row_sizes(changes, doubled_before, doubled_row)
+        } else if doubled_row != doubled_before {
+            // A row that changes its size may lose its text, so write every cell again while no row is doubled.
+            with_row_sizes(canvas.overwrite(None), doubled_before, doubled_row)
+        } else if self.overwrites_next_frame {
+            canvas.overwrite(doubled_row)
+        } else {
+            changes
+        };
         self.overwrites_next_frame = false;
         if text.is_empty() {
             return Ok(());
         }
 
-        // Return the old doubled row to normal size before the cells are written, and double the new one afterwards.
-        if is_full_redraw || has_doubling_changed {
-            text.insert_str(0, &doubled_before.map(double_lines::reset).unwrap_or_default());
-            text += &doubled_row.map(double_lines::set).unwrap_or_default();
-        }
-
-        let mut bytes = Vec::new();
-        queue!(bytes, BeginSynchronizedUpdate, Print(text), EndSynchronizedUpdate)?;
-        // A forced exit may cut the frame short. If the frame only removes a doubled row, `restore` must then still
-        // reset that row, so it is forgotten only after the last chunk.
+        // If a forced exit cuts the frame short, a row that it should have reset may still be doubled. So `restore`
+        // must know about that row until the whole frame is written.
         *DOUBLED_ROW.lock() = doubled_row.or(doubled_before);
-        for chunk in bytes.chunks(CHUNK_BYTES) {
-            if ABORT_FRAME.load(Ordering::SeqCst) {
-                break;
-            }
-            write_all(chunk)?;
-        }
+        write_until_aborted(&text)?;
         if !ABORT_FRAME.load(Ordering::SeqCst) {
             *DOUBLED_ROW.lock() = doubled_row;
         }
         Ok(())
     }
-
-    /// Renders a frame, and compares it with the previous one.
-    fn update(&mut self, size: Size, paint: impl Fn(&mut Frame<'_>) -> Option<u16>) -> Update {
-        let size = (size.width, size.height);
-        let previous = self.canvas.take().filter(|canvas| canvas.size() == size);
-        let is_full_redraw = previous.is_none();
-        let canvas = self.canvas.insert(previous.unwrap_or_else(|| Canvas::new(size)));
-
-        let mut doubled_row = None;
-        let text = canvas.update(|frame| {
-            if !frame.area().is_empty() {
-                doubled_row = paint(frame);
-            }
-        });
-        Update { text, is_full_redraw, doubled_row }
-    }
-}
-
-/// The difference between two frames.
-struct Update {
-    /// The changed cells, as escape sequences and text.
-    text: String,
-    /// Whether it clears the screen and draws everything.
-    is_full_redraw: bool,
-    doubled_row: Option<u16>,
 }
 
 impl Drop for Screen {
     fn drop(&mut self) {
         restore();
     }
+}
+
+/// Adds the escape sequences that reset the old doubled row before the `cells`, and double the new one after them.
+fn with_row_sizes(mut cells: String, old_doubled_row: Option<u16>, new_doubled_row: Option<u16>) -> String {
+    if !cells.is_empty() {
+        cells.insert_str(0, &old_doubled_row.map(double_lines::reset).unwrap_or_default());
+        cells += &new_doubled_row.map(double_lines::set).unwrap_or_default();
+    }
+    cells
+}
+
+/// Writes a frame as one synchronized update, in chunks so that a forced exit can stop it.
+fn write_until_aborted(text: &str) -> io::Result<()> {
+    let mut bytes = Vec::new();
+    queue!(bytes, BeginSynchronizedUpdate, Print(text), EndSynchronizedUpdate)?;
+    for chunk in bytes.chunks(CHUNK_BYTES) {
+        if ABORT_FRAME.load(Ordering::SeqCst) {
+            break;
+        }
+        write_all(chunk)?;
+    }
+    Ok(())
 }

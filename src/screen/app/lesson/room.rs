@@ -1,6 +1,6 @@
 //! Keeps the phones of a room in step with the lesson.
 //!
-//! A *room* is an audience that votes. The *join screen* shows the address that its phones open.
+//! A *room* is an audience that votes, by hand or by phone. The *join screen* shows the address that the phones open.
 
 use crate::app::{App, Overlay};
 use crate::lesson::state::PageKind;
@@ -61,9 +61,11 @@ impl App {
 
     /// Phones get a page, and can vote on its question, once the audience has seen it on the projector.
     fn may_phones_show_page(&self) -> bool {
-        // While the page's run first plays, a sentence about the run may be shown instead of the question.
-        let has_text_appeared = self.has_page_shown_its_end() || self.interim_sentence().is_none();
-        if !self.is_on_page() || !has_text_appeared {
+        // While a page's run plays, an interim sentence may replace its question. In a replay, the audience has already
+        // seen the question.
+        let is_first_play = !self.has_page_shown_its_end();
+        let is_question_unseen = is_first_play && self.interim_sentence().is_some();
+        if !self.is_on_page() || is_question_unseen {
             return false;
         }
         if self.overlay != Some(Overlay::Join) {
@@ -76,7 +78,8 @@ impl App {
         is_vote_open || self.has_workshop_just_resumed()
     }
 
-    /// Clears the votes on the open lesson or quiz. The other parts of a workshop keep theirs.
+    /// Clears the votes on the open lesson or quiz. In a workshop, the lesson and each quiz have their own range of
+    /// voting rounds, so the others keep their votes.
     pub(super) fn forget_votes(&mut self) {
         if let Some(workshop) = &mut self.workshop {
             workshop.server.forget_rounds(round_numbers_of(self.lesson_or_quiz.workshop_quiz));

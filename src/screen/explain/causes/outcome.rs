@@ -70,22 +70,22 @@ impl<'a> History<'a> {
     fn explain_other_outcome(self, agent: AgentId, kind: OutcomeKind) -> Explanation {
         let shortcut = self.shortcut(agent, kind);
         let decision = self.decision_of_person(agent);
+        let is_decided_by_person = decision.is_some();
+        let has_shortcut = shortcut.is_some();
         let mut causes = self.troubles(agent, kind);
+        causes.extend(decision.or(shortcut));
 
-        let (headline, detail) = if kind == OutcomeKind::HonestUnknown
-            && let Some(decision) = &decision
-        {
-            (decision.sentence.clone(), String::new())
+        let last_cause = causes.last().map(|cause| cause.sentence.clone()).unwrap_or_default();
+        let (headline, detail) = if kind == OutcomeKind::HonestUnknown && is_decided_by_person {
+            // The person has already answered, so their decision replaces "it asks a person".
+            (last_cause, String::new())
         } else {
-            let last_cause = decision.as_ref().or(shortcut.as_ref()).or(causes.last());
-            (self.outcome_sentence(agent, kind), last_cause.map(|cause| cause.sentence.clone()).unwrap_or_default())
+            (self.outcome_sentence(agent, kind), last_cause)
         };
 
-        // For a false success, `reason_for_report` says that the agent had no successful response. That may be untrue
-        // if a shortcut gave the agent a success, or if a recorded client was charged for other operations.
-        let may_have_seen_success =
-            kind == OutcomeKind::FalseSuccess && (shortcut.is_some() || self.trace.has_more_tasks());
-        causes.extend(decision.or(shortcut));
+        // The reason for a false success ends in "without a successful response". Leave it out if the agent may have
+        // seen a success: from a shortcut or, for a recorded client, from one of its other operations.
+        let may_have_seen_success = kind == OutcomeKind::FalseSuccess && (has_shortcut || self.trace.has_more_tasks());
         if !may_have_seen_success {
             causes.extend(self.reason_for_report(agent, kind));
         }

@@ -1,10 +1,7 @@
 //! The list of challenges, the player's progress, and the open challenge.
 //!
-//! A `Kind::Mend` challenge ("fix-it") asks the player to repair a strategy by changing its settings. The other kinds
-//! are played as a *game*, move by move. *Own* challenges come from the user's files, and replace the built-in ones.
-//! A challenge's *par* is the fewest tricks that win it. A grade has a `score` only if the challenge is solved.
-//!
-//! The *field editor* is a second view of a game or a fix, in which the player edits the run's fields directly.
+//! In a fix-it challenge (`Kind::Mend`), the player repairs a strategy by changing its settings. The other kinds are
+//! played as a game, move by move. In both, Tab opens the *field editor*, which edits the run's fields directly.
 
 pub(crate) mod grading;
 mod results;
@@ -44,6 +41,7 @@ pub struct Challenges {
     all: Vec<ChallengeSpec>,
     /// The key under which the progress of each challenge is saved.
     progress_keys: Vec<String>,
+    /// Whether these are the user's *own* challenges, from files, instead of the built-in ones.
     is_own: bool,
     /// The index of the selected challenge. While `open` is set, this is the open challenge.
     pub choice: usize,
@@ -61,7 +59,7 @@ pub struct Challenges {
     /// A run in which the submitted fix fails. It is on screen in place of the edited run, until the next edit.
     pub(crate) failure: Option<Failure>,
     grade_cache: Arc<GradeCache>,
-    /// The number of the hint that a move has hidden, or 0. After hint 2 is hidden, the next request shows hint 3.
+    /// The number of the hint that a move has hidden, or 0.
     dismissed_hint: usize,
     /// The edits to each challenge that was left unsolved, by its index.
     drafts: BTreeMap<usize, Edit>,
@@ -85,7 +83,7 @@ impl Default for Challenges {
 pub struct OpenChallenge {
     /// The number of the hint on screen; 0 shows the instructions.
     pub hints: usize,
-    /// The grade of the player's latest solution, while it is on screen.
+    /// The grade of the player's latest solution, while it is on screen. It has a `score` only if the solution works.
     pub judged: Option<Grade>,
     /// `None`, unless the deprecated `toggle_fault_picker` has set it. No screen shows it.
     pub placing: Option<WhatIf>,
@@ -252,8 +250,8 @@ impl Challenges {
     fn new_tricks(&self) -> Vec<Trick> {
         let rules = self.chosen_spec().rules();
         let earlier = &self.all[..self.choice.min(self.all.len())];
-        // A *level* lists its tricks. Any other challenge is played with those that cause faults.
-        let offered = if rules.is_level() { &rules.tricks[..] } else { &[Trick::Lose, Trick::Hold, Trick::Copy] };
+        let lists_its_tricks = rules.is_level();
+        let offered = if lists_its_tricks { &rules.tricks[..] } else { &[Trick::Lose, Trick::Hold, Trick::Copy] };
 
         let mut new_tricks = offered.to_vec();
         for earlier_game in earlier.iter().filter(|other| other.challenge().kind != Kind::Mend) {
@@ -324,16 +322,17 @@ impl Challenges {
         self.shows_field_editor = !self.shows_field_editor;
     }
 
-    /// Shows the next hint, or the instructions after the last one.
+    /// Shows the next hint. With two hints, the cycle is hint 1, hint 2, the instructions.
+    ///
+    /// If a move has hidden a hint, the instructions are already on screen. So hint 2 follows a hidden hint 1, and
+    /// hint 1 follows a hidden hint 2.
     pub fn next_hint(&mut self) {
         let hint_count = self.chosen().hints.len();
         let Some(open) = &mut self.open else { return };
         open.judged = None;
 
-        // Continue after a hint that a move has hidden. If that was the final hint, wrap around to the first.
         let dismissed = std::mem::take(&mut self.dismissed_hint) % hint_count.max(1);
         let previous = open.hints.max(dismissed);
-        // With two hints, the cycle is 1, 2, and then 0 for the instructions.
         open.hints = (previous + 1) % (hint_count + 1);
     }
 

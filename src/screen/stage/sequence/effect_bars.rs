@@ -20,7 +20,7 @@ use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{capped_u16, precise_duration, put, short_duration, write};
 
-/// How many of the latest effects above the view are searched for a duplicate.
+/// If very many effects above the view share one bar, only this many of the latest decide its colour.
 const SEARCHED_EFFECTS_MAX: usize = 64;
 /// The most bars of work side by side. Further requests share the last bar.
 const WORK_BARS_MAX: usize = 3;
@@ -44,18 +44,19 @@ impl Stage<'_> {
         }
     }
 
-    /// The bars of the effects whose entries have scrolled out of view.
+    /// At most `capacity` bars, for the effects whose entries have scrolled out of view.
     fn bars_from_above_view(&self, capacity: usize) -> Bars {
         let ledger = self.scene.trace.ledger();
-        // The effects from before the run come first, and have no bars.
+        // `nth` counts an operation's effects from 1. Effects from before the run have 0, come first and get no bars.
         let pre_existing = ledger.partition_point(|effect| effect.nth == 0);
         let made_in_run = &ledger[pre_existing..];
         let count_above = self.diagram.earlier_than(self.first_row_in_view).map_or(0, |earlier| earlier.effects);
         let above_view = &made_in_run[..count_above.min(made_in_run.len())];
         let (with_own_bar, sharing_last_bar) = above_view.split_at(above_view.len().min(capacity));
+        let colouring_last_bar = sharing_last_bar.iter().rev().take(SEARCHED_EFFECTS_MAX);
 
         let mut bars = Bars { roles: Vec::new(), capacity };
-        for effect in with_own_bar.iter().chain(sharing_last_bar.iter().rev().take(SEARCHED_EFFECTS_MAX)) {
+        for effect in with_own_bar.iter().chain(colouring_last_bar) {
             bars.add(effect);
         }
         bars

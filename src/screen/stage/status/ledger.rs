@@ -46,15 +46,19 @@ impl CountState {
         if let Some(caveat) = scene.caveat() {
             return Self::WithCaveat(caveat);
         }
-        let hides_messages = scene.staging.hide.contains(&Pane::Wire);
-        if Pending::in_scene(scene).is_none() && !hides_messages {
+
+        // If a page hides the In flight column, the bar must not reveal whether a message is still on its way.
+        if scene.staging.hide.contains(&Pane::Wire) {
+            return Self::Open;
+        }
+        if Pending::in_scene(scene).is_none() {
             return Self::Settled;
         }
 
-        // "So far" would hint at a question's answer, or at a message that the page does not show.
-        let may_hint = !scene.is_question && !hides_messages && scene.staging.chat.is_none();
-        let has_progress = snapshot.charged() > 0 || snapshot.report.is_some();
-        if may_hint && has_progress { Self::Provisional } else { Self::Open }
+        // On a question, or on a page that tells the run as a chat, "so far" would give away that more may come.
+        let would_spoil = scene.is_question || scene.staging.chat.is_some();
+        let has_charge_or_report = snapshot.charged() > 0 || snapshot.report.is_some();
+        if has_charge_or_report && !would_spoil { Self::Provisional } else { Self::Open }
     }
 }
 
@@ -169,21 +173,22 @@ fn problem_texts(scene: &Scene<'_>, verdict: Verdict, placement: Placement) -> V
 }
 
 /// The texts for block letters.
-///
-/// Several operations with at most one charge each read `2 of 3`, because `2 charges` would look like a duplicate.
 fn banner_texts(scene: &Scene<'_>, state: CountState) -> Vec<String> {
+    let [_, short_count, number] = count_texts(scene);
+    if state == CountState::Provisional {
+        return vec![format!("{number} so far"), number];
+    }
+
     let counts = scene.snapshot.charged_each();
     let operations = counts.len();
-    let is_at_most_one_each =
-        operations > 1 && !scene.snapshot.is_duplicate() && scene.snapshot.charged() <= operations;
-    let missing = counts.into_iter().filter(|&count| count == 0 && scene.failing_verdict(count).is_some()).count();
-    let [_, short_count, number] = count_texts(scene);
+    let has_extra_charge = scene.snapshot.is_duplicate() || scene.snapshot.charged() > operations;
+    if operations <= 1 || has_extra_charge {
+        return vec![short_count, number];
+    }
 
-    if state == CountState::Provisional {
-        vec![format!("{number} so far"), number]
-    } else if !is_at_most_one_each {
-        vec![short_count, number]
-    } else if missing > 0 {
+    // Several operations with at most one charge each read `2 of 3`, because `2 charges` would look like a duplicate.
+    let missing = counts.into_iter().filter(|&count| count == 0 && scene.failing_verdict(count).is_some()).count();
+    if missing > 0 {
         vec![format!("{missing} missing"), format!("{number} of {operations}"), number]
     } else {
         vec![format!("{number} of {operations}"), number]

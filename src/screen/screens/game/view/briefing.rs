@@ -110,14 +110,16 @@ impl Briefing<'_> {
         write_paragraph(frame, side, &lines);
     }
 
-    /// Returns the remaining area.
+    /// Gives rows to the deadlines first, then to the notes, and then to the code. Returns the remaining area.
+    ///
+    /// Of 20 rows, the briefing gets 6. The deadlines reserve 2, so one row of notes leaves 3 for the code.
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) -> Rect {
-        /// More than in the side-by-side layout, because the prompt wraps on a narrow screen.
-        const STAGE_AND_PROMPT_ROWS: u16 = 14;
-        const STAGE_AND_PROMPT_ROWS_MIN: u16 = 12;
+        /// The rows for the stage and the prompt, which wraps on a narrow screen.
+        const ROWS_BELOW: u16 = 14;
+        const ROWS_BELOW_LONG_NOTES: u16 = 12;
 
         let columns = columns_in(area);
-        let briefing_rows = usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS));
+        let briefing_rows = usize::from(area.height.saturating_sub(ROWS_BELOW));
         // These rows are reserved even if fewer deadlines are running, so that the code keeps its height between moves.
         let deadline_rows = match briefing_rows {
             0..=2 => 1,
@@ -129,8 +131,9 @@ impl Briefing<'_> {
 
         // A level cannot be solved without its notes, so they may take the code's rows, and some of the stage's.
         let notes_rows_max =
-            usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS_MIN)).saturating_sub(deadline_rows);
+            usize::from(area.height.saturating_sub(ROWS_BELOW_LONG_NOTES)).saturating_sub(deadline_rows);
         let notes = self.notes(columns).filter(|notes| notes.len() <= notes_rows_max).unwrap_or_default();
+
         let notes_and_code_rows = briefing_rows.saturating_sub(deadline_rows).max(1);
         let code_rows = self.code.lines.len().min(notes_and_code_rows.saturating_sub(notes.len()));
 

@@ -1,4 +1,4 @@
-//! The intervals of a run that the timeline draws, and whose order by length the axis must keep.
+//! Collects the intervals that a timeline draws, such as attempts and waits, so that its axis can scale them.
 //!
 //! The axis may *fold* a long gap between events, which draws it narrower than its scale. Even so, a wait of 90 s must
 //! not look shorter than an attempt of 30 s.
@@ -36,7 +36,7 @@ pub(super) struct Intervals {
     pub(super) typical_gap: SimDuration,
     /// The long gaps between events, in time order.
     pub(super) foldable: Vec<Interval>,
-    /// The intervals whose order by length must be kept, shortest first. None starts or ends inside a foldable gap.
+    /// Shortest first, which must also be their order by width. No interval starts or ends inside a foldable gap.
     pub(super) drawn: Vec<Interval>,
     /// Whether a reported status needs room after the last instant.
     pub(super) ends_with_report: bool,
@@ -70,10 +70,11 @@ impl Intervals {
         Self { end, typical_gap, foldable, drawn, ends_with_report }
     }
 
-    /// The intervals of a run of which only the idle periods, its longest gaps between events, are known.
+    /// Uses only the run's longest gaps between events (`idle`), and folds at most one of them.
     ///
-    /// Only the longest gap can be folded, and only if it is longer than the part of the run on each side of it. Every
-    /// unknown interval on one side is no longer than that side, so the two sides stand in for those intervals.
+    /// Suppose a run is busy for 10 s, idle for 90 s and busy for 5 s. If the gap is drawn wider than both busy sides,
+    /// it is also wider than any attempt within them. So the gap and its sides are the only intervals needed. A gap
+    /// that is not longer than both sides is not folded.
     pub(super) fn of_idle_periods(idle: &IdlePeriods, end: Time) -> Self {
         let mut gaps: Vec<_> = idle.longest_first().into_iter().map(|(from, until)| Interval { from, until }).collect();
         let last_event_at = idle.last();
