@@ -29,12 +29,14 @@ use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection::{Back, Forward};
 use crate::keys::{self, Action, Context};
 
-/// A key that is held down repeats faster than this, once it has begun to.
+// The time since the same key last arrived tells a held key from a second press:
+//
+//   under 140 ms   a held key, once it has begun to repeat
+//   under 400 ms   a double press
+//   under 700 ms   perhaps the first repeat of a held key: 500 ms on macOS and GNOME, and 660 ms on X11
+//   any longer     a new press
 const HELD_WITHIN: Duration = Duration::from_millis(140);
-/// The two presses of a double press are closer than this. The first repeat of a held key comes later.
 const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
-/// A key that has been quiet for this long was released. The first repeat comes after 500 ms on macOS and GNOME, and
-/// after 660 ms on X11.
 const RELEASED_AFTER: Duration = Duration::from_millis(700);
 
 const TOO_SOON: &str = "That press came too soon, so wait a second.";
@@ -173,6 +175,7 @@ impl App {
 
     /// Whether the page shows a question that is about to be answered, or the results of a workshop's quiz.
     fn must_not_rush_past_page(&self) -> bool {
+        // `is_quiz` is true on a quiz's questions and its results, but not during the review of its answers.
         let is_waiting = self.awaits_answers() || (self.is_on_workshop_quiz() && self.lesson_or_quiz.is_quiz());
         is_waiting && !self.is_page_unfinished()
     }
@@ -181,6 +184,7 @@ impl App {
         match command {
             // Esc can still undo a jump or close a prepared answer.
             Command::Act(Action::Close) => self.talk.before_jump.is_some() || self.place.origin.is_prepared_answer(),
+            // `InCover` is an action within the help, the details or a list.
             Command::Act(action) | Command::InCover(action) => action.works_while_locked(),
             Command::Restart | Command::OpenRun(_) => false,
             Command::AnyKey

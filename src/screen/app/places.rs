@@ -143,7 +143,7 @@ pub(super) struct Stack(Vec<CoveredPlace>);
 #[derive(Debug)]
 struct CoveredPlace {
     place: Place,
-    shows_future: bool,
+    future: bool,
     why: Option<Why>,
     what_if: Option<WhatIf>,
     compare: Option<Compare>,
@@ -175,9 +175,10 @@ impl App {
         self.places().rposition(|place| place.view == view)
     }
 
+    /// Opens a place over the top one. It inherits `what_if` and `compare`, but not `why` or a challenge's edit.
     pub(super) fn push(&mut self, mut place: Place) {
         let is_challenge = matches!(self.place.view, View::Game | View::Fix);
-        let shows_future = self.future;
+        let covered_future = self.future;
         if self.place.view == View::Page {
             // If the page hides the future events of its run, so does a screen that is opened from it.
             self.future = self.shows_future();
@@ -186,7 +187,7 @@ impl App {
         place.grid.seen.clone_from(&self.place.grid.seen);
         self.stack.0.push(CoveredPlace {
             place: mem::replace(&mut self.place, place),
-            shows_future,
+            future: covered_future,
             why: self.analysis.why.take(),
             what_if: self.analysis.what_if.clone(),
             compare: self.analysis.compare.clone(),
@@ -207,12 +208,11 @@ impl App {
 
     /// Closes the top place, unless it is the root.
     pub(super) fn pop(&mut self) {
-        let Some(CoveredPlace { place, shows_future, why, what_if, compare, challenge_edit }) = self.stack.0.pop()
-        else {
+        let Some(CoveredPlace { place, future, why, what_if, compare, challenge_edit }) = self.stack.0.pop() else {
             return;
         };
         self.replace_top(place);
-        self.future = shows_future;
+        self.future = future;
         self.analysis.why = why;
         self.analysis.what_if = what_if;
         self.analysis.compare = compare;

@@ -35,16 +35,16 @@ pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<F
     if history.trace.observed().is_some() {
         return for_recording(history, duplicate);
     }
-    let fix = fix::find(history.trace.spec())?;
+    let simulated = fix::find(history.trace.spec())?;
 
     // `later` holds the changes to the service that only other faults would need. They go in the second line, because
     // a small window leaves out the third.
-    let mut further = fix.further;
-    if !fix.later.is_empty() {
+    let mut further = simulated.further;
+    if !simulated.later.is_empty() {
         further.push("A risk remains.".to_owned());
-        further.extend(fix.later);
+        further.extend(simulated.later);
     }
-    Some(Fix::new(fix.spec, &fix.needed.join(" "), &further.join(" "), fix.condition))
+    Some(Fix::new(simulated.spec, &simulated.needed.join(" "), &further.join(" "), simulated.condition))
 }
 
 /// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, with
@@ -53,33 +53,37 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let recorded = history.trace.scenario();
     let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
     let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::recipe().strategy.clone() };
-    let fix = fix::find(&RunSpec::of(Scenario { strategy, ..recorded.clone() }).with_record())?;
+    let simulated = fix::find(&RunSpec::of(Scenario { strategy, ..recorded.clone() }).with_record())?;
 
+    // If the service keeps no keys and stays that way, the client must never resend.
     let [_name, _pin, _resend, ask_a_person] = recipe::STEPS;
-    if !recorded.contract.stores_keys() && !fix.changes_service {
-        return Some(Fix::new(fix.spec, "Send once.", ask_a_person, fix.condition));
+    if !recorded.contract.stores_keys() && !simulated.changes_service {
+        return Some(Fix::new(simulated.spec, "Send once.", ask_a_person, simulated.condition));
     }
 
     let has_reused_key = duplicate.is_some_and(|duplicate| {
         history.original_of(duplicate).is_some_and(|original| have_same_key(original, duplicate))
     });
-    // `fix.condition` is about the simulated service. A recording may not show whether the real one honours keys.
-    let condition = if history.trace.knows_contract() { fix.condition } else { "The service must honour the key." };
-    let changes_beyond_recipe = [fix.needed, fix.further].concat().join(" ");
+    // A recording may not show whether the real service honours keys.
+    let condition =
+        if history.trace.knows_contract() { simulated.condition } else { "The service must honour the key." };
+
+    // If even the recipe is not enough, the other changes come first.
+    let changes_beyond_recipe = [simulated.needed, simulated.further].concat().join(" ");
     if !changes_beyond_recipe.is_empty() {
         let pin_the_key = if has_reused_key { "" } else { recipe::SUMMARY };
-        return Some(Fix::new(fix.spec, &changes_beyond_recipe, pin_the_key, condition));
+        return Some(Fix::new(simulated.spec, &changes_beyond_recipe, pin_the_key, condition));
     }
 
-    // If both effects had the same key, the service is at fault.
+    // The recipe is enough in simulation. So if both real effects had the same key, the real service is at fault.
     if has_reused_key {
         let needed = "The service must save each key atomically with its effect, and keep it.";
-        return Some(Fix::new(with_standard_service(&fix.spec), needed, "", "The client had one key already."));
+        return Some(Fix::new(with_standard_service(&simulated.spec), needed, "", "The client had one key already."));
     }
     if history.trace.worst() == OutcomeKind::FalseFailure {
-        return Some(Fix::new(fix.spec, recipe::REPORT_UNKNOWN, "", "Retry only with a pinned key."));
+        return Some(Fix::new(simulated.spec, recipe::REPORT_UNKNOWN, "", "Retry only with a pinned key."));
     }
-    Some(Fix::new(fix.spec, recipe::SUMMARY, ask_a_person, condition))
+    Some(Fix::new(simulated.spec, recipe::SUMMARY, ask_a_person, condition))
 }
 
 /// The same run against the default service, which honours keys. The processing time and the initial ledger are kept.

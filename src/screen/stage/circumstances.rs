@@ -5,7 +5,7 @@
 use ratatui::text::Line;
 use retryscope_core::internal::names;
 use retryscope_core::model::FaultPlan;
-use retryscope_core::model::text::{capital, width};
+use retryscope_core::model::text::width;
 
 use crate::explain::wording;
 use crate::frame::input::ViewInput;
@@ -35,6 +35,7 @@ pub(crate) fn clause(input: &ViewInput<'_>, columns: usize) -> Option<String> {
     if full_clauses.is_empty() {
         return None;
     }
+    // The same circumstances, in the same order.
     let brief_clauses: Vec<String> = wording::simulated_circumstances(input.grid)
         .iter()
         .map(|circumstance| circumstance.kind().clauses(&input.grid.base.task))
@@ -43,7 +44,7 @@ pub(crate) fn clause(input: &ViewInput<'_>, columns: usize) -> Option<String> {
 
     // The oldest circumstances are omitted first, because the audience has just asked about the newest.
     let partial_lists =
-        (1..full_clauses.len()).map(|omitted| format!("{}, and {omitted} more", brief_clauses[omitted..].join(", ")));
+        (1..brief_clauses.len()).map(|omitted| format!("{}, and {omitted} more", brief_clauses[omitted..].join(", ")));
     let complete_lists = [wording::join_with_and(&full_clauses), wording::join_with_and(&brief_clauses)];
     let forms: Vec<String> = complete_lists.into_iter().chain(partial_lists).collect();
     Some(best_fit(input.appearance, &forms, columns))
@@ -73,7 +74,6 @@ pub(crate) fn changed_arguments_line(input: &ViewInput<'_>, columns: usize) -> O
         return None;
     }
     let subject = if run_numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };
-    let sentence =
-        capital(&format!("the arguments change only in {subject} {}.", wording::join_with_and(&run_numbers)));
-    Some(LineBuilder::new(input.appearance).truncated_text(StyleRole::Late, &format!(" {sentence}"), columns).line())
+    let sentence = format!(" The arguments change only in {subject} {}.", wording::join_with_and(&run_numbers));
+    Some(LineBuilder::new(input.appearance).truncated_text(StyleRole::Late, &sentence, columns).line())
 }

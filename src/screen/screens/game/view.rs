@@ -72,7 +72,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let GameInput { view, state, .. } = *input;
     let game = state.game();
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &input.title, &score(input, area)));
-    view.announce(Topic::Goal, &format!("{}. Goal: {}", input.title, game.challenge().challenge().ask));
+    let level = game.challenge();
+    view.announce(Topic::Goal, &format!("{}. Goal: {}", input.title, level.challenge().ask));
 
     let held: Vec<MessageId> = game.held().map(|message| message.id).collect();
     let scene = scene(input, &held);
@@ -92,11 +93,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let [stage, prompt_area] = Layout::vertical(rows).spacing(gap).areas(below_briefing);
 
     preview::draw_current(frame, stage, &scene);
-    if is_animating_last_move {
-        return;
+    if !is_animating_last_move {
+        buttons.draw(frame, button_area, view);
     }
-    buttons.draw(frame, button_area, view);
-    // The question is about the next stop, so it would be false on the way there.
+    // The prompt describes the next stop, so its rows stay blank until the stage has got there.
     if is_animating {
         return;
     }
@@ -154,6 +154,7 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
     }
 
     let mut lines: Vec<Line<'static>> = wrap(StyleRole::Title, &words::question(game)).collect();
+    // The first trick on offer that is new to the player gets a line such as "New trick: …".
     let introduction = game.moves().into_iter().find_map(|offered| match offered {
         Move::Trick(trick) if input.state.is_new(trick) => words::introduction(trick),
         _ => None,

@@ -24,8 +24,6 @@ use crate::widgets::letters::{self, FULL_FONT, QUARTER_FONT};
 use crate::widgets::lines::{capped_u16, first_fitting, put, skip_rows, write_centered};
 use crate::widgets::pane::Border;
 
-/// The width from which text keeps its distance from the right border too.
-const PADDED_FROM: u16 = 34;
 /// The cells that a title takes on a top border.
 const TITLE_WIDTH: u16 = 13;
 
@@ -33,34 +31,10 @@ const TITLE_WIDTH: u16 = 13;
 const WIDE_STAGE_FROM: u16 = 100;
 /// The width of an Agent column that holds `model reads "Error: timed out"`.
 const WORDING_WIDTH: u16 = 33;
-/// The least width that In flight and Ledger keep together, if the Agent column widens to quote the model's call, or to
-/// show the record of a pinned key.
-const BESIDE_WORDING_MIN: u16 = 38;
-const BESIDE_RECORD_MIN: u16 = 27;
 /// The width of an In flight column that holds a large key with both ends of its arrow.
 pub(super) const LARGE_KEY_IN_FLIGHT_WIDTH: u16 = 31;
 /// The width of a Ledger column that holds `ch_2 $49 DUPLICATE 00:33`.
 const DUPLICATE_WIDTH: u16 = 28;
-/// The Agent column does not shrink below this width to make room for a duplicate.
-const AGENT_WIDTH_MIN: u16 = 24;
-/// On a wide stage, the Ledger column may shrink to this width to make room for the model's words.
-const WIDE_STAGE_LEDGER_WIDTH_MIN: u16 = DUPLICATE_WIDTH - 2;
-/// Each effect draws a bar (`▌`) down the left of the Ledger column. From this width, the text leaves room for all
-/// bars. In a narrower column, it starts directly after the bars so far.
-const FIXED_BARS_FROM: u16 = 26;
-/// The width of a Ledger column that has room for a third bar.
-const THREE_BARS_FROM: u16 = 44;
-
-const PERSON_WIDTH: std::ops::RangeInclusive<u16> = 13..=28;
-/// There is no Person column unless this width remains for the gutter and the other columns.
-const BESIDE_PERSON_MIN: u16 = 45;
-
-/// From the width of `harness 8C4B` to that of `harness resends 8C4B`.
-const PHONE_AGENT_WIDTH: std::ops::RangeInclusive<u16> = 15..=23;
-/// Holds `─ req 1 ▶`.
-const PHONE_IN_FLIGHT_WIDTH: u16 = 10;
-/// Holds `ch_1  00:02`.
-const PHONE_LEDGER_WIDTH: u16 = 14;
 
 /// The areas include the borders.
 #[derive(Clone, Copy, Debug)]
@@ -78,6 +52,9 @@ pub(crate) struct Columns {
 impl Columns {
     /// The usual layout. In flight takes nearly a third of the width, and Agent and Ledger share the rest.
     pub(crate) fn new(area: Rect, gutter_width: u16) -> Self {
+        const AGENT_WIDTH_MIN: u16 = 24;
+        const WIDE_STAGE_LEDGER_WIDTH_MIN: u16 = DUPLICATE_WIDTH - 2;
+
         let [_, rest] = split_at_column(area, gutter_width);
         let is_wide = area.width >= WIDE_STAGE_FROM;
         let in_flight_width =
@@ -101,6 +78,11 @@ impl Columns {
 
     /// The columns for a run that quotes the model. The Agent column takes room from the others, if they can spare it.
     pub(super) fn for_wording(area: Rect, gutter_width: u16, has_record: bool) -> Self {
+        /// The least width that In flight and Ledger keep together.
+        const BESIDE_WORDING_MIN: u16 = 38;
+        /// They give up more if the Agent column shows the record of a pinned key.
+        const BESIDE_RECORD_MIN: u16 = 27;
+
         let usual = Self::new(area, gutter_width);
         let [_, rest] = split_at_column(area, gutter_width);
         let others_width_min = if has_record { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
@@ -117,6 +99,13 @@ impl Columns {
 
     /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart.
     pub(super) fn for_phone(area: Rect, gutter_width: u16, quotes_model: bool) -> Self {
+        /// From the width of `harness 8C4B` to that of `harness resends 8C4B`.
+        const PHONE_AGENT_WIDTH: std::ops::RangeInclusive<u16> = 15..=23;
+        /// Holds `─ req 1 ▶`.
+        const PHONE_IN_FLIGHT_WIDTH: u16 = 10;
+        /// Holds `ch_1  00:02`.
+        const PHONE_LEDGER_WIDTH: u16 = 14;
+
         let [_, rest] = split_at_column(area, gutter_width);
         // With one more cell, `req 2` fits beside the vertical line of a slow message. If the Agent column quotes the
         // model, it needs that cell more.
@@ -129,6 +118,10 @@ impl Columns {
 
     /// The columns with one for a person on the right, if there is room for it.
     pub(super) fn with_person(area: Rect, gutter_width: u16) -> Option<Self> {
+        const PERSON_WIDTH: std::ops::RangeInclusive<u16> = 13..=28;
+        /// There is no Person column unless this width remains for the gutter and the other columns.
+        const BESIDE_PERSON_MIN: u16 = 45;
+
         let person_width = (area.width * 7 / 32).clamp(*PERSON_WIDTH.start(), *PERSON_WIDTH.end());
         // The gap holds the arrow with which the person reads the ledger. It grows by 2 cells for every 100.
         let gap = 1 + area.width / 100 * 2;
@@ -155,8 +148,10 @@ impl Columns {
         text_area(self.agent)
     }
 
-    /// The strip at the left of the Ledger column that holds the bars of effects.
+    /// The strip at the left of the Ledger column, down which each effect draws a bar (`▌`).
     pub(super) fn effect_bars(&self) -> Rect {
+        const THREE_BARS_FROM: u16 = 44;
+
         let bars_max = if self.ledger.width >= THREE_BARS_FROM { 3 } else { 2 };
         let [bars, _] = split_at_column(self.ledger.inner(Margin::new(1, 1)), bars_max);
         bars
@@ -164,6 +159,9 @@ impl Columns {
 
     /// The area for the Ledger's text, in rows that have a bar for each of this many `effects`.
     pub(super) fn ledger_text(&self, effects: usize) -> Rect {
+        /// From this width, the text leaves room for all bars. Below it, the text starts after the bars so far.
+        const FIXED_BARS_FROM: u16 = 26;
+
         let bars = self.effect_bars().width;
         let indent =
             if self.ledger.width >= FIXED_BARS_FROM { bars } else { capped_u16(effects).clamp(1, bars.max(1)) };
@@ -181,7 +179,7 @@ impl Columns {
         self.in_flight.inner(Margin::new(0, 1))
     }
 
-    /// Draws the borders and titles, and a question mark in each hidden column.
+    /// Draws the borders and titles, and a question mark in each hidden column. `Pane::Wire` is In flight.
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, scene: &Scene<'_>) {
         let appearance = scene.appearance;
         for (pane, title, area) in [(Pane::Agent, "Agent", self.agent), (Pane::Ledger, "Ledger", self.ledger)] {
@@ -203,8 +201,8 @@ impl Columns {
     /// Counts, on the top borders, the attempts and the effects that are above the view.
     pub(super) fn draw_earlier(&self, frame: &mut Frame<'_>, scene: &Scene<'_>, attempts: usize, effects: usize) {
         let arrow = scene.appearance.arrowhead(UP);
-        let forms = |counted: String, count| {
-            [format!("{arrow} {counted} earlier"), format!("{arrow} {count} earlier"), format!("{arrow} {count}")]
+        let forms = |with_noun: String, count| {
+            [format!("{arrow} {with_noun} earlier"), format!("{arrow} {count} earlier"), format!("{arrow} {count}")]
         };
         if attempts > 0 {
             write_on_top_border(frame, self.agent, scene.appearance, &forms(counted(attempts, "attempt"), attempts));
@@ -212,8 +210,8 @@ impl Columns {
             write_on_top_border(frame, self.agent, scene.appearance, &[format!("{arrow} earlier"), arrow.to_owned()]);
         }
         if effects > 0 {
-            let counted = scene.trace.scenario().task.effect().counted(effects);
-            write_on_top_border(frame, self.ledger, scene.appearance, &forms(counted, effects));
+            let with_noun = scene.trace.scenario().task.effect().counted(effects);
+            write_on_top_border(frame, self.ledger, scene.appearance, &forms(with_noun, effects));
         }
     }
 
@@ -226,6 +224,8 @@ impl Columns {
 
 /// The inside of a column's border, less one cell on the left and, in a wide column, one on the right.
 pub(crate) fn text_area(column: Rect) -> Rect {
+    const PADDED_FROM: u16 = 34;
+
     let inside = column.inner(Margin::new(1, 1));
     let padding = if column.width >= PADDED_FROM { 2 } else { 1 };
     Rect { x: inside.x + 1, width: inside.width.saturating_sub(padding), ..inside }

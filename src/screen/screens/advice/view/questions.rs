@@ -46,8 +46,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
     let choice_heights = questions.iter().map(|question| choice_lines(input, question, advising, columns).len());
     let choice_rows_max = choice_heights.max().unwrap_or(0);
 
-    let rows_wanted = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
-    let below_question = chrome::headline(frame, area, appearance, &question_text, rows_wanted);
+    let rows_with_full_list = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
+    let below_question = chrome::headline(frame, area, appearance, &question_text, rows_with_full_list);
     write_paragraph(frame, below_question, &current_choices);
     if input.is_seat() {
         add_answer_targets(below_question, input, advising);
@@ -58,8 +58,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
     }
 
     // If possible, reserve the rows of the tallest choices, so that the list stays in place from question to question.
-    let rows_needed = choice_rows_max + GAP_ROWS + LIST_ROWS_MIN + GAP_ROWS + verdict.len();
-    let choice_rows = if rows_needed <= below_question.height.into() { choice_rows_max } else { current_choices.len() };
+    let rows_with_short_list = choice_rows_max + GAP_ROWS + LIST_ROWS_MIN + GAP_ROWS + verdict.len();
+    let choice_rows =
+        if rows_with_short_list <= below_question.height.into() { choice_rows_max } else { current_choices.len() };
     let below_choices = skip_rows(below_question, choice_rows + GAP_ROWS);
 
     let free_rows = usize::from(below_choices.height).saturating_sub(GAP_ROWS + verdict.len());
@@ -71,17 +72,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
     let gap = if verdict.len() < below_list.height.into() { GAP_ROWS } else { 0 };
     let verdict_area = skip_rows(below_list, gap);
     if advising.knows_client() {
-        let shown = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
-        preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, shown);
+        // The example is a failing run or, for a safe client, a lost response that it survives.
+        let example = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
+        preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, example);
     } else {
         // The user has not described their client yet. A failing run would imply "not safe", so show no fault.
-        preview::draw_text_and_run(
-            frame,
-            verdict_area,
-            appearance,
-            &verdict,
-            faultless(advising.spec()).simulate().ok().as_ref(),
-        );
+        let faultless_run = faultless(advising.spec()).simulate().ok();
+        preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, faultless_run.as_ref());
     }
 }
 
@@ -105,13 +102,13 @@ fn in_words_of_task(advising: &AdviceState, text: &str) -> String {
     advising.scenario().task.effect().reword(text)
 }
 
-/// Makes each choice of the current question clickable. The choices are at the top of `area`.
+/// Makes the choices at the top of `area` clickable, except for the extra one that takes a typed time.
 fn add_answer_targets(area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
     let question = advising.question();
     let columns = columns_in(area);
     let places = lines::flow_places(&choices(input, question, advising, columns), columns);
     let start = lines::indented(area);
-    for (place, index) in places.into_iter().zip(0..question.answers.len()) {
+    for (index, place) in places.into_iter().take(question.answers.len()).enumerate() {
         let place = Rect { x: start.x + place.x, y: start.y + place.y, ..place }.intersection(area);
         input.add_target(place, Action::Value { row: advising.cursor, index });
     }
@@ -157,7 +154,7 @@ fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, c
     choices
 }
 
-/// The verdict with its example or its limits, unless there is something more urgent to say.
+/// The verdict with its example or its limits, unless an answer was refused or is still missing.
 fn verdict(input: &ViewInput<'_>, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let appearance = input.appearance;
     let wrapped = |role, text: &str| lines::wrapped(appearance, role, text, columns);

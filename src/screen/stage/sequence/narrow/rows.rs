@@ -28,10 +28,10 @@ use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, capped_u16, put, replacing_modifiers, write};
 use crate::widgets::pane::fill;
 
-/// The width inside the borders from which text keeps a distance from them, and lanes from each other.
-const ROOMY_FROM: u16 = 15;
-/// The width of the text from which words keep a distance from the right border.
-const WIDE_FROM: u16 = 19;
+/// From this width inside the borders, there is a blank column beside each border and between the lanes.
+const PADDED_FROM: u16 = 15;
+/// If a row's text area is narrower than this, its words may run into the right padding.
+const WORDS_USE_PADDING_BELOW: u16 = 19;
 /// The columns that the lanes leave for words. Further lanes are drawn on top of the last one.
 const WORD_COLUMNS: u16 = 8;
 /// The most columns of a ledger entry, so that the arrow beside it can carry a name.
@@ -43,7 +43,7 @@ const LANES_MIN: u16 = 2;
 
 /// The blank columns between each border and the text: one if the area `inside` the borders is wide enough.
 pub(super) fn padding(inside: Rect) -> u16 {
-    u16::from(inside.width >= ROOMY_FROM)
+    u16::from(inside.width >= PADDED_FROM)
 }
 
 /// The parts of one row.
@@ -70,13 +70,13 @@ impl Stage<'_> {
             let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
             let areas = self.narrow_row_areas(index, &passing);
             let past_event = self.diagram.rows.get(index).filter(|row| row.is_event() && row.at <= now);
-            let is_used = match past_event {
+            let has_drawn_event = match past_event {
                 Some(row) => self.draw_narrow_event(frame, &areas, row),
                 None => false,
             };
 
             // A copy that the network made can leave in its original's row, so it is named in the row below.
-            if !is_used && passing.iter().any(|visible| self.is_below_start_of_late_copy(index, visible.lane)) {
+            if !has_drawn_event && passing.iter().any(|visible| self.is_below_start_of_late_copy(index, visible.lane)) {
                 let label = self.empty_label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
                 write(frame, areas.words, &label.fit(areas.words.width).line());
             }
@@ -91,11 +91,11 @@ impl Stage<'_> {
         let line = self.line_of(inside, index);
         let text = line.inner(Margin::new(padding(inside), 0));
         let words_x = passing.iter().map(|visible| visible.x).fold(text.x, u16::max) + WORDS_OFFSET;
-        let words_right = if text.width >= WIDE_FROM { text.right() } else { line.right() };
+        let words_right = if text.width < WORDS_USE_PADDING_BELOW { line.right() } else { text.right() };
         RowAreas { text, words: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..line }, index }
     }
 
-    /// Draws a row's arrow and words, and returns whether it has any.
+    /// Draws a row's arrow and words. Returns `false` if there is nothing to draw.
     fn draw_narrow_event(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row) -> bool {
         let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
         let lane = match row.arrow {
@@ -105,7 +105,7 @@ impl Stage<'_> {
         let is_departure = matches!(row.arrow, Some(Arrow::Departure(_)));
 
         match (message, lane) {
-            // A message reaches the service.
+            // A message reaches the service, in a row that the agent's words do not need.
             (Some(message), _) if message.is_outbound() && !is_departure && row.agent.is_none() => {
                 self.draw_arrival(frame, areas, row, message, lane);
             }
@@ -169,8 +169,8 @@ impl Stage<'_> {
         };
         let style = appearance.line_style(role);
 
-        // An arrow without a lane starts with a glyph in the first column of the words. The entry leaves room for that
-        // glyph and for the tip.
+        // The entry leaves room for the shortest arrow. From a lane, that is only a tip, in the gap before the words.
+        // Without a lane, it is a starting glyph in the first column of the words, and then the tip.
         let start_x = lane.map_or(areas.words.x, |lane| self.narrow_track_x(lane));
         let after_lanes_x = if lane.is_some() { areas.words.x - 1 } else { start_x };
         let shortest_arrow_columns = if lane.is_some() { 1 } else { 2 };
@@ -241,6 +241,7 @@ impl Stage<'_> {
                 // The lane turns towards its receiver only once the clock has reached this row.
                 appearance.line_symbol(stroke, UP | receiver)
             } else if index == visible.end {
+                // The message is still in flight, and has got as far as this row.
                 appearance.arrowhead(DOWN)
             } else {
                 appearance.line_symbol(stroke, UP | DOWN)

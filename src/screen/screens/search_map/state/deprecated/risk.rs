@@ -1,4 +1,4 @@
-//! The share of continuations that end in a duplicate, along a run. No screen shows it; it is a released type.
+//! The share of continuations that end in a duplicate, along a run. Only library users still need it.
 //!
 //! A *continuation* is one way in which the run could go on from a given moment, with or without further faults.
 
@@ -10,6 +10,8 @@ use crate::runs::task::{AnyTask, Task};
 
 /// Search steps between progress updates.
 const STEPS: u64 = 2_000;
+/// The task's progress, as completed and total work. This search does not measure it.
+const NO_PROGRESS: (usize, usize) = (0, 1);
 
 /// Computes the shares in the background.
 #[derive(Debug, Default)]
@@ -26,7 +28,7 @@ pub fn bounds() -> Bounds {
 }
 
 impl RiskLane {
-    /// Starts the computation, unless the lane is hidden or up to date.
+    /// Starts the computation if the scenario is new or the task was interrupted. A hidden lane interrupts it instead.
     pub fn open(&mut self, scenario: &Scenario) {
         if !self.shown {
             self.task.leave();
@@ -35,8 +37,13 @@ impl RiskLane {
             let scenario = scenario.clone();
             self.task.start(None, move |publisher| {
                 let Ok(mut risk) = Risk::new(scenario, bounds()) else { return };
-                let publish = |risk: &Risk| publisher.publish((risk.moments().to_vec(), risk.walked()), (0, 1));
-                while risk.advance(STEPS, || publisher.is_stopped()) && publish(&risk) {}
+                let publish = |risk: &Risk| publisher.publish((risk.moments().to_vec(), risk.walked()), NO_PROGRESS);
+                while risk.advance(STEPS, || publisher.is_stopped()) {
+                    let should_continue = publish(&risk);
+                    if !should_continue {
+                        break;
+                    }
+                }
                 publish(&risk);
             });
         }
