@@ -6,8 +6,8 @@
 //! 3. The menu or the list of prepared answers closes.
 //! 4. The screen uses the key itself, to stop a search or the grading of a fix, or to go from the result of Advice back
 //!    towards its questions.
-//! 5. The screen closes, and the screen from which it was opened returns as it was left. This pops the stack of places.
-//!    The gate asks first if that would discard edits or answers, or close a vote.
+//! 5. The screen closes, and the screen from which it was opened returns as it was left. Open screens form a stack of
+//!    [`Place`]s. The user must confirm first if closing would discard edits or answers, or end a vote.
 //! 6. The first screen, which the command has opened, stays. Only a run of `import` returns to the list of findings.
 //!
 //! A talk has three exceptions. The first comes before rule 5, and the second replaces rule 6.
@@ -15,10 +15,8 @@
 //! - Directly after a jump to another page, Esc undoes the jump.
 //! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns
 //!   by rule 5.
-//! - A clicker has no Esc, so its keys lead back to the page from most screens: [`App::clicker_command`].
-//!
-//! A *place* is an open screen, and a *page* is a page of the lesson. A *clicker* is a presenter's remote control,
-//! which sends `PgDn` and `PgUp`, or arrows.
+//! - A presenter's remote control, or *clicker*, has only `PgDn` and `PgUp`, or arrows. So those keys lead back to the
+//!   lesson's page from most screens: [`App::clicker_command`].
 
 use crossterm::event::KeyCode;
 use retryscope_core::model::Time;
@@ -85,7 +83,7 @@ impl App {
             (View::Advice, _) if self.shows_advice_result() => Some(Escape::PreviousAdvicePage),
             (_, Some(below)) => Some(Escape::Back(below.view())),
             (View::Page, None) => Some(Escape::ExplorePage),
-            // A caller of the library has written `App::screen`. That counts as opened over the first screen.
+            // Another crate has set the public field `App::screen`, bypassing the stack. Return to the first screen.
             (view, None) if view != self.place.view() => Some(Escape::Back(self.place.view())),
             (_, None) => (self.opener == Opener::Findings).then_some(Escape::BackToFindings),
         }
@@ -163,7 +161,8 @@ impl App {
         // A step past the end of the run would open the summary, which gives the talk's ending away.
         let steps_past_end =
             action == Some(Action::StepClock(StepDirection::Forward)) && self.at() >= self.end_of_run();
-        let leads_back = if self.place.origin.is_escape_from_page() {
+        let is_exploring_page = self.place.origin.is_escape_from_page();
+        let leads_back = if is_exploring_page {
             is_page_key || (steps_past_end && self.is_mid_talk())
         } else {
             self.page_keys_fall_through_to_lesson() && (is_page_key || self.is_arrow_at_edge(key))

@@ -61,24 +61,26 @@ impl App {
         let events_before = trace.event_count();
         let previous_run = live.run_number;
         let now = live.feed.catch_up(trace, &mut live.run_number);
+        let has_new_events = trace.event_count() > events_before;
         let is_new_run = live.run_number != previous_run;
-
-        // A `News` message hides the caption, so a new event removes it, unless a fault was armed a moment ago.
-        if is_new_run && let Some(fault) = &mut live.armed {
-            fault.armed_at = Time::ZERO;
-        }
-        let is_news_outdated = trace.event_count() > events_before
-            && live.armed.is_none_or(|fault| now >= fault.armed_at + FAULT_MESSAGE_DURATION);
 
         let present = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());
         live.now = present;
         let moves_clock = is_new_run || live.follows;
 
-        if is_news_outdated && matches!(self.message(), Some(StatusMessage::News(_))) {
+        // A new run's clock starts at zero, so a time from the previous run would lie in the future.
+        if is_new_run && let Some(fault) = &mut live.armed {
+            fault.armed_at = Time::ZERO;
+        }
+
+        // A message such as "The next call gets the fault…" would hide the caption of the new events.
+        let is_just_armed = live.armed.is_some_and(|fault| now < fault.armed_at + FAULT_MESSAGE_DURATION);
+        if has_new_events && !is_just_armed && matches!(self.message(), Some(StatusMessage::News(_))) {
             self.clear_message();
         }
+
         if is_new_run {
-            // Any screen that the user has opened, such as Why, is about the previous run.
+            // Close any screen that the user has opened, such as Why, because it is about the previous run.
             self.unwind_to(0);
         }
         if moves_clock {

@@ -122,13 +122,14 @@ fn draw_bar(
     let played = Rect { width: playhead_column.unwrap_or(width), ..scale.area };
     fill(frame, played, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), past);
 
-    // The playhead would hide a mark in its own column, so that mark moves one column to the left. If another mark is
-    // there, that one moves left too.
-    let mut occupied = playhead_column;
+    // The playhead pushes a mark to the left instead of hiding it, and that mark pushes its neighbour. With the
+    // playhead in column 9, marks in columns 8 and 9 are drawn in 7 and 8.
+    let mut last_drawn_column = None;
     for in_one_column in marks.chunk_by(|(left, _), (right, _)| left == right).rev() {
         let Some(&(exact_column, mark)) = in_one_column.last() else { continue };
-        let column = if Some(exact_column) == occupied { exact_column.saturating_sub(1) } else { exact_column };
-        occupied = if column == exact_column { playhead_column } else { Some(column) };
+        let is_taken = Some(exact_column) == playhead_column || Some(exact_column) == last_drawn_column;
+        let column = if is_taken { exact_column.saturating_sub(1) } else { exact_column };
+        last_drawn_column = Some(column);
         let (symbol, role) = mark.symbol_and_role(appearance);
         put(frame, (x + column, y), symbol, 1, appearance.line_style(role));
     }
@@ -221,13 +222,12 @@ impl Scale {
         let mut index = 0;
         while let Some(first) = trace.event(index).filter(|event| event.at <= now.min(self.end)) {
             let column = self.column(first.at);
-            let next_column_start = event_count_until(trace, self.last_instant(column).clamp(first.at, now));
-            let events =
-                (index..next_column_start).rev().take(EVENTS_PER_COLUMN).filter_map(|index| trace.event(index));
+            let end_index = event_count_until(trace, self.last_instant(column).clamp(first.at, now));
+            let events = (index..end_index).rev().take(EVENTS_PER_COLUMN).filter_map(|index| trace.event(index));
             if let Some(most_important) = events.filter_map(|event| Mark::of_event(trace, event.what)).max() {
                 marks.push((column, most_important));
             }
-            index = next_column_start;
+            index = end_index;
         }
         marks
     }

@@ -1,7 +1,7 @@
-//! Finds an agent's *shortcut*: whatever answered its call in place of a new effect.
+//! Explains why an agent's call made no new effect, as in "the lookup found `ch_1`, so a retry was not needed".
 //!
-//! That can be the record of a pinned key, the agent's cache of successes, a response that the service replayed, or a
-//! lookup. A shortcut usually prevents a duplicate. It can also lose an effect: if two invoices have the same hashed
+//! Such a call took a *shortcut*: its result came from a pinned key's record, the agent's cache, a replayed response
+//! or a lookup. That usually prevents a duplicate, but it can also lose an effect. If two invoices have the same hashed
 //! key, the service answers the second with the charge for the first.
 
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};

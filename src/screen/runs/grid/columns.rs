@@ -26,7 +26,8 @@ pub(super) enum ColumnKey {
     Given(KeySource),
 }
 
-/// The preset columns of `sets`, and then the user's `own`. The last of `own` is the current run's column.
+/// The preset columns of `sets`, and then the user's `own`. Those are the columns of the scenario as it was opened,
+/// as it was edited, and last of the current run. Each replaces an equivalent column, such as a preset, or is appended.
 ///
 /// The presets take the `timeout`, if there is one, so that none looks safe merely because it waits longer.
 pub(super) fn list(sets: &Sets, own: &[Column], has_rewording: bool, timeout: Option<SimDuration>) -> Vec<Column> {

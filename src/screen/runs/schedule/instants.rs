@@ -1,7 +1,7 @@
-//! The instants at which something happens in any of the runs.
+//! Finds the simulated times at which something happens in any of the runs, so that playback can pause there.
 //!
-//! An *instant* merges all events with the same simulated time. A *hold* is how long playback pauses there. The *span*
-//! is the part of the runs that plays, and its *stop* is where a lesson page waits for the speaker.
+//! Events with the same time merge into one [`Instant`]. For example, if a request arrives and makes a charge at 00:02,
+//! playback pauses once, for as long as the [`Pace`] allows for an effect.
 //!
 //! The `…_event!` macros are patterns: `any_event!(A | B)` matches those kinds of event, whatever their fields, and the
 //! others match a whole group of kinds.
@@ -20,8 +20,7 @@ use crate::runs::pace::Pace;
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct Instant {
     pub(super) at: Time,
-    /// The longest hold that one of its events asks for. `None` if nothing happens here, as when the span starts in the
-    /// middle of a wait.
+    /// How long playback pauses here. `None` if nothing happens, as when playback starts in the middle of a wait.
     pub(super) hold: Option<Duration>,
     /// Whether it gets a caption during playback.
     pub(super) is_turning_point: bool,
@@ -31,7 +30,8 @@ pub(super) struct Instant {
     pub(super) has_arrival_of_key: bool,
 }
 
-/// The instants of a span in time order, including its start, its stop and its end.
+/// The instants in time order. `span` is the part of the runs that plays. Its start and end are always included, and so
+/// is its `stop`, at which a lesson page waits for the speaker.
 pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> {
     let mut instants = vec![Instant::empty(span.start), Instant::empty(span.end)];
     instants.extend(span.stop.map(|stop| Instant::empty(stop.at)));

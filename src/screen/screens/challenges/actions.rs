@@ -1,11 +1,10 @@
 //! Actions in the list of challenges and in an open challenge.
 //!
-//! An open challenge has one of three views: the *game*, played move by move; *fix-it*, a short list of settings with
-//! which to repair a strategy (`Kind::Mend`); or the *field editor*, which Tab opens in place of either. A grade has a
-//! `score` only if the challenge is solved.
+//! A challenge to break an agent, or to diagnose a run (`Kind::Read`), opens as a *game*, which is graded after each
+//! move. A challenge to fix an agent (`Kind::Mend`) opens as *fix-it*, a short list of settings. Tab replaces either
+//! view with the *field editor*.
 //!
-//! A game is graded after each move. A *submission* needs a background search instead: it is either a fix, or the
-//! player's claim that no moves can win the game. Enter is `Action::Open`, and `=` is `Action::Check`.
+//! The player can also *submit* a fix, or the claim that no moves can win a game. A background search grades those.
 
 use retryscope_core::challenge::{Grade, Kind};
 use retryscope_core::internal::challenge::Submission;
@@ -189,8 +188,8 @@ pub(crate) fn apply_finished_search(
     match finished {
         // The player may have won before the par was known, so grade that game again.
         Finished::Par => {
-            let grade = challenges.grade_of_game().filter(|grade| grade.score.is_some())?;
-            Some(Graded { grade, editor_has_counterexample: false, failure: None })
+            let winning_grade = challenges.grade_of_game().filter(|grade| grade.score.is_some())?;
+            Some(Graded { grade: winning_grade, editor_has_counterexample: false, failure: None })
         }
         Finished::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),
     }

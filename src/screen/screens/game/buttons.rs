@@ -1,7 +1,7 @@
 //! What the player can do now, as data. The view draws these buttons, and a click on one is a press of its key.
 //!
-//! A *stop* is a moment at which the game waits for a move, such as when a message is halfway. A held message is in one
-//! of the player's *hands*, which are numbered from 0. A *switch* turns a circumstance on or off before the run starts.
+//! A *stop* is a moment at which the game waits for a move, such as when a message is halfway. A *switch* turns a
+//! circumstance on or off before the run starts.
 
 use retryscope_core::internal::challenge::{Game, Move, Stop, Trick};
 
@@ -38,6 +38,7 @@ pub(crate) fn available(state: &GameState) -> Vec<Button> {
                 buttons.push(control("Home", "try again", Action::Start));
             }
         }
+        // `Proved` means that the player has rightly claimed that no moves can win.
         Phase::Won | Phase::Proved => {
             buttons.push(next_level_button());
             if state.fix().is_some() {
@@ -92,6 +93,7 @@ const fn digit_of(game_move: Move) -> Option<usize> {
         Move::Proceed => return None,
         Move::Trick(Trick::Lose) => 1,
         Move::Trick(Trick::Hold) => 2,
+        // The player can hold two messages, in hands 0 and 1.
         Move::Release(hand) => 3 + hand,
         Move::Trick(Trick::Copy) => 5,
         Move::Trick(Trick::Crash) => 6,

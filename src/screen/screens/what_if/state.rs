@@ -24,7 +24,8 @@ pub(crate) struct QuestionList {
     pub(crate) runs: Runs,
     /// Why the selected question ends as it does, or why it has no run.
     pub(crate) reason: String,
-    /// The index of the message that Tab opened first. After the last of the others, Tab returns to the list.
+    /// Tab leaves this list, and cycles through the run's messages to offer faults for each. This is the index of the
+    /// message at which the cycle started, so that Tab can return to the list after one round.
     pub(crate) first_message: usize,
 }
 

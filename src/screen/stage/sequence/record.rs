@@ -92,26 +92,28 @@ impl Stage<'_> {
         self.shortened_operation_id(agent, columns.max(ID_COLUMNS_MIN))
     }
 
-    /// The saved arguments: those that the ledger shows too, and the model's first words.
+    /// For example, `acme  $49  "March invoice"`: the arguments that the ledger shows, then the model's first words.
     pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
-        let words = self.value_forms(agent, ModelCall { attempt: 1, args });
+        let word_forms = self.value_forms(agent, ModelCall { attempt: 1, args });
         let args = trace.args(args);
 
         let mut label = self.empty_label();
         let mut first_argument_columns = None;
         for argument in Argument::all(trace.task_of(agent).effect(), args) {
             // The words are added at the end, so they must not be listed here too.
-            if words.first().is_some_and(|whole| is_same_text(whole, &argument.value)) {
+            if word_forms.first().is_some_and(|whole| is_same_text(whole, &argument.value)) {
                 continue;
             }
 
+            // `$49.00` may shrink to `$49`.
             let mut forms = argument_forms(self.scene.appearance, &argument);
             if args.amount_cents().is_some()
                 && let Some(whole_amount) = argument.value.strip_suffix(".00")
             {
                 forms.push(whole_amount.to_owned());
             }
+
             if first_argument_columns.is_none() {
                 first_argument_columns = forms.last().map(|shortest| width(shortest) + " ".len());
             }
@@ -121,9 +123,9 @@ impl Stage<'_> {
         // The words matter most, because the retry changes them. They are shortened to make room for the first
         // argument, such as a recipient, but not for any other.
         let room = usize::from(self.columns.agent_text().width.min(COLUMNS_MAX)).saturating_sub(FRAME_COLUMNS);
-        let beside_argument = words.iter().find(|form| width(form) + first_argument_columns.unwrap_or(0) <= room);
-        let alone = first_fitting(&words, room);
-        label.with(RECORD_ROLE, beside_argument.or(alone).or(words.last()))
+        let beside_argument = word_forms.iter().find(|form| width(form) + first_argument_columns.unwrap_or(0) <= room);
+        let alone = first_fitting(&word_forms, room);
+        label.with(RECORD_ROLE, beside_argument.or(alone).or(word_forms.last()))
     }
 
     /// Draws a row of the record's frame with its words. Returns `false` for any other row.

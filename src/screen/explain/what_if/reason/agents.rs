@@ -90,8 +90,8 @@ pub(super) fn second_operation(after: Facts<'_>) -> Option<String> {
         ));
     }
 
-    // The arguments are equal. The first sentence leaves the key out, for a harness that does not rely on one or a
-    // service that ignores it.
+    // The arguments are equal. The operation's own key gets the credit only if a hashed key would have lost the effect.
+    // If the harness does not rely on keys, or the service ignores them, the operation ID gets the credit instead.
     let sends_once = after.pin().is_some_and(Pin::sends_once);
     let ignores_keys = !after.trace.scenario().contract.stores_keys();
     Some(if sends_once || (ignores_keys && after.hash_would_suppress_effect_of(second)) {

@@ -47,11 +47,15 @@ pub(super) fn adjust_rows(rows: Vec<Row>, document: &Value) -> Vec<Row> {
             continue;
         }
 
-        let members = if name == "material" { argument_rows(&row, document) } else { Vec::new() };
-        // If the document omits `material`, every argument is material.
-        let all_arguments = json!(members.iter().map(|member| &member.label).collect::<Vec<_>>());
-        shown.push(Row { default: row.default.clone().or(Some(all_arguments)), ..row });
-        shown.extend(members);
+        if name == "material" {
+            let arguments = argument_rows(&row, document);
+            // If the document omits `material`, every argument is material.
+            let all_names = json!(arguments.iter().map(|argument| &argument.label).collect::<Vec<_>>());
+            shown.push(Row { default: row.default.clone().or(Some(all_names)), ..row });
+            shown.extend(arguments);
+        } else {
+            shown.push(row);
+        }
     }
     shown
 }

@@ -49,13 +49,14 @@ enum LegendPlace {
     BelowMap,
 }
 
-/// Renders the tab. Returns the area in which the caller may preview a run, which is empty unless the map is uniform.
+/// Renders the tab. If all runs end the same way, the map is *uniform*, and a few lines of text replace it. Returns the
+/// area below that text, in which the caller previews a run, or else an empty area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) -> Rect {
     let appearance = input.appearance;
     let heat = &state.heat;
     let Some(map) = &heat.task.latest else { return Rect::ZERO };
     if let Some(kinds) = heat.uniform_outcomes() {
-        // All runs so far end the same way. Wait for the others, which may still differ.
+        // Draw nothing until all runs are simulated, because a later one may still differ.
         let is_complete = heat.task.is_whole();
         return if is_complete { draw_uniform(frame, area, appearance, map, &kinds) } else { Rect::ZERO };
     }
@@ -115,12 +116,11 @@ fn outcomes_differ_at_distance(cells: &[Option<map::Cell>], distance: usize) -> 
     pairs.any(|(one, other)| one.map(|run| run.kind) != other.map(|run| run.kind))
 }
 
-/// A map is *uniform* if all its runs end the same way. This draws text in its place: the outcome and what to try next.
-/// Returns the remaining area.
+/// Says how all the runs end, and what to try next. Returns the remaining area.
 fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: &Map, kinds: &[OutcomeKind]) -> Rect {
     let Some(worst) = kinds.last() else { return Rect::ZERO };
     let glyph = outcome_style(*worst).glyph;
-    // A uniform map has several kinds of outcome only if all of them are duplicates.
+    // Duplicates count as the same ending whatever the agent reports, so they can be of several kinds.
     let outcome = if kinds.len() == 1 { wording::outcome(*worst) } else { "duplicate" };
 
     let runs = counted(map.counts.all(), "run");

@@ -53,7 +53,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
         text.add(priority, wrapped(appearance, StyleRole::Title, &totals_sentence(input, columns), columns));
     }
 
-    // A lesson can show the summary several times. It draws conclusions only on the last of them, its *final pane*.
+    // A lesson can show the summary several times. Only the last one is selectable, and draws conclusions.
     if !input.view.is_lesson_page() || input.is_selectable_summary() {
         text.add(Priority::High, other_outcomes(input, columns));
         let score = page::score_lines(appearance, input.lesson, columns);
@@ -94,6 +94,7 @@ fn add_advice(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, scree
         text.add_space();
         add_closing_words(text, input, columns, screen_rows);
     } else {
+        // Without that comparison, as in a table whose runs have a circumstance, state the recipe itself.
         let mut lines = wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns);
         lines.extend(prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
         let priority = if input.view.is_lesson_page() { Priority::Required } else { Priority::High };
@@ -108,8 +109,9 @@ fn add_closing_words(text: &mut TextBlock, input: &PageInput<'_>, columns: usize
 
     // `NEXT_STEP` names the command that writes the code. A lesson with a recipe page has shown it already.
     if !input.open_lesson().is_some_and(LessonState::has_recipe) {
-        let blank_rows_matter_more = screen_rows >= GAPS_FROM && !input.view.is_lesson_page();
-        let priority = if blank_rows_matter_more { Priority::Spacing } else { Priority::Required };
+        // Outside a lesson, a tall window would rather drop this line than the blank rows around the table.
+        let is_optional = screen_rows >= GAPS_FROM && !input.view.is_lesson_page();
+        let priority = if is_optional { Priority::Spacing } else { Priority::Required };
         text.add(priority, prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
     }
 }

@@ -88,7 +88,8 @@ proptest! {
             prop_assert!(effects.eq(trace.ledger().iter().map(|charge| charge.id)));
 
             let started = trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));
-            prop_assert_eq!(diagram.earlier_than(diagram.rows.len()).unwrap_or_default().attempts, started.count());
+            let totals = diagram.earlier_than(diagram.rows.len()).unwrap_or_default();
+            prop_assert_eq!(totals.attempts, started.count());
 
             let whole = diagram.rows.iter().filter_map(|row| match row.arrow? {
                 Arrow::Whole(id) => Some(id),
@@ -147,6 +148,7 @@ proptest! {
                     let record = [RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom];
                     prop_assert!((index - 3..index).map(entry).eq(record.map(|row| Some(AgentEntry::Record(row)))));
                 } else {
+                    // A resend lists the saved arguments in the next row, which must therefore be free.
                     prop_assert_eq!(entry(index + 1), None);
                     let is_labelled = matches!(diagram.rows[index + 1].kind, RowKind::Wait(wait) if wait.is_labelled);
                     prop_assert!(!is_labelled);
@@ -182,14 +184,17 @@ fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
     for now in (0..trace.end().as_ms()).step_by(7_000).map(Time::from_ms) {
         let part = Diagram::fitted(input(&trace), Fit::SharedWith(&[]), height, now);
         assert!(part.rows.len() < whole.rows.len() / 3);
-        let view = |diagram: &Diagram| {
+
+        let on_screen = |diagram: &Diagram| {
             let first_unfinished_row = diagram.first_unfinished_row(now);
             let top = first_unfinished_row.saturating_sub(height);
             let rows: Vec<_> =
                 diagram.rows[top..first_unfinished_row].iter().map(|row| (row.at, row.agent, row.ledger)).collect();
             (rows, diagram.earlier_than(top))
         };
-        assert_eq!(view(&part), view(&whole), "at {now}");
+        assert_eq!(on_screen(&part), on_screen(&whole), "at {now}");
+
+        // The delayed first request keeps its lane, even if it left before the window starts.
         let is_in_flight =
             |lane: &Lane| lane.message.index() == 0 && lane.landing_row.is_none_or(|row| part.rows[row].at > now);
         assert_eq!(part.lanes.iter().any(is_in_flight), now.as_ms() < 700_000, "at {now}");

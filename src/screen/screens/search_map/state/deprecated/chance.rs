@@ -28,7 +28,7 @@ pub struct Odds {
     pub contracts: Vec<Contract>,
     /// The index of the selected contract.
     pub contract: usize,
-    /// The strategies, the scenario's own first.
+    /// The background task that computes a row for each strategy, the scenario's own first.
     pub task: Task<Vec<Row>>,
     /// The index of the selected row.
     pub choice: usize,
@@ -46,29 +46,29 @@ impl Odds {
             self.task.renew();
         }
 
-        if self.task.is_due() {
-            let base = Scenario { contract: self.contracts[self.contract].clone(), ..scenario.clone() };
-            let strategies = own_first(&base.strategy, Strategy::all());
-            let mut rows: Vec<Row> = strategies.into_iter().map(|strategy| Row { strategy, odds: None }).collect();
-            self.task.start(Some(rows.clone()), move |publisher| {
-                for n in 0..rows.len() {
-                    let scenario = Scenario { strategy: rows[n].strategy.clone(), ..base.clone() };
-                    let odds = if scenario.check().is_ok() {
-                        let Some(result) =
-                            odds_in_time(&scenario, &Chances::default(), PROBABILITY_MIN, &publisher.stop)
-                        else {
-                            // Cancelled before the first result.
-                            return;
-                        };
-                        result.ok()
-                    } else {
-                        None
-                    };
-                    rows[n].odds = Some(odds);
-                    publisher.publish(rows.clone(), (n + 1, rows.len()));
-                }
-            });
+        if !self.task.is_due() {
+            return;
         }
+
+        let base = Scenario { contract: self.contracts[self.contract].clone(), ..scenario.clone() };
+        let strategies = own_first(&base.strategy, Strategy::all());
+        let mut rows: Vec<Row> = strategies.into_iter().map(|strategy| Row { strategy, odds: None }).collect();
+        self.task.start(Some(rows.clone()), move |publisher| {
+            for n in 0..rows.len() {
+                let scenario = Scenario { strategy: rows[n].strategy.clone(), ..base.clone() };
+                let odds = if scenario.check().is_ok() {
+                    match odds_in_time(&scenario, &Chances::default(), PROBABILITY_MIN, &publisher.stop) {
+                        Some(result) => result.ok(),
+                        // The task was cancelled.
+                        None => return,
+                    }
+                } else {
+                    None
+                };
+                rows[n].odds = Some(odds);
+                publisher.publish(rows.clone(), (n + 1, rows.len()));
+            }
+        });
     }
 
     pub fn rows(&self) -> &[Row] {

@@ -141,6 +141,7 @@ impl<'a> Rows<'a> {
         }
     }
 
+    /// With several agents, the diagram records only which of them are waiting.
     pub(super) fn set_activity(&mut self, agent: AgentId, activity: Activity) {
         self.agents.waiting &= !AgentActivities::bit(agent);
         if matches!(activity, Activity::Waiting { .. }) {
@@ -186,14 +187,18 @@ impl<'a> Rows<'a> {
         let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
         let last_row = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
         let original_has_just_left = last_row.and_then(|row| self.diagram.message_in(row)) == Some(original);
+        // This allows one pause for the original's trip, and one between the two arrivals.
         let arrives_soon = travel <= self.longest_pause + self.longest_pause;
+        let branches_off_original = if self.is_side_by_side {
+            original_has_just_left
+        } else {
+            !arrives_soon && self.crossing == Some(original)
+        };
 
-        if self.is_side_by_side && original_has_just_left {
+        if branches_off_original {
             self.open_lane(copy, self.last_index());
         } else if arrives_soon {
             self.approaching.insert(copy.id);
-        } else if self.crossing == Some(original) {
-            self.open_lane(copy, self.last_index());
         } else {
             self.depart_from_new_row(copy);
         }
