@@ -1,4 +1,4 @@
-//! The state's side of file handling: reloading a saved scenario, and requests to write a file.
+//! Reloads a saved scenario, and hands out requests to write a file. The caller does the reading and writing.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
@@ -30,6 +30,7 @@ impl App {
             }
         };
 
+        // A user of the library may have switched screens by setting `App::screen`.
         self.follow_public_screen_field();
         let at = self.place.at;
         let compared_by = self.analysis.compare.as_ref().map(|compare| compare.by);
@@ -55,7 +56,8 @@ impl App {
         self.pause_at(at.min(self.trace().end()));
         if self.follows_file() {
             // The screens below show the old scenario, so Esc must lead to the new run instead.
-            self.put_current_run_below_top(0, Origin::Ordinary);
+            let root_depth = 0;
+            self.put_current_run_below_top(root_depth, Origin::Ordinary);
         }
 
         match (self.view(), compared_by) {
@@ -64,6 +66,7 @@ impl App {
             (View::Compare, Some(by)) => self.prepare_comparison(by),
             _ => self.prepare_screen_state(),
         }
+        // Background work, such as a search, must follow the new run.
         self.update_tasks();
     }
 

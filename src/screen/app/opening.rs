@@ -140,11 +140,12 @@ impl App {
         }
     }
 
-    /// Advice keeps its answers if the run has not changed.
+    /// Advice keeps its answers if it is reopened on the same run, or on the run that those answers produced.
     fn prepare_advice(&mut self) {
         let run = self.spec().clone();
         let is_same_run = self.screens.advice_run.as_ref() == Some(&run);
-        if !self.advising().is_some_and(|advising| is_same_run || advising.is_about_run(&run)) {
+        let keeps_answers = self.advising().is_some_and(|answers| is_same_run || answers.is_about_run(&run));
+        if !keeps_answers {
             self.analysis.advising = Some(AdviceState::of(&run));
         }
         self.screens.advice_run = Some(run);
@@ -248,7 +249,7 @@ impl App {
         self.replace_top(root);
     }
 
-    /// Opens the selected challenge, with any unfinished work on it.
+    /// Opens the selected challenge at its start. Then restores any unfinished edit (the *draft*) or game.
     pub(super) fn open_challenge(&mut self) {
         let challenges = &mut *self.analysis.challenges;
         let start = challenges.chosen_spec().start();
@@ -283,7 +284,7 @@ impl App {
     }
 
     pub(super) fn open_modal(&mut self, modal: Modal) {
-        // Both lists name chapters of the lesson, which depend on its task.
+        // A modal is the menu or the prepared answers. Both list the lesson's chapters, which depend on its task.
         self.adapt_lesson_to_task();
         self.pause_for_overlay();
         self.modal = Some(modal);

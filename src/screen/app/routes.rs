@@ -14,7 +14,6 @@ use crate::frame::input::ViewInput;
 use crate::keys::{Action, Context, Tab};
 use crate::lesson::state::PageKind;
 use crate::lesson::workshop::WorkshopQuiz;
-use crate::runs::message_faults::WhatIf;
 use crate::screens::challenges::view::open::{self, ChallengeInput};
 use crate::screens::join::view::JoinInput;
 use crate::screens::menu::view::MenuInput;
@@ -36,13 +35,12 @@ pub(super) enum Modal {
     },
 }
 
-/// The state of the screens for which the public [`Analysis`] and [`Evidence`](search_map::state::Evidence) have no
-/// field.
+/// Private state of Advice and the map. Most screens keep their state in the public [`Analysis`].
 #[derive(Debug, Default)]
 pub(super) struct ScreenStates {
     /// The run for which Advice was last opened.
     pub(super) advice_run: Option<RunSpec>,
-    /// The run of which the map varies the settings.
+    /// The run whose settings the map varies.
     pub(super) map_run: Option<RunSpec>,
 }
 
@@ -148,9 +146,11 @@ impl App {
             Context::PreparedAnswers => Some(self.lesson_or_quiz.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),
-            Context::WhatIf => {
-                what_if.as_ref().map(WhatIf::listed).or(self.question_list().map(|list| list.answers.len()))
-            }
+            // What if lists its questions or, after Tab, the faults that one message could have.
+            Context::WhatIf => match what_if {
+                Some(message_faults) => Some(message_faults.listed()),
+                None => self.question_list().map(|list| list.answers.len()),
+            },
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
             Context::Incidents => Some(self.analysis.cases.listed().count()),
             Context::Challenges => Some(self.challenges().each().len()),
@@ -197,7 +197,7 @@ impl App {
 
     /// Gives an action to a screen. Returns `None` if its state is missing.
     fn reply_of_view(&mut self, view: View, action: Action) -> Option<Reply> {
-        let time_below = self.place_below().unwrap_or(&self.place).at;
+        let opened_at = self.place_below().unwrap_or(&self.place).at;
         let Analysis { cases, why, what_if, compare, edit, challenges, advising, .. } = &mut self.analysis;
 
         let reply = match view {
@@ -210,7 +210,7 @@ impl App {
             View::Incidents => incidents::actions::act(cases, action),
             View::Why => why::actions::act(why.as_mut()?, action, self.place.grid.open()),
             View::WhatIf => {
-                what_if::actions::act(self.place.questions.as_mut(), what_if, action, &self.place.grid, time_below)
+                what_if::actions::act(self.place.questions.as_mut(), what_if, action, &self.place.grid, opened_at)
             }
             View::Compare => compare::actions::act(compare.as_mut()?, action, &self.place.grid),
             View::Search => search_map::actions::act(&mut self.evidence, action, self.place.grid.current_spec()),

@@ -1,8 +1,8 @@
 //! The size of the type in which a verdict and a headline are shown.
 //!
-//! A verdict is enlarged by drawing its letters with block characters. A headline is enlarged by the terminal itself,
-//! if that supports lines in double size. `App::big` is the user's choice for both, and `None` until the user makes
-//! one.
+//! A verdict is a plain *bar*, or a *banner* whose large letters are drawn with block characters. A headline is
+//! enlarged by the terminal itself, if that supports lines in double size. `App::big` is the user's choice for both,
+//! and `None` until the user makes one.
 
 use ratatui::layout::{Position, Rect, Size};
 
@@ -24,7 +24,7 @@ pub(super) enum LineSizes {
 }
 
 impl App {
-    /// Whether the user has asked for large type.
+    /// Whether the user has asked for large type. `_size` remains for API compatibility.
     pub fn is_large_on(&self, _size: Size) -> bool {
         self.big == Some(true)
     }
@@ -66,7 +66,7 @@ impl App {
 
         let area = Rect::from((Position::ORIGIN, screen));
         let view = self.view_input(area);
-        // A verdict in a bar, rather than a banner, is in normal type whatever the terminal's size.
+        // A bar is in normal type whatever the terminal's size.
         let is_status_a_bar =
             self.drawn_view() == View::Run && run::view::is_status_a_bar(&self.run_input(&self.page_input(&view)));
         let current_size = if is_status_a_bar { LetterSize::Normal } else { self.type_size(screen) };

@@ -65,7 +65,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
         Slide::Diagram(roles) => {
             let checklist_rows = body.height * 3 / 4;
             let area = draw_narration(frame, body, input, checklist_rows);
-            checklist::draw(frame, Rect { height: body.bottom() - area.y, ..area }, input.view.appearance, roles);
+            checklist::draw(frame, area, input.view.appearance, roles);
         }
         // `Slide::Code`. The enum is non-exhaustive.
         _ => draw_code(frame, body, input),

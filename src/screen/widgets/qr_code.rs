@@ -81,20 +81,30 @@ enum Shade {
 struct SplitCell {
     upper: Shade,
     lower: Shade,
-    /// The colour of one half, which also shows in the gaps around the block character for the other half.
     background: Shade,
 }
 
 impl SplitCell {
-    /// Chooses the background of the cell below `above`. A terminal may show a strip of that background above the half
-    /// block, and a scanner must not see the strip as an extra stripe.
+    /// Chooses the background of the cell below `above`. A terminal may show the background in a gap at the cell's top
+    /// and bottom, which a scanner could take for an extra stripe. For a light module over a dark one:
     ///
-    /// The background is normally the upper module's shade, so the strip blends into that module. The exception is a
-    /// lower module whose shade matches both the lower module and the background of `above`. If all three are dark, for
-    /// example, the background stays dark, and the strip only makes the dark module above a little taller.
+    /// ```text
+    ///                light background         dark background
+    /// top gap        light                    dark: a stripe, unless the cell above ends dark
+    /// upper module   light                    light
+    /// lower module   dark                     dark
+    /// bottom gap     light: may be a stripe   dark
+    /// ```
+    ///
+    /// So the lower module's shade is the better background, but only if the cell above ends in that shade.
     fn below(above: Self, upper: Shade, lower: Shade) -> Self {
-        let continues_above = above.lower == lower && above.background == lower;
-        Self { upper, lower, background: if continues_above { lower } else { upper } }
+        let background = if above.ends_in(lower) { lower } else { upper };
+        Self { upper, lower, background }
+    }
+
+    /// Whether the lower module and the gap below it both have this shade.
+    fn ends_in(self, shade: Shade) -> bool {
+        self.lower == shade && self.background == shade
     }
 
     fn span(self, appearance: Appearance) -> Span<'static> {
@@ -145,6 +155,7 @@ mod tests {
     fn gaps_between_lines_add_no_stripe_to_a_finder_pattern() {
         let code = renderings(Appearance::default(), ADDRESS).pop().unwrap();
         let last = code[0].width() - 1;
+        // The margin is one row or two columns, so a pattern's centre is five columns from the edge.
         let top = &code[1..5];
         let bottom = &code[code.len() - 5..code.len() - 1];
         for (rows, centre) in [(top, 5), (top, last - 5), (bottom, 5)] {

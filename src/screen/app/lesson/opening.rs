@@ -57,6 +57,7 @@ impl App {
         let was_on_workshop_quiz = self.is_on_workshop_quiz();
         self.close_quiz();
         match self.depth_of(View::Page) {
+            // The page is already on top, so show it afresh, without its animation.
             Some(depth) if depth == self.depth() && !was_on_workshop_quiz => self.show_finished_page(),
             Some(depth) => self.unwind_to(depth),
             None => self.push_page(Origin::Ordinary),
@@ -140,7 +141,7 @@ impl App {
             &first_grid.base.task
         };
 
-        // The built-in lesson's task differs from the default task only in its ID, so it counts as the default.
+        // Any task but the default rewrites the exercises. The built-in lesson's task must not: only its ID differs.
         if *task == Talk::built_in().lesson.beats[0].scenario.task { Task::default() } else { task.clone() }
     }
 }

@@ -9,22 +9,23 @@ use std::ops::Range;
 use super::{LessonState, Page, PageKind};
 
 impl LessonState {
-    /// Goes to a chapter that was picked from a list. The questions before that chapter can still be answered.
+    /// Goes to a chapter that was picked from a list. Any questions that this jumps over stay open.
     pub(crate) fn open_chapter(&mut self, chapter: usize) {
         self.page_index = self.first_page_of(chapter).unwrap_or(self.page_index);
         self.is_picked_from_list = self.is_advanced();
     }
 
-    /// Goes to the start of the next chapter, if there is one.
+    /// Goes to the start of the next chapter, if there is one. Any questions that this jumps over are closed.
     pub fn chapter_forward(&mut self) {
-        // A jump during a detour stays a detour. A jump from the main lesson does not start one.
-        self.is_picked_from_list = self.is_on_detour();
+        // The flag may remain from an earlier detour, but a jump from the main lesson does not start a new one.
+        if !self.is_advanced() {
+            self.is_picked_from_list = false;
+        }
 
         let chapter = self.beat().chapter;
         let next = self.pages.iter().position(|page| self.chapter_of(*page).is_some_and(|other| other > chapter));
         self.page_index = next.unwrap_or(self.page_index);
 
-        // Questions that were jumped over count as skipped.
         for page in self.pages[..self.page_index].iter().filter(|page| page.kind == PageKind::Answer) {
             self.polls[page.beat].is_closed = true;
         }

@@ -3,6 +3,8 @@
 //! A spec is a `Scenario`, called its `plain` part, plus the circumstances and a hashed or pinned key. For example,
 //! the cell "pinned key, lost-ack" is the grid's base scenario with that column's strategy and key, that row's fault,
 //! and the circumstances of the whole grid. `spec.with(|parts| …)` returns a changed copy.
+//!
+//! A column's key is `Given` once for all its runs, or `PinnedPerRun`: set up anew from each run's circumstances.
 
 use retryscope_core::internal::spec::{Policy, RunSpec};
 use retryscope_core::model::Scenario;
@@ -67,8 +69,8 @@ impl Grid {
         self.spec_without_circumstances(Cell { strategy, ..self.chosen }).policy()
     }
 
-    /// The specs of the user's scenario, as opened and as last edited. They include any changes that a user of the
-    /// library has made to the public field `own`.
+    /// The specs of the user's scenario, as opened and as last edited. `own_runs` holds both, but their plain parts
+    /// come from the public field `own`, which a user of the library may have changed.
     pub(super) fn own_specs(&self) -> [RunSpec; 2] {
         [0, 1].map(|index| self.own_runs[index].with(|parts| parts.plain = self.own[index].clone()))
     }

@@ -66,8 +66,8 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
         let Some(next) = instants.get(index + 1) else { break };
 
         if let Some(hold) = instant.hold {
-            // The viewer needs no hold for events that were on screen during the stop or the lead-in. A stop with an
-            // event limit has shown only some of this instant's events.
+            // Events that were on screen during the stop or the lead-in need no hold. But an `event_limit` stops the
+            // page within an instant, as between a timeout and its retry, so the retry is still unseen.
             let is_already_seen = match stop {
                 Some(stop) => stop.event_limit.is_none(),
                 None => index == 0,
@@ -80,11 +80,11 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
             });
         }
 
-        // After the stop, a request with a key pauses before it arrives, so that the audience can compare keys. That
-        // is needless if the stop is between events, because the request was then already on screen, in flight.
+        // A request that leaves at the stop pauses before it arrives, so that the audience can compare its key. If the
+        // stop has no events, the request was already in flight, and its key has been seen.
         let mut movements = movements(instant, next, pace, latency);
-        let is_stop_at_event = stop.is_some() && instant.hold.is_some();
-        if is_stop_at_event && next.has_arrival_of_key {
+        let has_events = instant.hold.is_some();
+        if stop.is_some() && has_events && next.has_arrival_of_key {
             hold_before_arrival(&mut movements, pace.comparison);
         }
         segments.extend(movements);

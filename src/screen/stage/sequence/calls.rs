@@ -50,25 +50,20 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let appearance = self.scene.appearance;
         let args = trace.args(args);
-        let values: Vec<Vec<String>> = match previous {
-            Some(previous) => changed_arguments(trace.args(previous), args)
-                .iter()
-                .map(|change| {
-                    forms_showing_difference(
-                        appearance,
-                        change.new.as_deref().unwrap_or("left out"),
-                        change.old.as_deref(),
-                    )
-                })
-                .collect(),
-            None => Argument::all(trace.task_of(agent).effect(), args)
-                .iter()
-                .map(|argument| argument_forms(appearance, argument))
-                .collect(),
-        };
-        values
-            .into_iter()
-            .fold(self.empty_label(), |label, forms| label.with_optional(Rank::High, StyleRole::Text, forms))
+
+        let mut label = self.empty_label();
+        if let Some(previous) = previous {
+            for change in changed_arguments(trace.args(previous), args) {
+                let new_value = change.new.as_deref().unwrap_or("left out");
+                let forms = forms_showing_difference(appearance, new_value, change.old.as_deref());
+                label = label.with_optional(Rank::High, StyleRole::Text, forms);
+            }
+        } else {
+            for argument in Argument::all(trace.task_of(agent).effect(), args) {
+                label = label.with_optional(Rank::High, StyleRole::Text, argument_forms(appearance, &argument));
+            }
+        }
+        label
     }
 }
 
@@ -91,6 +86,7 @@ fn changed_arguments(previous: &Args, args: &Args) -> Vec<ChangedArgument> {
 /// The arguments by name. The fields of an object are listed one by one, so `{"card": {"id": 7}}` gives `card.id`. An
 /// MCP call wraps its own arguments in an object called `arguments`, whose fields get no prefix.
 fn flattened(args: &Args) -> BTreeMap<String, String> {
+    // `Text::new` escapes any hidden characters in a client's names.
     let field = |name: &str, value| (Text::new(name).to_string(), value_text(name, value, args));
     let mut fields = BTreeMap::new();
     for (name, value) in args.map() {
@@ -139,6 +135,7 @@ pub(super) fn forms_showing_difference(appearance: Appearance, text: &str, other
         _ => common_bytes - last_chars(common, 3).len(),
     };
     let ending = format!("{}{}", appearance.glyph(Glyph::Ellipsis), &text[start..]);
+    // Keep only the uncut form, because the others may end before the difference.
     forms.retain(|form| form == text);
     forms.extend(abbreviations(appearance, &ending));
     forms

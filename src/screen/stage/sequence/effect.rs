@@ -6,7 +6,8 @@
 //! │▌▌ch_2 acme $49.00 DUPLICATE 00:33 │      │▌▌ch_2 $49 DUPLICATE 00:33│
 //! ```
 //!
-//! An effect's *summary* is its ID and as many of its [`values`] as fit, here the name `acme` and the amount.
+//! An effect's *summary* is its ID and as many of its [`values`] as fit, here the name `acme` and the amount. The
+//! operation's first call decides which fit, so a duplicate lists the same values even if a retry made one longer.
 //!
 //! A duplicate also has the *flag* `DUPLICATE`. If its first line is too short for everything, the time moves to the
 //! second line, and then the values do. The flag is shortened last.

@@ -13,11 +13,11 @@
 //!            2 charges          1 charge
 //! ```
 //!
-//! The *gutter* at the left holds the times. Each run is a [`Stage`] whose [`Diagram`] has the same rows as the others.
-//! An arrow lands on the row of its arrival, so a ledger entry never has to show a time.
+//! A [`Diagram`] is a list of rows, and a [`Stage`] draws one. Each run has a diagram, and so does the axis, which has
+//! only times and is drawn in the *gutter* at the left. All have the same rows. An arrow lands on the row of its
+//! arrival, so a ledger entry never has to show a time.
 //!
-//! A run takes the model's words from its trace, as [the stage](super) does. A reworded retry then has
-//! two more rows: that the model rewords, and which words the harness sends.
+//! A reworded retry has two more rows, which say that the model rewords, and which words the harness sends.
 //!
 //! ```text
 //! 00:31  │ ≠ rewords      ││ ≠ rewords      │
@@ -115,11 +115,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     }
 
     axis_stage.draw_axis(frame, area.x + gutter_columns);
-    // The band highlights the row of the present across all runs.
-    axis_stage.highlight_present_row(
-        frame,
-        Rect { width: gutter_columns + run_columns * capped_u16(runs.len()), ..axis_stage.columns.rows() },
-    );
+    let total_columns = gutter_columns + run_columns * capped_u16(runs.len());
+    axis_stage.highlight_present_row(frame, Rect { width: total_columns, ..axis_stage.columns.rows() });
     if is_scrolled {
         let appearance = longest.appearance;
         put(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));

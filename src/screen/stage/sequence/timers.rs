@@ -8,8 +8,8 @@
 //! ```
 //!
 //! The *bar* is the vertical line of a waiting agent. It is solid down to the clock, and dashed from there to the
-//! deadline. A *countdown* is the *gauge* `▰▰▰▰▱▱` with the time left. It follows the words of its attempt, or takes a
-//! free row if that attempt is out of view.
+//! deadline. A *countdown* is the *gauge* `▰▰▰▰▱▱` with the time left. It follows the words of its attempt. A *timer*
+//! takes a free row instead: it is a text such as `backs off: 4 s left`, or the countdown of an attempt out of view.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -83,6 +83,7 @@ impl Stage<'_> {
         // has not started.
         let is_mid_instant = scene.event_limit.is_some();
         let shows_future = scene.revealed_until() != scene.snapshot.at;
+        // A key is withheld while the audience guesses which key a departing request carries.
         !scene.is_finished() && !is_mid_instant && !shows_future && !self.withholds_a_key()
     }
 
@@ -253,6 +254,7 @@ impl Stage<'_> {
         let rows_waited = rows_upwards.take_while(|row| row.wait().is_some_and(|wait| wait.from == wait_start)).count();
         let first_wait_row = self.present_row + 1 - rows_waited;
 
+        // The rows that this wait would have if it lasted until the deadline. The timeout goes below them.
         let full_wait: Vec<_> = self.diagram.spacing.wait(wait_start, deadline).take(self.in_view().len()).collect();
         let last_in_view = self.in_view().end - 1;
         let deadline_row = (first_wait_row + full_wait.len()).min(last_in_view).max(first_free);

@@ -26,7 +26,7 @@ pub(super) fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String
         && after.has_effects_with_same_key()
         && after.effect_count() > before.effect_count();
     if ignoring_adds_duplicate && after.has_pinned_key() {
-        let fix = shorter_lifetime_advice(after).map(|fix| format!(" Fix: {fix}.")).unwrap_or_default();
+        let fix = advice_to_stop_resending(after).map(|fix| format!(" Fix: {fix}.")).unwrap_or_default();
         return Some(format!("The harness resends its key, but the service ignores it and acts again.{fix}"));
     }
 
@@ -78,12 +78,13 @@ pub(super) fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> 
     let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
     let forgets = format!("The service forgets the key after {retention}, so {repeat} looks new.");
     // Keeping keys longer needs no simulation to confirm it: the original run did so, and had no duplicate.
-    let alternative = shorter_lifetime_advice(after).map(|fix| format!(", or {fix}")).unwrap_or_default();
+    let alternative = advice_to_stop_resending(after).map(|fix| format!(", or {fix}")).unwrap_or_default();
     Some(format!("{forgets} Fix: keep keys longer{alternative}."))
 }
 
-/// The fix for a pinned key that the service does not keep, if a simulation confirms it.
-fn shorter_lifetime_advice(after: Facts<'_>) -> Option<String> {
+/// A harness resends for as long as it believes that the service keeps a key: the key's *lifetime*. This simulates the
+/// run with that belief corrected. `None` if that does not fix the run.
+fn advice_to_stop_resending(after: Facts<'_>) -> Option<String> {
     let TrueLifetime { sends_once, asks_person } = after.with_true_lifetime()?;
     let limit = if sends_once { "send once" } else { "stop in time" };
     let person = if asks_person { " and ask a person" } else { "" };

@@ -103,7 +103,7 @@ fn rows_to_show_outcome(scene: &Scene<'_>) -> u16 {
     preview::heights(&Scene::finished(scene.appearance, scene.trace)).up_to_outcome
 }
 
-/// The run as far as it has played. It is spaced like the finished run, so that its rows do not move meanwhile.
+/// The run as far as it has played. `page_end` spaces its rows for the whole run, so that they do not move meanwhile.
 fn scene<'a>(view: &ViewInput<'a>) -> Scene<'a> {
     let trace = view.trace();
     if view.clock.at >= trace.end() {
@@ -177,12 +177,13 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
 
 /// What happens to the run on screen: any circumstances that the grader added to break the fix, and then its faults.
 fn describe_run(input: &ChallengeInput<'_>) -> String {
+    // The grader also tries runs that the level's own tricks cannot produce. Such a failure describes itself.
     if let Some(failure) = &input.challenges.failure {
         return failure.describe();
     }
     let scenario = input.view.trace().scenario();
-    let chosen = input.challenges.chosen_spec().rules().chosen_in(input.view.spec());
-    let mut clauses: Vec<String> = chosen.map(|circumstance| circumstance.describe(&scenario.task)).collect();
+    let added_by_grader = input.challenges.chosen_spec().rules().chosen_in(input.view.spec());
+    let mut clauses: Vec<String> = added_by_grader.map(|circumstance| circumstance.describe(&scenario.task)).collect();
     // An empty list of faults is mentioned only if there is nothing else to say.
     if clauses.is_empty() || !scenario.fault.plan.is_empty() {
         clauses.push(wording::faults(&scenario.fault.plan));

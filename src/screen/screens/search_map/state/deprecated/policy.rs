@@ -1,7 +1,8 @@
 //! The former Policies tab: a grid of key and lookup settings, with one page per contract.
 //!
 //! Each cell is a *policy*: the current strategy with the key setting of its row and the lookup (`Verify`) setting of
-//! its column. A background task searches each policy for faults that break it.
+//! its column. A background task searches each policy for faults that break it. `Task::renew` cancels that task and
+//! marks it as *due*, and [`Policies::open`] then restarts it with the policies that have no findings yet.
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
@@ -141,7 +142,7 @@ impl Policies {
         (self.page, self.cursor) = self.own().unwrap_or_default();
     }
 
-    /// Shows the next or previous contract, and computes that page first.
+    /// Shows the next or previous contract. If that page is incomplete, the next [`Self::open`] computes it first.
     pub fn turn_page(&mut self, way: StepDirection) {
         self.page = wrapping_step(self.page, self.contracts.len(), way);
         self.task.poll();
