@@ -1,10 +1,7 @@
 //! The actions on a page of the lesson or of a quiz, such as turning it, answering its question, and restarting.
 //!
-//! A page plays a run, and is *unfinished* until that run has reached the page's end. Meanwhile, an *interim sentence*
-//! about the run may replace the page's own text or question.
-//!
-//! The *advanced chapters* follow the main lesson. A speaker opens one as a *prepared answer*, if the audience asks.
-//! A *clicker* is a presenter's remote control.
+//! A key's meaning depends on how far the page has played its run. On a question, for example, an *interim sentence*
+//! about the run may hide the options at first. `2` then skips to the end of the page, and a second `2` picks option 2.
 
 mod autoplay;
 mod notes;
@@ -39,7 +36,7 @@ impl App {
         self.is_on_page().then_some(&self.lesson_or_quiz)
     }
 
-    /// The lesson, if it currently controls the screen.
+    /// The lesson, if it currently controls the screen. This is the published name of `lesson_if_on_page`.
     pub fn lesson(&self) -> Option<&LessonState> {
         self.lesson_if_on_page()
     }
@@ -68,7 +65,7 @@ impl App {
         self.lesson_if_on_page().is_some_and(LessonState::is_on_recipe)
     }
 
-    /// Whether the page keys resume the lesson, so that a clicker recovers from an accidental Esc.
+    /// Whether the page keys resume the lesson, so that a presenter's clicker can undo an accidental Esc.
     pub fn page_keys_resume(&self) -> bool {
         self.place.origin.is_escape_from_page()
     }
@@ -103,8 +100,8 @@ impl App {
 
             Action::PageForward => self.press_forward(),
             Action::PageBack => self.press_back(),
-            // After the last main chapter, the speaker picks an advanced one from a list. An export takes them in
-            // order.
+            // The advanced chapters, after the main lesson, are prepared answers to an audience's questions. A speaker
+            // picks one from a list, whereas an export takes them in order.
             Action::Chapter(StepDirection::Forward)
                 if lesson.leads_to_advanced_chapters() && self.medium == Medium::Terminal =>
             {
@@ -129,7 +126,7 @@ impl App {
     }
 
     /// What an action means on a page. Some clickers send arrows, so those turn the page unless there is something to
-    /// select. Space turns a finished page.
+    /// select.
     pub(super) fn action_on_page(&self, action: Action) -> Action {
         if self.layer() != Layer::Place(View::Page) {
             return action;
@@ -142,6 +139,7 @@ impl App {
         match action {
             Action::Move(Direction::Down | Direction::Right) | Action::Open if arrows_turn_page => Action::PageForward,
             Action::Move(Direction::Up | Direction::Left) if arrows_turn_page => Action::PageBack,
+            // Space turns a page that has finished playing. A summary with no page after it plays again instead.
             Action::Play if !self.has_more_to_play() && !is_summary_on_last_page => Action::PageForward,
             // Without an audience there are no hands to count, so the same keys change the speed.
             Action::Hand(way) if !self.has_voting_audience() => Action::Speed(way),

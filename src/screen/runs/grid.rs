@@ -13,9 +13,9 @@
 //!
 //! Every cell's outcome is computed at once, and its full trace only when it is shown.
 //!
-//! A *spec* (`RunSpec`) is the complete input of a run: a `Scenario`, called its `plain` part, plus the circumstances
-//! and a hashed or pinned key. `spec.with(|parts| …)` returns a changed copy. The grid's public fields hold only plain
-//! parts, and its private fields hold the remainder. The module `specs` puts the two together for each cell.
+//! A `RunSpec` is the complete input of a run: a `Scenario` (its `plain` part), the circumstances, and a hashed or
+//! pinned key. The public fields `base`, `own` and `strategies` are published API, and their types cannot hold all of
+//! that. So each is followed by a private field that completes it, and `Grid::spec` combines them for a cell.
 
 mod circumstances;
 mod columns;
@@ -67,11 +67,17 @@ impl Default for Sets {
 pub struct Grid {
     /// The settings that all runs share.
     pub base: Scenario,
+    /// `base` as a spec, which also has the keys of any further agents.
+    base_spec: RunSpec,
     pub sets: Sets,
     /// The scenario as opened and as last edited. Their strategies, faults and contracts always stay selectable.
     pub own: [Scenario; 2],
+    /// `own` as specs. Read them through [`Self::own_specs`], which also applies any change to `own`.
+    own_runs: [RunSpec; 2],
     /// The columns: those of `sets`, then those of `own`.
     pub strategies: Vec<Strategy>,
+    /// How each of `strategies` makes its key.
+    keys: Vec<ColumnKey>,
     /// The rows: those of `sets`, then those of `own`.
     pub faults: Vec<Fault>,
     /// The cell of the current run.
@@ -82,21 +88,14 @@ pub struct Grid {
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
-    /// How each of `strategies` makes its key.
-    keys: Vec<ColumnKey>,
-    /// The spec of `base`. If a run has several agents, each cell takes the keys of the other agents from here.
-    base_spec: RunSpec,
-    /// The complete inputs of the two scenarios in `own`.
-    own_runs: [RunSpec; 2],
     circumstances: Circumstances,
     /// One entry for each cell, row by row. `None` if the run exceeds the event limit.
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
-    /// The outcomes of a hashed and of a pinned key after a reworded retry, simulated on first use.
-    hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
     /// The full traces in the same order as `outcomes`, simulated on first use.
     traces: Vec<OnceLock<Option<Arc<Trace>>>>,
-    /// The requested time and the actual one. Switching at 90 s to a run that ends at 34 s gives 90 s and 34 s, so that
-    /// switching back restores the clock.
+    /// The cache of [`Self::hashed_and_pinned_outcomes`].
+    hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
+    /// The time that the last [`Self::choose`] aimed for, and the time that it returned.
     pub clock: [Time; 2],
 }
 
@@ -250,11 +249,12 @@ impl Grid {
     }
 
     /// Selects a cell and returns the last clock stop of its run at or before `at`.
+    ///
+    /// Switching at 90 s to a run that ends at 34 s returns 34 s. Switching straight back returns 90 s again.
     pub fn choose(&mut self, cell: Cell, at: Time) -> Time {
         self.chosen = cell;
         self.shows_seen = false;
 
-        // If the clock has not moved since a shorter run cut it off, it returns to the time that was requested.
         let [last_requested, last_actual] = self.clock;
         let requested = if at == last_actual { last_requested } else { at };
         // `stop_before` excludes its own time, so the extra millisecond admits a stop at exactly the requested time.
@@ -289,7 +289,7 @@ impl Grid {
     pub(crate) fn has_standard_strategies(&self) -> bool {
         let standard = Strategy::presets();
         let mut pairs = self.strategies.iter().zip(&standard);
-        self.strategies.len() == standard.len() && pairs.all(|(own, preset)| Policy::is_same_column(own, preset))
+        self.strategies.len() == standard.len() && pairs.all(|(shown, preset)| Policy::is_same_column(shown, preset))
     }
 
     const fn index(&self, cell: Cell) -> usize {
@@ -311,7 +311,8 @@ impl Grid {
         let lost_response = self.spec_without_circumstances(self.chosen).under(Fault::preset("lost-ack")?);
         let reworded = lost_response.with(|parts| parts.add(CircumstanceKind::Rewording.usual(&parts.plain)));
         let hashed = reworded.with(|parts| parts.set_policy(Policy::hashed()));
-        let pinned = reworded.with_column(&Policy::recipe().strategy);
+        let pinned_key_strategy = &Policy::recipe().strategy;
+        let pinned = reworded.with_column(pinned_key_strategy);
 
         let [hashed, pinned] = [hashed, pinned].map(|run| run.outcome_with(&mut Simulator::default()).ok());
         Some([hashed?, pinned?])
@@ -330,12 +331,15 @@ impl Grid {
         (has_one_agent && reports.all(|report| report == Some(first))).then_some(first)
     }
 
-    /// Whether this grid has the same runs as the standard grid around `run`. The selection may differ.
+    /// Whether `Self::around_spec(run)` would have the same runs as this grid. This compares only the inputs, because
+    /// building that grid would simulate every cell.
     pub(crate) fn has_runs_around(&self, run: &RunSpec) -> bool {
-        if self.seen.is_some() || self.circumstances() != run.circumstances() || self.sets != Sets::default() {
+        let has_recorded_run = self.seen.is_some();
+        if has_recorded_run || self.circumstances() != run.circumstances() || self.sets != Sets::default() {
             return false;
         }
 
+        // Even with the standard sets, the columns may differ: after an edit, the presets take the edited timeout.
         let expected_columns = columns::list(&self.sets, &[Column::of_run(run)], self.has_rewording(), None);
         let has_same_keys = expected_columns.iter().map(|column| &column.key).eq(&self.keys);
         let expected_timeouts = expected_columns.iter().map(|column| column.strategy.timeout);
@@ -345,6 +349,7 @@ impl Grid {
             return false;
         }
 
+        // `run` must be one of the cells, and any custom column or row must come from `run`.
         let Scenario { strategy, fault, .. } = run.plain();
         let has_same_base =
             *run.plain() == Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
@@ -386,9 +391,9 @@ pub fn own_first<T: Clone + PartialEq>(own: &T, mut all: Vec<T>) -> Vec<T> {
     all
 }
 
-/// The index of `own` in `presets`, appending it if it is missing.
-fn find_or_push<T: Clone + PartialEq>(presets: &mut Vec<T>, own: &T) -> usize {
-    number::place(presets, |preset| preset == own, || own.clone())
+/// The index of `wanted` in `items`, appending it if it is missing.
+fn find_or_push<T: Clone + PartialEq>(items: &mut Vec<T>, wanted: &T) -> usize {
+    number::place(items, |item| item == wanted, || wanted.clone())
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 //!
 //! Setting `save_request` asks the runtime to write the file, and the runtime reports back to `record_quiz_save`. A
 //! quiz on its own is saved to the file `quiz_out`, if the user has named one. A workshop has two quizzes, which the
-//! host saves with Ctrl-S. The *room* is the server to which the audience's phones connect.
+//! host saves with Ctrl-S.
 
 use crate::app::App;
 use crate::lesson::state::{LessonState, PageKind};
@@ -47,27 +47,30 @@ impl App {
         }
     }
 
-    /// Ctrl-C quits without a warning, so it saves any answers first.
+    /// Ctrl-C quits without a warning, so it first saves a quiz on its own, or the quizzes of a workshop.
     pub(in crate::app) fn save_before_interrupt(&mut self) {
         self.save_abandoned_quiz();
-        if !self.unsaved_quizzes().is_empty() {
+        if self.has_unsaved_workshop_quiz() {
             self.save_request = Some(SaveRequest::Quiz);
         }
     }
 
     /// The outcome of the latest attempt to save, unless a workshop has had more votes since.
     pub(crate) fn current_quiz_save(&self) -> Option<&Result<String, String>> {
-        self.last_quiz_save.as_ref().filter(|outcome| outcome.is_err() || self.unsaved_quizzes().is_empty())
+        self.last_quiz_save.as_ref().filter(|outcome| outcome.is_err() || !self.has_unsaved_workshop_quiz())
+    }
+
+    fn has_unsaved_workshop_quiz(&self) -> bool {
+        !self.unsaved_quizzes().is_empty()
     }
 
     pub(in crate::app) fn is_on_unsaved_quiz(&self) -> bool {
         self.is_on_workshop_quiz() && self.lesson_or_quiz.has_unsaved_results()
     }
 
-    /// The request for confirmation, if quitting would end a room or discard answers.
+    /// The request for confirmation, if quitting would disconnect the audience's phones or discard answers.
     pub(in crate::app) fn quit_warning_about_answers(&self) -> Option<&'static str> {
-        // The quizzes of a workshop.
-        if !self.unsaved_quizzes().is_empty() {
+        if self.has_unsaved_workshop_quiz() {
             return Some("The quiz is not saved. Ctrl-S saves it, and q quits.");
         }
         if WorkshopQuiz::BOTH.into_iter().filter_map(|which| self.workshop_quiz(which)).any(LessonState::is_saved) {
@@ -101,7 +104,8 @@ impl App {
         let answers_matter = self.has_voting_audience() || is_mid_quiz || self.analysis.quiz_out.is_some();
 
         // If a quiz has interrupted the lesson, the lesson may have votes too.
-        let lesson_has_votes = self.main_lesson().room && self.main_lesson().has_answers();
+        let lesson_has_audience = self.main_lesson().room;
+        let lesson_has_votes = lesson_has_audience && self.main_lesson().has_answers();
         (answers_matter && current.has_answers()) || lesson_has_votes
     }
 

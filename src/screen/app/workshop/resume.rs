@@ -52,7 +52,8 @@ impl App {
             self.keep_closed_quiz(quiz);
         }
 
-        // Seats open when the levels are first shown, so visit the levels even if the host was elsewhere.
+        // Retrace the host's path: to the levels, back to the lesson (depth 0), and into a quiz. The server hears of
+        // each move through `sync_phones`, and opens the players' seats only once the levels have been shown.
         if checkpoint.has_seats {
             self.open_view(View::Levels);
             self.sync_phones();
@@ -93,6 +94,7 @@ impl App {
     /// Discards the workshop that has resumed. The join screen stays open.
     pub(in crate::app) fn start_afresh(&mut self) {
         self.unwind_to(0);
+        // The app hosts no seats until the levels are shown again.
         self.role = Role::Alone;
         self.lesson_or_quiz.restart();
         self.lesson_or_quiz.locked = false;

@@ -16,7 +16,7 @@ impl LessonState {
         self.page_index = self.summary_index();
     }
 
-    /// Whether this is the page that [`Self::go_to_summary_page`] goes to.
+    /// Whether [`Self::go_to_summary_page`] leads here. In a lesson without a summary, this is true on the last page.
     pub(crate) fn is_on_summary_page(&self) -> bool {
         self.page_index == self.summary_index()
     }
@@ -33,14 +33,13 @@ impl LessonState {
         if self.lesson.beats[beat].screen == View::Summary { Some(self.run_of_beat(beat)) } else { None }
     }
 
-    /// Whether this is the last summary of the current part, which points the audience to the recipe and the tools.
+    /// Whether this is the last summary of the current part, in which the user can select a run and open it.
     pub(crate) fn is_on_selectable_summary(&self) -> bool {
         self.page().kind != PageKind::Question
             && self.last_summary_in(self.pages_of_current_part()) == Some(self.page_index)
     }
 
-    /// Whether this is the last summary of the main lesson. Unlike [`Self::is_on_summary_page`], it is never true in a
-    /// lesson without a summary.
+    /// Whether this is the last summary of the main lesson. In a lesson without a summary, this is never true.
     pub(crate) fn is_on_final_summary(&self) -> bool {
         self.is_on_selectable_summary() && !self.is_advanced()
     }

@@ -136,6 +136,7 @@ impl Stage<'_> {
         }
     }
 
+    /// The screen column of a lane. Its `track` is its position among the lanes, counted from the left.
     fn track_x(&self, lane: &Lane) -> u16 {
         let area = self.columns.in_flight;
         // Lanes start a seventh of the way across.
@@ -165,9 +166,10 @@ impl Stage<'_> {
             };
             let x = x_of(lane);
 
-            // Skip a lane if the previous one already draws all of its visible cells.
+            // Skip a lane if the previous one hides it, by running down the same column from the top of the view.
+            let row_below_lane = (end + 1).min(in_view.end);
             let is_covered = visible_lanes.last().is_some_and(|previous| {
-                previous.x == x && previous.passes(in_view.start) && previous.end >= in_view.end.min(end + 1)
+                previous.x == x && previous.passes(in_view.start) && previous.end >= row_below_lane
             });
             if !is_covered {
                 visible_lanes.push(VisibleLane { lane, x, end, has_turned });
@@ -185,7 +187,8 @@ impl Stage<'_> {
 
         let rows_between = self.diagram.rows.get(self.first_unfinished_row..landing_row).unwrap_or_default();
         let is_next_event = rows_between.iter().all(|row| !row.is_event());
-        is_next_event && starts_crossing_at(self.scene.trace, message) < self.scene.revealed_smoothly()
+        let animation_time = self.scene.revealed_smoothly();
+        is_next_event && starts_crossing_at(self.scene.trace, message) < animation_time
     }
 
     pub(super) fn lane_style(&self, lane: &Lane) -> (StyleRole, Stroke) {

@@ -40,11 +40,16 @@ impl Stage<'_> {
 
     /// Adds `harness saves and sends` if the record `is_new`, and otherwise `harness finds it, resends`.
     pub(super) fn pinned_attempt_label(&self, label: Label, key: Option<Key>, is_new: bool) -> Label {
-        let forms: &[&str] = match (is_new, key) {
-            (true, None) if self.columns.person.is_some() => &["sends without a key", "sends, no key", "sends"],
-            (true, None) => &["saves the call, and sends", "saves it, sends", "sends"],
-            (true, Some(_)) => &["saves and sends", "saves"],
-            (false, _) => &["finds it, resends", "resends"],
+        // The stage has this column if a person is asked about an unknown outcome.
+        let has_person_column = self.columns.person.is_some();
+        let forms: &[&str] = if !is_new {
+            &["finds it, resends", "resends"]
+        } else if key.is_some() {
+            &["saves and sends", "saves"]
+        } else if has_person_column {
+            &["sends without a key", "sends, no key", "sends"]
+        } else {
+            &["saves the call, and sends", "saves it, sends", "sends"]
         };
         self.with_word_harness(label).with(RECORD_ROLE, forms.iter().copied())
     }

@@ -9,14 +9,10 @@
 //! │ description: "Bill for March"  │
 //! ```
 //!
-//! A call's *words* are the arguments that the model can change, here the description. A lesson page can replace them
-//! with a *script*, which has one text for each attempt. Such a text is an argument, as above, or a whole call such as
-//! `pay(acme, memo: "May")`.
+//! A call's *words* are the arguments that the model can change, here the description. They come from the run, unless
+//! a lesson page has a *script*: one text for each attempt, such as `memo: "May"` or `pay(acme, memo: "May")`.
 //!
-//! Two settings change the arguments of a retry: the circumstance of a *rewording*, and the *drift* of a strategy,
-//! which sets other values from a given attempt on.
-//!
-//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn.
+//! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn.
 
 mod arguments;
 
@@ -77,7 +73,8 @@ impl Stage<'_> {
         }
     }
 
-    /// The row of the model's words, such as `description: "March invoice"`.
+    /// The row of the model's words, such as `description: "March invoice"`. A page that compares keys shows only the
+    /// value, unless it has a script.
     pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let is_reworded = self.is_reworded(agent, call);
         let role = words_role(is_reworded);
@@ -227,6 +224,7 @@ impl Stage<'_> {
 
         let is_next_scripted = self.script(agent).len() > attempt as usize;
         let is_next_reworded = attempt == 1 && trace.spec().rewording().is_some();
+        // A strategy's `drift` gives the arguments other values from a certain attempt on.
         let drift = strategy.drift.as_ref().filter(|drift| !drift.args.is_empty());
         let drift_starts_next = drift.is_some_and(|drift| drift.from_attempt.get() == attempt + 1);
         is_next_scripted || is_next_reworded || drift_starts_next
@@ -270,14 +268,14 @@ const fn words_role(is_reworded: bool) -> StyleRole {
 }
 
 /// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.
-fn tool_of(words: &str) -> Option<&str> {
-    words.split_once('(').map(|(tool, _)| tool).filter(|tool| !tool.contains([' ', '"']))
+fn tool_of(text: &str) -> Option<&str> {
+    text.split_once('(').map(|(tool, _)| tool).filter(|tool| !tool.contains([' ', '"']))
 }
 
 /// The two rows of a scripted call with a named argument: `pay(acme, memo: "May")` gives `pay(acme` and `memo: "May"`.
-pub(super) fn split_call(words: &str) -> Option<(&str, &str)> {
-    tool_of(words)?;
-    let call = words.strip_suffix(')')?;
+pub(super) fn split_call(text: &str) -> Option<(&str, &str)> {
+    tool_of(text)?;
+    let call = text.strip_suffix(')')?;
     let mut splits = call.match_indices(", ").map(|(index, comma)| (&call[..index], &call[index + comma.len()..]));
     splits.find(|(before, after)| {
         let is_comma_outside_quotes = before.matches('"').count().is_multiple_of(2);

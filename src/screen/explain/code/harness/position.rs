@@ -28,12 +28,13 @@ pub(in crate::explain::code) fn current_step(trace: &Trace, snapshot: &Snapshot<
             if report == Report::Completed && has_skipped_an_operation(trace, snapshot) {
                 return Some(Step::Cache);
             }
-            step_of_unsent_call(trace, at).or_else(|| return_step(trace, snapshot, report))
+            line_of_unsent_call(trace, at).or_else(|| return_line(trace, snapshot, report))
         }
     }
 }
 
-/// Whether an agent with this code has reported a cached success for an operation that never took effect.
+/// Whether an agent has reported a cached success for an operation that never took effect. Only agents with the
+/// scenario's own strategy count, because that is the code on screen.
 pub(in crate::explain::code) fn has_skipped_an_operation(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     trace.agents().any(|agent| {
         let Some((reported_at, _)) = snapshot.report_of(agent) else { return false };
@@ -52,12 +53,13 @@ fn has_used_cache(trace: &Trace, agent: AgentId, at: Time) -> bool {
 }
 
 /// The line at which the record ended the first agent's last call at this instant, without sending it.
-fn step_of_unsent_call(trace: &Trace, at: Time) -> Option<Step> {
+fn line_of_unsent_call(trace: &Trace, at: Time) -> Option<Step> {
     let run = trace.spec();
     // `steps` lists what the simulated harness did, and not lines of code. A person's actions have no line.
     let last_action = steps::at(trace, AgentId::default(), at)
         .rfind(|action| !matches!(action.what, StepKind::PersonWaits(_) | StepKind::PersonDecides { .. }))?;
     match last_action.what {
+        // Depending on the run, the code has a line for each of these checks, or one line for both.
         StepKind::Refuses(_) => Some(record::step_of_stopped_call(run, Step::ArgsChanged)),
         StepKind::Blocks => Some(record::step_of_stopped_call(run, Step::KeyTooOld)),
         StepKind::Answers(RecordState::Completed) => Some(Step::RecordCompleted),
@@ -69,14 +71,14 @@ fn step_of_unsent_call(trace: &Trace, at: Time) -> Option<Step> {
 }
 
 /// The line that returned `report`.
-fn return_step(trace: &Trace, snapshot: &Snapshot<'_>, report: Report) -> Option<Step> {
+fn return_line(trace: &Trace, snapshot: &Snapshot<'_>, report: Report) -> Option<Step> {
     let exit = exit_without_record(trace, snapshot)?;
     if trace.spec().key().pin().is_none() {
-        return Some(exit.step);
+        return Some(exit.line);
     }
 
     // A pinned key's record can overrule the strategy.
-    Some(match (report, exit.step) {
+    Some(match (report, exit.line) {
         // The strategy saw no success, but the record holds one, such as another agent's.
         (Report::Completed, _) if exit.reaction != Reaction::Completed => Step::RecordCompleted,
         // The strategy would report "failed", but the record holds an attempt that may have taken effect.
@@ -84,14 +86,14 @@ fn return_step(trace: &Trace, snapshot: &Snapshot<'_>, report: Report) -> Option
         // With a record, "failed" comes from a line of its own, which checks that nothing can have run.
         (Report::Failed | Report::FailedBecause(_), Step::LookupFailed) => Step::LookupFailedWithoutEffect,
         (Report::Failed | Report::FailedBecause(_), Step::Exhausted) => Step::ExhaustedWithoutEffect,
-        _ => exit.step,
+        _ => exit.line,
     })
 }
 
 /// A line that ends the task, and the status that it returns.
 #[derive(Clone, Copy)]
 struct Exit {
-    step: Step,
+    line: Step,
     reaction: Reaction,
 }
 
@@ -99,10 +101,10 @@ struct Exit {
 fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
     let strategy = &trace.scenario().strategy;
     // The agent has reported. So if its last action called for a retry, it had no attempts left.
-    let out_of_attempts = Exit { step: Step::Exhausted, reaction: after_last_attempt(strategy) };
+    let out_of_attempts = Exit { line: Step::Exhausted, reaction: after_last_attempt(strategy) };
     let after_failed_lookup = match strategy.on_unverified {
         Reaction::Retry => out_of_attempts,
-        reaction => Exit { step: Step::LookupFailed, reaction },
+        reaction => Exit { line: Step::LookupFailed, reaction },
     };
 
     let mut latest_first = trace.agent_actions(AgentId::default(), snapshot.at).iter().rev();
@@ -112,21 +114,21 @@ fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
             let reaction = reaction_to(strategy, end);
             Some(match reaction {
                 Reaction::Retry => out_of_attempts,
-                Reaction::Fail => Exit { step: Step::Fail, reaction },
-                Reaction::Escalate => Exit { step: Step::Escalate, reaction },
-                Reaction::Completed => Exit { step: Step::Complete, reaction },
+                Reaction::Fail => Exit { line: Step::Fail, reaction },
+                Reaction::Escalate => Exit { line: Step::Escalate, reaction },
+                Reaction::Completed => Exit { line: Step::Complete, reaction },
             })
         }
         ActionSubject::Lookup(index) => {
             let (_, end) = snapshot.lookup(index).ended?;
             Some(match end {
-                LookupEnd::Found(Some(_)) => Exit { step: Step::Verify, reaction: Reaction::Completed },
+                LookupEnd::Found(Some(_)) => Exit { line: Step::Verify, reaction: Reaction::Completed },
                 LookupEnd::Found(None) | LookupEnd::Abandoned => out_of_attempts,
                 LookupEnd::TimedOut | LookupEnd::Failed => after_failed_lookup,
             })
         }
         ActionSubject::Other(index) => match trace.event(index)?.what {
-            EventKind::Remembered => Some(Exit { step: Step::Cache, reaction: Reaction::Completed }),
+            EventKind::Remembered => Some(Exit { line: Step::Cache, reaction: Reaction::Completed }),
             EventKind::NothingToRead { .. } => Some(after_failed_lookup),
             _ => None,
         },

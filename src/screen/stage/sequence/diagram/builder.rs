@@ -2,7 +2,7 @@
 //!
 //! Three sources are merged in time order: the trace's events, the *steps* of a harness with a pinned key (such as
 //! saving its record), and *changes* in the service that no event records (a key expires, or an outage starts). Related
-//! events share a row: an attempt, its prompt request and the resulting charge are one row.
+//! events share a row: if a request is not delayed, it is in one row with its attempt and the resulting charge.
 //!
 //! | Events | Row |
 //! |---|---|
@@ -46,11 +46,13 @@ pub(super) struct Builder<'a> {
 }
 
 impl<'a> Builder<'a> {
-    /// Lays out the events with these indices. The range starts with the first event of an instant.
+    /// Lays out the events with these indices, which may be only a part of a long run. The range starts with the first
+    /// event of an instant.
     pub(super) fn build(input: LayoutInput<'a>, range: Range<usize>) -> Diagram {
         let trace = input.trace;
         let time_of = |index| trace.event(index).map(|event| event.at);
         let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(input.until) };
+        // The diagram reaches to `input.until`, unless the range leaves out an event up to that time.
         let continues = time_of(range.end).is_some_and(|next| next <= input.until);
         let end = if continues { time_of(range.end - 1).unwrap_or(start) } else { input.until };
 
@@ -75,8 +77,8 @@ impl<'a> Builder<'a> {
 
         // Steps, attempts and changes may remain after the last event.
         builder.add_steps(range.end, end);
-        for start in std::mem::take(&mut builder.attempts_without_row) {
-            builder.add_attempt(start, None);
+        for attempt in std::mem::take(&mut builder.attempts_without_row) {
+            builder.add_attempt(attempt, None);
         }
         builder.add_service_changes(end);
 
@@ -166,8 +168,8 @@ impl<'a> Builder<'a> {
         match message.payload {
             Payload::Request { copy_of: Some(original), .. } => self.rows.send_copy(message, original),
             Payload::Request { attempt, args, .. } => {
-                if let Some(start) = self.take_attempt_without_row(agent, attempt) {
-                    self.add_attempt(start, Some(args));
+                if let Some(event) = self.take_attempt_without_row(agent, attempt) {
+                    self.add_attempt(event, Some(args));
                 } else {
                     // A request that starts no attempt is a retry by the SDK.
                     self.rows.start_exchange(cell);
@@ -190,17 +192,17 @@ impl<'a> Builder<'a> {
     }
 
     fn take_attempt_without_row(&mut self, agent: AgentId, number: u32) -> Option<Event> {
-        let index = self.attempts_without_row.iter().position(|start| {
-            start.agent == agent && matches!(start.what, EventKind::AttemptStarted { attempt, .. } if attempt == number)
+        let index = self.attempts_without_row.iter().position(|event| {
+            event.agent == agent && matches!(event.what, EventKind::AttemptStarted { attempt, .. } if attempt == number)
         });
         Some(self.attempts_without_row.remove(index?))
     }
 
     /// Adds the attempts that still have no row although time has moved on. Their requests are not in the trace.
     fn add_attempts_started_before(&mut self, now: Time) {
-        while self.attempts_without_row.first().is_some_and(|start| start.at < now) {
-            let start = self.attempts_without_row.remove(0);
-            self.add_attempt(start, None);
+        while self.attempts_without_row.first().is_some_and(|attempt| attempt.at < now) {
+            let attempt = self.attempts_without_row.remove(0);
+            self.add_attempt(attempt, None);
         }
     }
 

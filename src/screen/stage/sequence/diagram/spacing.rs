@@ -24,7 +24,7 @@ const SCALES_MS: [u64; 33] = [
     HOUR, 2 * HOUR, 3 * HOUR, 6 * HOUR, 12 * HOUR,
     DAY, 2 * DAY, 5 * DAY, 10 * DAY, 20 * DAY, 50 * DAY, 100 * DAY, 500 * DAY, 5_000 * DAY,
 ];
-/// At a finer scale, the axis leaves out the times of some rows.
+/// From this scale on, the axis shows the time of every row of a wait.
 const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
 /// Labels at these intervals would crowd the axis.
 const TOO_DENSE_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
@@ -76,7 +76,8 @@ impl Spacing {
         // The diagram includes the top margin, but not the bottom one.
         let fits = |spacing: Self| rows_with(spacing) + spacing.margin <= height;
 
-        // A page may stop before a wait of days, so no wait may be taller than the stage.
+        // On a lesson page, the scale suits only the waits up to the page's end. Without this limit, a later wait of
+        // days would get thousands of rows.
         let mut spacing = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
 
         // 1. A few rows for the waits, and then a blank row between exchanges.
@@ -133,14 +134,14 @@ impl Spacing {
         let scale_ms = if is_to_scale { self.scale_ms } else { None };
 
         (0..count).map(move |index| {
-            // The rows stand for the multiples of the scale after `from`: 00:10, 00:20 and so on.
-            let multiple_ms = scale_ms.map(|scale_ms| (from.as_ms() / scale_ms + index + 1) * scale_ms);
-            let round_time = multiple_ms.filter(|ms| ms.is_multiple_of(self.label_interval_ms())).map(Time::from_ms);
-            let at = match multiple_ms {
-                // The clock enters the first row as soon as the wait begins.
-                Some(_) if index == 0 => from,
-                Some(ms) => Time::from_ms(ms),
-                None => from + SimDuration::ms(duration.as_ms() * index / count),
+            // The clock enters the row at `at`, and the axis shows `round_time` beside it.
+            let (at, round_time) = if let Some(scale_ms) = scale_ms {
+                // The rows of a wait from 00:02 stand for 00:10, 00:20 and so on, but the first is entered at 00:02.
+                let row_time = Time::from_ms((from.as_ms() / scale_ms + index + 1) * scale_ms);
+                let is_on_axis = row_time.as_ms().is_multiple_of(self.label_interval_ms());
+                (if index == 0 { from } else { row_time }, is_on_axis.then_some(row_time))
+            } else {
+                (from + SimDuration::ms(duration.as_ms() * index / count), None)
             };
             Row::empty(at, RowKind::Wait(Wait { from, until, is_labelled: index == count / 2, round_time }))
         })
