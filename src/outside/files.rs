@@ -44,7 +44,7 @@ pub fn problem(path: &Path, error: &io::Error) -> String {
     format!("{}: {reason}", Text::new(&path.to_string_lossy()))
 }
 
-/// The cause of a write error, without the OS error number.
+/// The cause of a write error, such as "there is no such folder" or "permission denied: cannot write there".
 pub fn reason(error: &io::Error) -> String {
     text::reason(error, "folder", "write there")
 }

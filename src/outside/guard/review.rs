@@ -28,7 +28,7 @@ const JSON_DEPTH_MAX: usize = 128;
 #[non_exhaustive]
 pub struct UnresolvedCall {
     pub id: String,
-    /// `unknown`, `running`, or `unseen` for a success that blocks a strict guard.
+    /// `unknown`, `running`, or `unseen` for a result that the client has not seen.
     pub state: &'static str,
     /// An RFC 3339 time in UTC.
     pub sent_at: String,
@@ -57,6 +57,7 @@ fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedC
         id: record.id.to_string(),
         state: match record.state_at(now(), |process| calls.is_alive(process)) {
             State::Running | State::Task => "running",
+            // The server has responded, if only with "still working". Such a call is unresolved only under `--strict`.
             State::Succeeded | State::Disputed | State::StillWorking => "unseen",
             _ => "unknown",
         },

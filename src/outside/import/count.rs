@@ -107,13 +107,15 @@ fn count_from_client(task: &mut Task) {
     task.uncertain_effects = effect_bounds.max as usize - replays;
 
     // Effects are recorded only if the responses prove a duplicate. Otherwise all of them stay uncertain.
-    if effect_bounds.min < 2 || task.access == Access::Idempotent {
-        return;
+    if effect_bounds.min >= 2 && task.access != Access::Idempotent {
+        add_effect_per_object(task, &responses);
     }
+}
 
-    // Effects are stored in deliveries, so each response that names a new object is given a delivery.
+/// Gives an effect to each call whose response names a new object. A delivery is made up to hold that effect.
+fn add_effect_per_object(task: &mut Task, responses: &[evidence::Response]) {
     let mut distinct: Vec<&evidence::Response> = Vec::new();
-    for (call, response) in task.calls.iter_mut().zip(&responses) {
+    for (call, response) in task.calls.iter_mut().zip(responses) {
         let is_new =
             distinct.iter().rev().take(COMPARED_MAX).all(|earlier| response.same_object(earlier) == Some(false));
         // `same_object` returns `None` if a response names no object.
@@ -169,7 +171,7 @@ fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
 /// Makes an effect uncertain if its delivery wrote less than another, such as one insert instead of three, or if it
 /// only repeated an overwrite.
 fn doubt_smaller_writes_and_overwrites(task: &mut Task, strongest_write: Option<WriteKind>) {
-    let writes_per_effect = task
+    let most_writes_for_one_effect = task
         .deliveries()
         .filter(|delivery| delivery.effect_times.len() == 1)
         .map(|delivery| delivery.write_count)
@@ -181,7 +183,7 @@ fn doubt_smaller_writes_and_overwrites(task: &mut Task, strongest_write: Option<
     let mut doubtful = 0_usize;
     for delivery in task.deliveries_mut().filter(|delivery| !delivery.effect_times.is_empty()) {
         let wrote_less =
-            delivery.write_count > 0 && writes_per_effect.is_some_and(|writes| delivery.write_count < writes);
+            delivery.write_count > 0 && most_writes_for_one_effect.is_some_and(|most| delivery.write_count < most);
         // Only the first overwrite certainly changes something.
         let repeats_overwrite = only_overwrites && has_earlier_effect;
         let certain_effects = if wrote_less || repeats_overwrite {
@@ -212,8 +214,8 @@ fn doubt_smaller_writes_and_overwrites(task: &mut Task, strongest_write: Option<
     }
 }
 
-/// A *part* is a group of calls that certainly belong together. Two parts with one effect each may be two tasks and no
-/// duplicate, so only the part with the most effects counts. The effects of the others become uncertain.
+/// A reworded retry starts a new *part* of its task, because it may really be another task. One effect in each part
+/// then proves no duplicate. So only the part with the most effects counts, and the other effects become uncertain.
 fn doubt_effects_of_other_parts(task: &mut Task) {
     if task.calls.iter().all(|call| call.part == task.calls[0].part) {
         return;

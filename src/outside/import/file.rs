@@ -79,37 +79,38 @@ pub(super) fn read(
     let mut head = Vec::new();
     let text = open_text(reader);
     // A format that cannot be opened, such as an archive, may still contain a log.
-    let may_hide_calls = matches!(&text, Err(DecodeError::Unsupported(format)) if format.may_hide_calls());
+    let may_contain_log = matches!(&text, Err(DecodeError::Unsupported(format)) if format.may_hide_calls());
     let result = text.map_err(ImportError::from).and_then(|mut text| {
         text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
         let format_problems = walk(with_line_feeds(&head, text), &mut sink)?;
         sink.refuse_if_unread(format_problems)
     });
 
-    if let Err(mut error) = result {
-        if let ImportError::Invalid(error) = &mut error
-            && !options.given.show_secrets
-        {
-            error.message = secrets::mask_text(&error.message);
-        }
+    let Err(mut error) = result else {
+        *usage = sink.usage;
+        return Ok(sink.contents);
+    };
 
-        // A file that mentions tool calls is not empty, but has a format that no reader understands.
-        let has_calls = unsupported::mentions_calls(&head) || sink.unread_calls() > 0;
-        if has_calls && matches!(error, ImportError::Empty) {
-            error = UnsupportedFormat::UNREAD_CALLS.into();
-        }
-        let is_log = match error {
-            ImportError::Empty => false,
-            ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
-                has_calls || sink.looks_like_log || sink.contents.has_records() || may_hide_calls
-            }
-            _ => true,
-        };
-        return Err(ReadError { error, is_log });
+    if let ImportError::Invalid(error) = &mut error
+        && !options.given.show_secrets
+    {
+        error.message = secrets::mask_text(&error.message);
     }
 
-    *usage = sink.usage;
-    Ok(sink.contents)
+    let mentions_calls = unsupported::mentions_calls(&head) || sink.unread_calls() > 0;
+    Err(match error {
+        // The file only seemed empty, because no reader understands its format.
+        ImportError::Empty if mentions_calls => {
+            ReadError { error: UnsupportedFormat::UNREAD_CALLS.into(), is_log: true }
+        }
+        ImportError::Empty => ReadError { error, is_log: false },
+        // A file such as `package.json` causes these errors too, so look for any sign of a log.
+        ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
+            let is_log = mentions_calls || sink.looks_like_log || sink.contents.has_records() || may_contain_log;
+            ReadError { error, is_log }
+        }
+        _ => ReadError { error, is_log: true },
+    })
 }
 
 struct FileSink<'a> {

@@ -113,10 +113,11 @@ impl Runner<'_> {
 
         self.verify_count_stays_still().await;
         if !self.is_counting() {
+            // The count is unreliable, so a rerun could confirm nothing.
             return Ok(());
         }
 
-        // A check is judged by all its trials, so only one run may stay there. The other runs go to `auxiliary`.
+        // Everything in `trials` is judged, so it keeps only one run. The others go to `auxiliary`, which is not.
         let mut first_run = self.observations.trials.remove(&check).unwrap_or_default();
         for _ in 0..CONFIRMATIONS_MAX {
             if !self.can_afford(check.requests_max()) {

@@ -136,7 +136,7 @@ impl KeyLocation {
     /// Sets the key in a body, or removes it if `key` is `None`. The rest of the body keeps its bytes.
     pub(super) fn apply_to_body(&self, body: String, key: Option<&str>) -> String {
         if let Some(path) = &self.json {
-            // A sample of `"key": {{unique}}` asks for a number.
+            // If the body has a number in this place, as in `"key": 123`, a numeric key is written without quotes.
             let wants_number = json_text::get(&body, path).is_some_and(|sample| sample.parse::<f64>().is_ok());
             let as_json = |key: &str| match key.parse::<u64>() {
                 Ok(number) if wants_number => number.to_string(),

@@ -1,18 +1,15 @@
 //! The last check before a matching total passes: could a duplicate have made up for a lost task?
 //!
-//! For example, a client intends two orders, and the service counts two. The client sent three requests. The first
-//! timed out, and the third succeeded without changing the count. Either the third was a retry that the service
-//! deduplicated, or the second repeated the first and the service dropped the third.
+//! For example, a client intends two orders, and the service counts two. The requests allow two readings:
 //!
-//! Only a key, a name or the service's own response can show that a request was deduplicated. It is not enough that the
-//! request resembles another.
+//! | Request | Response | Count | If all is well | If a loss is hidden |
+//! |---|---|---|---|---|
+//! | 1 | Timeout | 1 | Order A | Order A |
+//! | 2 | Success | 2 | Order B | A's retry, which is a duplicate |
+//! | 3 | Success or rejection | 2 | A's retry | Order B, which is lost |
 //!
-//! The same holds if the third request was rejected, and no later one took effect. Either it was a retry of the first,
-//! or it was the second order. With concurrent tasks, the order of the requests does not tell which.
-//!
-//! A task's *name* is the value of the field that `--key` selects, such as an order number. A task is *acknowledged* if
-//! its client received a success. An effect is *guessed* if the count rose when another task could have caused that
-//! too.
+//! Request 3 is an *unexplained write*, unless its key, its response or its *name* shows that it is a retry. The name
+//! is the field that `--key` selects, such as an order number. Merely resembling request 1 is not enough.
 
 use std::collections::{HashMap, HashSet};
 
@@ -21,19 +18,22 @@ use super::{Delivery, Ledger};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    /// Why the total may be right by coincidence.
+    /// Why the total may be right by coincidence. `may_have_duplicate` says whether two requests that were credited
+    /// with an effect, like 1 and 2 above, may be one task.
     pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
-        let guess_may_hide_duplicate = self.may_be_misattributed();
-        if (guess_may_hide_duplicate || self.has_task_that_wrote_twice()) && self.has_implausibly_late_effect() {
+        // If requests overlap, the ledger must guess which one raised the count. B's effect may really be A's second.
+        let may_have_guessed_wrong = self.may_be_misattributed();
+        if (may_have_guessed_wrong || self.has_task_that_wrote_twice()) && self.has_implausibly_late_effect() {
             return Some(Doubt::HiddenLoss);
         }
 
-        let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
-        let may_have_lost_task = self.unexplained_writes().any(|task| {
-            // A failed write is normally excused by a later effect, which may be its retry's. A doubtful guess about
-            // an effect takes that excuse away.
-            guess_may_hide_duplicate || (may_have_duplicate && self.looks_lost(task, last_call_with_effect))
-        });
+        let may_have_lost_task = if may_have_guessed_wrong {
+            // `looks_lost` needs to know which calls took effect. Without that, any unexplained write may be lost.
+            self.unexplained_writes().next().is_some()
+        } else {
+            let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
+            may_have_duplicate && self.unexplained_writes().any(|task| self.looks_lost(task, last_call_with_effect))
+        };
         if !may_have_lost_task {
             return None;
         }
@@ -41,19 +41,20 @@ impl Judge<'_> {
         Some(if self.has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks })
     }
 
-    /// Whether a task without an effect was reported as carried out, or failed and had no retry that took effect.
+    /// Whether a task without an effect got a success that is no replay, or failed and had no retry that took effect.
     fn looks_lost(&self, index: usize, last_call_with_effect: Option<usize>) -> bool {
         if self.deliveries(index).any(Delivery::claims_own_effect) {
             return true;
         }
 
-        // A call that was sent before the failure cannot be its retry.
+        // Calls are numbered in sending order, and only one that was sent after the failure can be the retry.
         let task = &self.ledger.tasks.all[index];
         let Some(calls_before_failure) = task.calls_before_failure else { return false };
-        !task.is_acknowledged() && last_call_with_effect.is_some_and(|last| last < calls_before_failure)
+        let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|last| last < calls_before_failure);
+        !task.is_acknowledged() && only_earlier_calls_took_effect
     }
 
-    /// Whether a task succeeded without changing the count, and was credited with an effect only later. Unless the
+    /// Whether a task succeeded without changing the count, and was later guessed to have an effect. Unless the
     /// service writes after it responds, that write may have been dropped, and the effect may be another task's.
     fn has_implausibly_late_effect(&self) -> bool {
         let Ledger { attribution, accounts, .. } = self.ledger;

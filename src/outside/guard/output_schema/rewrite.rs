@@ -1,7 +1,8 @@
 //! Copies a tool's output schema, which may be huge or circular, into a form that is safe to validate with.
 //!
-//! The copy is in draft 2020-12, and means what the source means in one [`Dialect`]: to the TypeScript SDK, to the
-//! Python SDK, or as a *shape*, which has only the required fields and the types.
+//! The guard predicts whether a client's SDK will reject a result, and the SDKs read a schema differently. So each copy
+//! says, in draft 2020-12, what the source means in one [`Dialect`]. Besides the SDKs' dialects there is the lenient
+//! *shape*, which keeps only the required fields and the types.
 //!
 //! A `$ref` is replaced with its target, so a circular or explosive one reaches a limit here. A *child*, which is the
 //! schema of a member or an item, becomes a numbered definition instead, so a recursive type still works. For example,
@@ -10,15 +11,12 @@
 //! {"title": "Node", "required": ["id"], "properties": {"next": {"$ref": "#"}}}
 //! ```
 //!
-//! becomes these two definitions, apart from the time checks:
+//! becomes, in essence, these two definitions:
 //!
 //! ```json
 //! {"0": {"required": ["id"], "properties": {"next": {"$ref": "#/$defs/1"}}},
 //!  "1": {"allOf": [{"required": ["id"], "properties": {"next": {"$ref": "#/$defs/1"}}}]}}
 //! ```
-//!
-//! A *time check* wraps a schema, and skips it once the validator's deadline has passed. If the SDK's verdict on a
-//! value cannot be predicted, the copy applies the schema [`undecidable`] to that value.
 
 use std::collections::HashMap;
 use std::ptr;
@@ -84,7 +82,7 @@ struct SchemaCopy {
     keywords: Map<String, Value>,
     /// Schemas that a value must fit too, such as the target of a `$ref`.
     extra_schemas: Vec<Value>,
-    /// A value is validated only if it fits all of these schemas. Otherwise it is undecidable.
+    /// A value that fails one of these schemas is *undecidable*: the SDK's verdict on it cannot be predicted.
     preconditions: Vec<Value>,
 }
 
@@ -109,6 +107,7 @@ impl SchemaCopy {
         } else {
             json!({ "if": { "allOf": preconditions }, "then": keywords, "else": undecidable() })
         };
+        // Nothing fits the format `TIME_CHECK` after the validator's deadline, so the remaining work is skipped.
         if takes_constant_time { schema } else { json!({ "if": { "format": TIME_CHECK }, "then": schema }) }
     }
 }

@@ -1,10 +1,8 @@
 //! Attaches database writes and `--effect` spans to the deliveries that caused them.
 //!
-//! A *delivery* is one arrival of a call at the service. A *handler* is the span that processes a request or a message.
-//!
 //! ```text
-//! POST /charges          the client's span: the call
-//! └ POST /charges        the handler: the delivery
+//! POST /charges          the client's span: the call, which is stored in a *node*
+//! └ POST /charges        the *handler* of a request or message: one *delivery* of the call to the service
 //!   ├ INSERT charges     a write of that delivery
 //!   └ COMMIT             a transaction *boundary*, which decides whether the write lasted
 //! ```
@@ -115,8 +113,8 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
 /// Marks all effects as observed: with `--effect`, a delivery without a matching span had no effect.
 fn trust_declared_effects(calls: &mut Calls, options: &TrackedOptions) {
     for node in &mut calls.nodes {
-        // A read becomes a task only if it has effects. Without `--match`, every delivered call is taken for a read, so
-        // that a request such as `POST /cart` is not reported as lacking its charge.
+        // With `--effect "INSERT charges"` and no `--match`, `POST /cart` must not be reported as lacking its charge.
+        // So every delivered call is marked as a read, because reads are dropped later unless they have an effect.
         if !options.has_match_option() && !node.call.deliveries.is_empty() {
             node.access = Access::Read;
         }
@@ -132,7 +130,7 @@ type Boundaries = HashMap<(Fingerprint, Fingerprint), Vec<TimedBoundary>>;
 struct Attributor<'a> {
     tree: &'a SpanTree,
     roles: &'a [PathRole],
-    /// The nearest span that is a call, a wrapper, a delivery or an unrelated request.
+    /// The nearest span that is a call, a tool or SDK span around calls, a delivery, or a request that is not imported.
     owners: Nearest<'a>,
     /// The span at the top of each span's unit of work.
     work_tops: Nearest<'a>,

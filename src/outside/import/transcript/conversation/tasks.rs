@@ -1,12 +1,11 @@
 //! Groups the writes of a finished conversation into tasks.
 //!
-//! A *finding* is a task that needs attention, such as a possible duplicate. Each must be reported once, although it
-//! can appear several times:
+//! Each *finding*, such as a possible duplicate, must be reported once, although it can appear several times:
 //!
-//! - A resumed session copies earlier calls. The longest conversation that has a call *owns* it, and reports it.
-//! - Repeating `curl -d a=1 URL; curl -d b=2 URL` gives two tasks from the same two tool calls. The first is reported.
-//! - A script's write is *guessed* from its source, and the harness may also log it as an *event*. The guess is
-//!   reported only if it has a finding and the script's events have none.
+//! 1. A resumed session copies earlier calls. The longest conversation that has a call *owns* it, and reports it.
+//! 2. Running `curl -d a=1 URL; curl -d b=2 URL` twice gives two tasks from the same two tool calls. One is enough.
+//! 3. The script `exec "tools.pay(...)"` can give one payment twice: as a *guess* from its source, and as an *event*
+//!    that the harness logged. The guess is reported only if it has a finding and the script's events have none.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -38,41 +37,43 @@ impl Conversation {
         let mut writes = std::mem::take(&mut self.writes);
         self.revise_outcomes(&mut writes);
         let memberships = assign_to_tasks(&writes);
+        let mut writes_by_task = split_into_tasks(writes, &memberships, |write| &mut write.call);
 
+        // Case 1: drop a task if one other conversation owns all of it.
+        let other_owner = |write: &Write| owners.other_owner(self.call_identities[write.tool_call_index], id);
+        writes_by_task.retain(|writes| {
+            let first_owner = other_owner(&writes[0]);
+            let is_copy = first_owner.is_some() && writes.iter().all(|write| other_owner(write) == first_owner);
+            !is_copy
+        });
+
+        // The import's summary counts a tool call once, however many writes it has.
         let mut counted_tool_calls = HashSet::new();
+        for write in writes_by_task.iter_mut().flatten() {
+            let counts_here = other_owner(write).is_none() && counted_tool_calls.insert(write.tool_call_index);
+            write.call.is_counted_elsewhere = !counts_here;
+        }
+
+        self.emit_distinct_tasks(writes_by_task, id, emit);
+        self.call_identities.iter().filter(|identity| owners.other_owner(**identity, id).is_none()).count()
+    }
+
+    fn emit_distinct_tasks(&self, writes_by_task: Vec<Vec<Write>>, id: ConversationId, emit: &mut dyn FnMut(Task)) {
         let mut seen_tasks = HashSet::new();
         let mut guessed_findings = Vec::new();
         let mut scripts_with_event_finding = HashSet::new();
-        for mut writes in split_into_tasks(writes, &memberships, |write| &mut write.call) {
-            // Skip the task if one other conversation owns all of it.
-            let other_owner = |write: &Write| owners.other_owner(self.call_identities[write.tool_call_index], id);
-            if let Some(owner) = other_owner(&writes[0])
-                && writes.iter().all(|write| other_owner(write) == Some(owner))
-            {
-                continue;
-            }
-
-            // The import's summary counts a tool call once, however many writes it has.
-            for write in &mut writes {
-                let counts_here = other_owner(write).is_none() && counted_tool_calls.insert(write.tool_call_index);
-                write.call.is_counted_elsewhere = !counts_here;
-            }
-
+        for writes in writes_by_task {
             let tool_calls: Vec<usize> = writes.iter().map(|write| write.tool_call_index).collect();
-            let parent_scripts: Vec<usize> = writes.iter().filter_map(|write| write.parent_script).collect();
+            let scripts_of_events: Vec<usize> = writes.iter().filter_map(|write| write.parent_script).collect();
             let is_guess_with_events = writes.iter().all(|write| write.is_covered_by_events);
-            let mut task = self.build_task(writes);
-            if self.has_session_id {
-                task.conversation = Some(Fingerprint::of(id));
-            }
+            let task = self.build_task(writes, id);
             let has_finding = FindingKind::of(&task).is_some();
             if has_finding {
-                scripts_with_event_finding.extend(parent_scripts);
+                scripts_with_event_finding.extend(scripts_of_events);
             }
 
-            // Of the tasks from the same tool calls, keep the first with a finding and the first without one.
-            let is_first = seen_tasks.insert((tool_calls.clone(), has_finding));
-            if !is_first {
+            // Case 2: of the tasks from the same tool calls, keep the first with a finding and the first without one.
+            if !seen_tasks.insert((tool_calls.clone(), has_finding)) {
                 continue;
             }
             if !is_guess_with_events {
@@ -82,22 +83,21 @@ impl Conversation {
             }
         }
 
-        // The tool calls of a guessed task are the scripts themselves.
+        // Case 3 can be decided only now that all events are known. A guess's tool calls are the scripts themselves.
         for (scripts, task) in guessed_findings {
             let is_reported_by_events = scripts.iter().any(|script| scripts_with_event_finding.contains(script));
             if !is_reported_by_events {
                 emit(task);
             }
         }
-
-        self.call_identities.iter().filter(|identity| owners.other_owner(**identity, id).is_none()).count()
     }
 
-    fn build_task(&self, mut writes: Vec<Write>) -> Task {
+    fn build_task(&self, mut writes: Vec<Write>, id: ConversationId) -> Task {
         let first = &writes[0];
         let last = &writes[writes.len() - 1];
         let mut task = Task {
             trace_id: (!self.id.is_empty()).then(|| Arc::clone(&self.id)),
+            conversation: self.has_session_id.then(|| Fingerprint::of(id)),
             access: first.access,
             last_message: self.last_messages.get(&last.turn).cloned(),
             is_tool: true,
@@ -147,9 +147,9 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
             call.arguments.get_or_insert(&empty);
         }
 
-        // After a success, an equal call joins the same task only if both have a `turn`, and it is the same. Only tools
-        // that create get a `turn`, because agents repeat other tools on purpose. A message from the user changes the
-        // value, and so does an undo: "charge, refund, charge" is not a duplicate.
+        // "Charge, charge" is one task with a duplicate, if both calls have the same `turn`. A message from the user
+        // starts a new turn, and so does an undo, as in "charge, refund, charge". Only tools that create get a turn,
+        // because agents repeat other tools on purpose.
         if write.access == Access::Create {
             call.turn = Some(Fingerprint::of((write.turn, write.earlier_undo_count)));
         }

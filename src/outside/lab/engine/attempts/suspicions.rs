@@ -7,7 +7,8 @@
 //! |---|---|
 //! | `Certain` | Always |
 //! | `UnlessResentInFull` | Unless a complete retry of the failed request follows |
-//! | `SimilarTaskPossible`, `OtherTaskPossible` | If none follows, and the run's effects support the suspicion |
+//! | `SimilarTaskPossible`: the rest is equal | If none follows, and the run's effects support the suspicion |
+//! | `OtherTaskPossible`: a value differs too | Likewise |
 
 use std::collections::HashSet;
 
@@ -101,12 +102,12 @@ impl Suspicions {
 impl Suspicion {
     fn is_supported_by_effects(&self, judgement: &Judgement, live: &Live) -> bool {
         match judgement.assessment.verdict {
-            // If a failed request had no effect and the total is still right, the suspected request may have taken its
-            // place. Either a fault made the request fail, or the service did so by itself and the task was abandoned.
+            // An order fails without an effect, and its retry lacks the address but succeeds. The total is right only
+            // because the defective retry took the order's place. So look for a request that may have had no effect.
             Some(Verdict::ExactlyOnce) => {
                 let may_replace_abandoned_task =
                     self.certainty == Certainty::SimilarTaskPossible && judgement.has_abandoned_task;
-                !have_faulted_calls_taken_effect(live) || may_replace_abandoned_task
+                may_have_failed_without_effect(live) || may_replace_abandoned_task
             }
             // Only a dropped key can be the cause of a duplicate.
             Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::Key,
@@ -115,8 +116,8 @@ impl Suspicion {
     }
 }
 
-/// Whether a fault hit at least one write request, and each request that it hit had an effect.
-fn have_faulted_calls_taken_effect(live: &Live) -> bool {
-    let effective: HashSet<u32> = live.charges().iter().map(|entry| entry.call).collect();
-    live.faulted_calls().next().is_some() && live.faulted_calls().all(|call| effective.contains(&call))
+/// Whether a call that a fault hit had no effect. Also true if no fault hit any, as the service then failed by itself.
+fn may_have_failed_without_effect(live: &Live) -> bool {
+    let calls_with_effect: HashSet<u32> = live.charges().iter().map(|entry| entry.call).collect();
+    live.faulted_calls().next().is_none() || live.faulted_calls().any(|call| !calls_with_effect.contains(&call))
 }
