@@ -142,7 +142,7 @@ impl Trace {
 
     // ── Events and messages ──────────────────────────────────────────────────────────────────────
 
-    /// All events, in time order.
+    /// All events, in time order. They count as [`work`], by which tests measure the cost of drawing a frame.
     pub fn events(&self) -> &[Event] {
         count_work(self.log.events.len());
         &self.log.events
@@ -286,11 +286,11 @@ impl Trace {
         &self.timeline().idle
     }
 
-    /// The run's counts. In an observed run, a missing task takes precedence over tasks that took effect once.
+    /// The run's counts. For an observed run, `by_task[0]` counts the charges of its worst task.
     pub fn tally(&self) -> Tally {
         let mut tally = self.timeline().tally;
-        // An observed run stores only the count of its worst task, in entry 0. A task without a charge has no commit
-        // event. So for three tasks with 1, 1 and 0 charges, the events give a count of 1, although 0 is worse.
+        // If three observed tasks have 1, 1 and 0 charges, the worst count is 0. The timeline says 1, because it sees
+        // only the tasks that have a commit event.
         let worst_task_charges = &mut tally.by_task[0];
         if *worst_task_charges == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
             *worst_task_charges = 0;
@@ -371,10 +371,11 @@ impl Trace {
         {
             // Observed runs store the tool's name among the arguments.
             let args = self.args(id);
-            return match args.map().get("tool") {
-                Some(tool) => (Effect::whole("tool", tool), args),
-                None => (task.tool.to_string(), args),
+            let tool_name = match args.map().get("tool") {
+                Some(value) => Effect::whole("tool", value),
+                None => task.tool.to_string(),
             };
+            return (tool_name, args);
         }
         (task.tool.to_string(), &task.args)
     }

@@ -255,8 +255,8 @@ impl Resolver {
     fn find_or_simulate(&mut self, path: &str, spec: RunSpec, validation: Result<(), json::Errors>) -> RunIndex {
         let known_index = self.runs.iter().position(|run| run.spec == spec);
         if let Err(errors) = validation {
-            // An invalid run is reported only for the first beat that states it. If the run itself is valid, the errors
-            // are in this beat's JSON, so no earlier beat has reported them.
+            // An invalid spec is reported only for the first beat that states it. But some mistakes never reach the
+            // spec, such as `keyLifetime` without a pinned key. If the spec is valid, each beat reports its own.
             let is_already_reported = known_index.is_some() && spec.check().is_err();
             if !is_already_reported {
                 self.errors.extend(errors.under(&format!("{path}.run")));

@@ -1,13 +1,14 @@
 //! The argument behind "safe": what a policy assumes, and the runs that test each assumption.
 //!
-//! No list of runs covers everything. So every value of a strategy and a contract is classified as harmless, or as
-//! needing an [`Assumption`]. Each assumption has *witnesses*: runs, computed from the policy's own numbers, in which
-//! it does not hold. A witness is *ordinary* if it is to be expected with the stated settings. If such a witness breaks
-//! the policy, the check fails. Otherwise the verdict names the assumption.
+//! No list of runs covers everything, so every value of a strategy and a contract is classified as harmless, or as
+//! needing an [`Assumption`]. For example, a service that locks a key for 1 min needs the assumption "the service's
+//! work never outlasts its 60 s lock".
 //!
-//! For example, a service locks a key for 1 min. That needs the assumption "the service's work never outlasts its 60 s
-//! lock". Its witness has 61 s of work, and a copy of the request after 60 s. If the contract states a processing time
-//! of 70 s, that witness is ordinary, and the check fails. If it states 5 s, the verdict is "Safe, if …".
+//! A *witness* is a run in which an assumption is false: here, 61 s of work, and a copy of the request after 60 s. If
+//! it breaks the policy, the verdict depends on the processing time that the contract states:
+//!
+//! - With 70 s, such a run is to be expected. The witness is *ordinary*, and the safety check fails.
+//! - With 5 s, the check passes, and its verdict names the assumption: "Safe, if …".
 //!
 //! | Module | Job |
 //! |---|---|
@@ -34,7 +35,7 @@ use crate::trace::Trace;
 use profile::Profile;
 use witness::Witness;
 
-/// Every policy that can report "unknown" assumes this, so it has no row in the table.
+/// The caveat of every policy that can report "unknown". [`AssumptionKind::PersonWaits`] applies only to a stated wait.
 pub const PERSON_WAITS: &str =
     "If no response settles the outcome, a person must wait as long as a request can take, and then decide.";
 

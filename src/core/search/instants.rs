@@ -18,8 +18,8 @@
 //!
 //! The times include deadlines that never become events, such as that timeout or the expiry of a key.
 //!
-//! That is complete for one late message. Several late messages are fixed in arrival order, each at the first and
-//! last millisecond of every range. This covers every arrival order, but not every combination of milliseconds.
+//! That finds every critical delay of one late message. With several, the search takes them in arrival order, and tries
+//! each at both ends of every range. This covers every arrival order, but not every combination of milliseconds.
 
 #[expect(deprecated, reason = "released paths")]
 pub use super::deprecated::{MEETINGS_MAX, Stretch};
@@ -78,6 +78,7 @@ impl Sweep {
         let mut ranges: Vec<TimeRange> = Vec::new();
         self.previous_run.clear();
         let mut at = from;
+        // Set if 1 ms more changes the order of events. The next iteration then starts a new range at that millisecond.
         let mut shift_changed_order = false;
         for _ in 0..CROSSINGS_MAX {
             if at > until {
@@ -85,7 +86,7 @@ impl Sweep {
             }
 
             let extends_previous_range = if shift_changed_order {
-                // The previous iteration advanced by only 1 ms, so its shifted run is the run for `at`.
+                // The previous iteration has already simulated `at`, as its shifted run.
                 std::mem::swap(&mut self.current_run, &mut self.shifted_run);
                 false
             } else {

@@ -5,8 +5,6 @@
 //!
 //! For example, attempt 1 saves a key and the arguments in the record, and times out. The model rewords its call for
 //! attempt 2, but the harness sends what it saved. The library `once` is the real implementation of these rules.
-//!
-//! Normally the saved key is the *intent key*, a hash of the operation ID and the first call.
 
 use super::Run;
 use super::agent::Phase;
@@ -30,19 +28,24 @@ impl<'a, R: Recorder> Run<'a, R> {
         let new_args = rules.args(self.agent.args);
         // Two calls are the same write if their material arguments, such as the amount, are equal.
         let is_same_write = |saved: ArgsId| pin.changed_argument(rules.args(saved), new_args).is_none();
-        let call = *self.once_call().get_or_insert(OnceCall { called_at: now, known_key: None });
 
+        // One call of `once` spans all of an agent's retries, until the agent reports or restarts.
+        let once_call = *self.once_call().get_or_insert(OnceCall { called_at: now, known_key: None });
         let record = match self.operation().record.take() {
-            Some(record) if !record.needs_new_key(call, is_same_write(record.args)) => record,
-            // A new key must be unused. An earlier record may have used the intent key, and with `has_derived_key`
-            // another agent sends it. A key that is named after this attempt is always unused.
-            None if !rules.has_derived_key => self.pin_new_key(Key::Intent(self.agent.args)),
-            Some(_) | None => self.pin_new_key(Key::Attempt(self.agent_id, self.agent.attempt + 1)),
+            // The service must not confuse the pinned key with that of an agent which derives its key from the call.
+            None if rules.has_derived_key => self.pin_new_key(self.unused_key()),
+            // The usual first attempt pins the intent key, a hash of the operation ID and the call.
+            None => self.pin_new_key(Key::Intent(self.agent.args)),
+            // For example, the operation runs again after a rejection, which the service may replay for the old key.
+            Some(old) if old.needs_new_key(once_call, is_same_write(old.args)) => self.pin_new_key(self.unused_key()),
+            Some(record) => record,
         };
-        let decision = record.decide(call, pin.key_lifetime, patience(self.spec.strategy.timeout), now);
+
+        let decision = record.decide(once_call, pin.key_lifetime, patience(self.spec.strategy.timeout), now);
         let Record { key, args: saved_args, state, .. } = record;
         self.operation().record = Some(record);
-        *self.once_call() = Some(OnceCall { known_key: Some(key), ..call });
+        // If this key is rejected, `known_key` makes a retry report that failure instead of pinning another key.
+        *self.once_call() = Some(OnceCall { known_key: Some(key), ..once_call });
 
         // A call for $99 is no retry of a call for $49, so a person has to decide.
         if !is_same_write(saved_args) {
@@ -69,6 +72,11 @@ impl<'a, R: Recorder> Run<'a, R> {
                 self.report(Report::UnknownEscalate);
             }
         }
+    }
+
+    /// A key that nobody has sent, because it is named after this agent's next attempt.
+    const fn unused_key(&self) -> Key {
+        Key::Attempt(self.agent_id, self.agent.attempt + 1)
     }
 
     fn pin_new_key(&mut self, key: Key) -> Record {
@@ -164,8 +172,8 @@ const fn result_of(response: Option<Response>, pin: &Pin) -> AttemptResult {
         Some(Response::Success { .. }) => AttemptResult::Success,
         // The connection was refused, so the request never reached the service.
         Some(Response::Broken { refused: true }) => AttemptResult::TryLater,
-        // An SDK may charge, lose the response, retry unseen and get a 429. So a 429 counts as "no effect" only for a
-        // service without keys, where the harness could otherwise never retry.
+        // A 429 is normally unclear, because it may answer an SDK's hidden retry of a request that has charged. But a
+        // harness that sends only once cannot retry after an unclear result, so it trusts that the 429 had no effect.
         Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::TryLater,
         Some(Response::Refused(
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. },

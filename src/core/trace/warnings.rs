@@ -189,16 +189,15 @@ impl Trace {
     }
 
     fn unused_crash(&self, agent: AgentId, crash: &Crash) -> Option<String> {
-        let mut crashes = self.events().iter().filter(|event| matches!(event.what, EventKind::HarnessCrashed { .. }));
         let has_happened = if self.spec.is_plain() {
             // Without circumstances, an agent has at most one planned crash, so any crash of it counts. The times are
             // not compared, because a recording of a real client never crashes at exactly the planned time.
-            crashes.any(|event| event.agent == agent)
+            let mut own_events = self.events().iter().filter(|event| event.agent == agent);
+            own_events.any(|event| matches!(event.what, EventKind::HarnessCrashed { .. }))
         } else {
             // With circumstances, the agent may have two planned crashes, and a repeated turn is logged as
             // `HarnessCrashed` too. Only a `Restarts` step at the planned time shows that this very crash happened.
-            let mut steps = steps::at(self, agent, Time::ZERO + crash.at);
-            crashes.next().is_some() && steps.any(|step| step.what == steps::StepKind::Restarts)
+            steps::at(self, agent, Time::ZERO + crash.at).any(|step| step.what == steps::StepKind::Restarts)
         };
         if has_happened {
             return None;

@@ -1,4 +1,4 @@
-//! The timers that are running at an instant of a game, which the screen shows to the player.
+//! The timers that are running when a game stops for the player's move. The screen shows them at each such *stop*.
 //!
 //! For example, after a request at 00:00 with a timeout of 30 s, the agent has the deadline `Timeout` at 00:30. A
 //! response at 00:04 cancels it. The game has already simulated the whole run, but deadlines are computed only from

@@ -105,7 +105,8 @@ struct NamedPlan {
 }
 
 impl<'de> Deserialize<'de> for Fault {
-    /// A preset's name, an array of entries, or `{"name": .., "plan": [..]}`.
+    /// A preset's name, an array of entries, or `{"name": .., "plan": [..]}`. An error lists the presets, followed by
+    /// `Fault::OTHERWISE`, which describes the array.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct Visitor;
         impl<'de> de::Visitor<'de> for Visitor {
@@ -132,7 +133,8 @@ impl<'de> Deserialize<'de> for Fault {
 
 impl Serialize for FaultPlan {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut seq = serializer.serialize_seq(Some(self.len() + self.pauses.len()))?;
+        let entry_count = self.calls.len() + self.lookups.len() + self.outages.len() + self.pauses.len();
+        let mut seq = serializer.serialize_seq(Some(entry_count))?;
         self.calls.iter().try_for_each(|call| seq.serialize_element(call))?;
         self.lookups.iter().try_for_each(|lookup| seq.serialize_element(lookup))?;
         self.outages.iter().try_for_each(|down| seq.serialize_element(&BTreeMap::from([("down", down)])))?;
@@ -153,6 +155,7 @@ schema!(FaultPlan, |generator| {
     schemars::json_schema!({ "type": "array", "maxItems": Fault::LONGEST_PLAN, "items": entry })
 });
 
+// The schema of `Named<Fault>` adds the names of the presets.
 schema!(Fault, |generator| {
     let plan = generator.subschema_for::<FaultPlan>();
     let named = schemars::json_schema!({

@@ -1,11 +1,7 @@
-//! The changes that bring a retry policy in line with the recipe. Each has one sentence and one effect.
+//! The changes that bring a retry policy in line with the recipe. Each is a sentence of advice and an edit.
 //!
 //! [`recipe`] lists every change that could apply, makes each one in turn, and keeps those that altered the policy. For
 //! example, `DropLookAlike` is kept for `verify-then-retry`, but not for `naive-retry`, which has no lookup to drop.
-//!
-//! A pinned key's *lifetime* is how long the harness resends it. It ends a *margin* before the service forgets
-//! the key, so that the last resend has time to arrive. In a strategy, `transport` is an SDK that retries on its own,
-//! and `drift` lists the arguments that change in a retry. To *escalate* is to report unknown and ask a person.
 
 use serde_json::Value;
 
@@ -23,16 +19,16 @@ const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ClientChange {
     PinKey,
-    /// Pins the key with a lifetime of zero.
+    /// Pins the key with a lifetime of zero. The *lifetime* is how long the harness may resend the key.
     SendOnce,
-    /// Shortens the lifetime to this, because the current one leaves too little margin.
+    /// Shortens the lifetime to this, so that the last resend arrives before the service forgets the key.
     StateLifetime(SimDuration),
     /// Ends [`Self::SendOnce`] with this lifetime, once the service has changed.
     Resend(SimDuration),
     /// Raises the timeout to this, because even a request without faults outlasts the current one.
     RaiseTimeout(SimDuration),
-    /// Stops a retry from changing a material argument. A record is not enough: if the first attempt cannot connect, it
-    /// had no effect, so the record accepts a retry for another amount as a correction.
+    /// Stops a retry from changing a material argument. A pinned key is not enough: if a call for $49 cannot connect,
+    /// nothing has taken effect, so the record accepts a retry for $99 as a correction.
     KeepArguments,
     /// Takes the model's own words, such as a description, out of the material arguments of a key that is pinned.
     StateMaterial,
@@ -44,6 +40,7 @@ pub(crate) enum ClientChange {
     DropLookupByKey,
     /// Replaces a report that guesses the outcome of an unsettled attempt.
     StopGuessing(GuessCorrection),
+    /// To *escalate* is to report unknown and ask a person.
     EscalateFailedLookup,
     /// Reports "failed" instead of retrying, if the service refuses the key or the arguments.
     StopIfRefused,
@@ -57,7 +54,7 @@ pub(crate) enum ClientChange {
 /// The parts of the recipe that any agent lacks, for the service as it is.
 pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     let timeout_change = needed_timeout(run).map(ClientChange::RaiseTimeout);
-    // Raise the timeout before computing the lifetime, because the margin is at least one timeout.
+    // Raise the timeout first, because the lifetime must end at least one timeout before the service forgets the key.
     let with_timeout = with_changes(run, timeout_change.as_slice());
 
     let mut changes = match lifetime::longest(&with_timeout) {
@@ -73,8 +70,8 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     changes
 }
 
-/// Like [`recipe`], for the *safety check*, which tries the policy under many faults besides the file's own. There, a
-/// changed retry may be the first to take effect, and a slower request may need a person to wait longer.
+/// [`recipe`], plus two changes for the safety check, which tries many faults besides the file's own. If the first
+/// request fails there, a retry must not charge another amount. If a request is slower, a person must wait longer.
 pub(super) fn recipe_for_check(run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe(run);
     changes.extend(without_no_ops(run, vec![ClientChange::KeepArguments]));
@@ -206,14 +203,14 @@ impl ClientChange {
     fn apply_to_strategy(self, strategy: &mut Strategy) {
         match self {
             Self::RepeatKeyInSdk => {
-                if let Some(transport) = &mut strategy.transport {
-                    transport.repeats_key = true;
+                if let Some(sdk) = &mut strategy.transport {
+                    sdk.repeats_key = true;
                 }
             }
             Self::RaiseTimeout(timeout) => {
                 strategy.timeout = strategy.timeout.max(timeout);
-                if let Some(transport) = &mut strategy.transport {
-                    transport.timeout = transport.timeout.max(timeout);
+                if let Some(sdk) = &mut strategy.transport {
+                    sdk.timeout = sdk.timeout.max(timeout);
                 }
             }
             Self::TurnOffSdk => strategy.transport = None,
@@ -302,7 +299,7 @@ fn send_once(parts: &mut Parts) {
 fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
     *key = KeySource::Pinned(pin.clone());
     strategy.key = KeyPolicy::PerIntent;
-    // A drift without arguments serves only to say that the key is hashed, which it no longer is.
+    // `drift` lists the arguments that change in a retry. An empty one says only that the old key was hashed.
     strategy.drift.take_if(|drift| drift.args.is_empty());
     if let Some(drift) = &mut strategy.drift {
         drift.key_follows = false;
@@ -354,7 +351,7 @@ fn reworded_arguments(parts: &Parts) -> Vec<String> {
     names
 }
 
-/// Removes every material argument from the drift of each strategy.
+/// Removes every material argument from each strategy's `drift`, which lists the arguments that change in a retry.
 fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.plain.tasks().into_iter().cloned().collect();
     let is_material_change = |name: &str, value: &Value| {

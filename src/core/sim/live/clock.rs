@@ -1,11 +1,12 @@
-//! Advances the time of a run with real clients, and processes the events that fall due. A message *lands* when it
-//! arrives. The *upstream* is a real service that replaces the mock one. A call or lookup is *open* while its client
-//! waits for the response.
+//! Advances the time of a run with real clients, and processes the events that fall due.
+//!
+//! For example, a client's call is *open* until its response *lands* (arrives) at 00:04. Advancing to that time closes
+//! the call, and queues an [`Outgoing::Answer`] for the caller of [`Live::take_outgoing`] to send to the client.
 
 use std::collections::BTreeSet;
 
 use super::journal::LookupSummary;
-use super::{Live, NO_CALL, Outgoing, TaskName};
+use super::{Found, Live, NO_CALL, Outgoing, TaskName};
 use crate::model::{AgentId, Time};
 use crate::sim::queue::{LookupResult, Scheduled, ScheduledEvent};
 use crate::trace::{EventKind, MessageId, Notice, Response};
@@ -92,6 +93,7 @@ impl Live {
         }
     }
 
+    /// Announces that a request has reached the service: the real `upstream` if there is one, and else the mock.
     fn on_request(&mut self, call: u32, due: ScheduledEvent) {
         self.outgoing.push_back(Outgoing::InHand { call });
         if self.faults.plan().outage(self.now).is_some() {
@@ -113,6 +115,7 @@ impl Live {
     }
 
     fn on_response(&mut self, agent: AgentId, message: MessageId, call: u32, answer: Response) {
+        // If a message broker sent the request, the response stops its redelivery.
         self.run_step(call, |run| run.acknowledge(call, answer));
 
         let was_awaited = self.close(call, answer).is_some();
@@ -135,8 +138,9 @@ impl Live {
         self.journal.latest_lookup = None;
         if let Some(mut open) = self.open_lookups.remove(&due.message) {
             open.found = self.run_query(&open.query, visible_count);
-            let first_match = open.found.first.first().copied();
-            self.journal.latest_lookup = Some(LookupSummary { first_match, has_more: open.found.count > 1 });
+            let Found { count, first: matches } = &open.found;
+            let first_match = matches.first().copied();
+            self.journal.latest_lookup = Some(LookupSummary { first_match, has_more: *count > 1 });
             self.open_lookups.insert(due.message, open);
         }
 
