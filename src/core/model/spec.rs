@@ -1,7 +1,7 @@
-//! The complete input of a run: a [`Scenario`], plus what that type cannot hold.
+//! The complete input of a run: a [`Scenario`], plus how each harness makes its key, and the circumstances.
 //!
-//! A [`RunSpec`] adds how each harness makes its key, and the circumstances. For example, this file pins the key and
-//! restarts the agent:
+//! `Scenario` is released API, so it cannot gain fields for those, and a [`RunSpec`] wraps it instead. For example,
+//! this file pins the key and restarts the agent:
 //!
 //! ```json
 //! { "strategy": { "key": "pinned" }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
@@ -73,6 +73,7 @@ impl RunSpec {
     }
 
     fn of_parts(mut parts: Parts) -> Self {
+        // An edit may have replaced a strategy whose key is pinned or hashed.
         parts.reapply_keys();
         parts.upgrade_pinned_intent_key_if_reworded();
         if parts.is_only_scenario() {
@@ -112,8 +113,8 @@ impl RunSpec {
             flat.set_key_of(agent, parts.key_of(agent).clone());
         }
 
-        // Two kinds are not in the settings, and so must stay: those that no field can hold, such as `no-responses`,
-        // and those whose agent did not fit into the run.
+        // Two kinds are not in the settings, and so must stay: *rules* such as `no-responses`, which no field can hold,
+        // and circumstances whose agent did not fit into the run.
         let left_out = self.left_out();
         let stays =
             |circumstance: &&Circumstance| circumstance.is_rule(&self.settings) || left_out.contains(circumstance);

@@ -236,7 +236,7 @@ impl Map {
         self.advance_as(&RunSpec::of(self.base.clone()), cells)
     }
 
-    /// Like [`Map::advance`], with the keys and the circumstances of `spec`. Without those, `spec` must equal `base`.
+    /// Like [`Map::advance`], but varies `spec`, which must be `base` plus any pinned or hashed keys and circumstances.
     pub(super) fn advance_as(&mut self, spec: &RunSpec, cells: usize) -> bool {
         let columns = self.x.values.len();
         let first = self.cells.len();
@@ -264,7 +264,8 @@ impl Map {
 
     /// Computes all remaining cells.
     pub fn finish(mut self) -> Self {
-        self.advance(usize::MAX / 2);
+        let (_, total) = self.progress();
+        self.advance(total);
         self
     }
 

@@ -141,7 +141,7 @@ impl Queue {
         u32::try_from(messages).unwrap_or(u32::MAX)
     }
 
-    /// Inserts after all items of equal or lower rank.
+    /// Schedules an item. Of two items with the same rank, the one that was pushed first happens first.
     #[expect(clippy::inline_always, reason = "builds the item in place, avoiding a stalled copy")]
     #[inline(always)]
     pub(super) fn push(&mut self, due: ScheduledEvent) {
@@ -152,7 +152,8 @@ impl Queue {
         }
     }
 
-    /// Inserts a slot for an item of this rank, which the caller overwrites. The queue must not be empty.
+    /// Makes room for an item of this rank, in a queue that is not empty. `push` writes the item there itself, because
+    /// passing it to this function would cost a copy.
     #[inline(never)]
     fn insert_slot(&mut self, rank: u64) -> &mut ScheduledEvent {
         let index = self.latest_first.partition_point(|due| due.rank() > rank);

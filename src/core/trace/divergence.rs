@@ -34,9 +34,10 @@ pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     let at = parts_at(one, other)?;
 
     // Cross out the events of that instant that both runs have.
+    let ids_from = one;
     let mut only_in_one = Vec::new();
-    let mut only_in_other: Vec<_> = with_observables(other, other.events_at(at), one).collect();
-    for (event, form) in with_observables(one, one.events_at(at), one) {
+    let mut only_in_other: Vec<_> = with_observables(other, other.events_at(at), ids_from).collect();
+    for (event, form) in with_observables(one, one.events_at(at), ids_from) {
         if let Some(index) = only_in_other.iter().position(|(_, other_form)| *other_form == form) {
             only_in_other.remove(index);
         } else {
@@ -61,9 +62,10 @@ pub fn parts_at(one: &Trace, other: &Trace) -> Option<Time> {
     let identical_prefix = one.events().iter().zip(other.events()).take_while(|(left, right)| left == right);
     let skipped = if all_args(one).eq(all_args(other)) { identical_prefix.count() } else { 0 };
 
+    let ids_from = one;
     first_difference(
-        with_observables(one, &one.events()[skipped..], one).map(|(event, form)| (event.at, form)),
-        with_observables(other, &other.events()[skipped..], one).map(|(event, form)| (event.at, form)),
+        with_observables(one, &one.events()[skipped..], ids_from).map(|(event, form)| (event.at, form)),
+        with_observables(other, &other.events()[skipped..], ids_from).map(|(event, form)| (event.at, form)),
     )
 }
 
@@ -83,19 +85,19 @@ pub(crate) fn first_difference<T: PartialEq>(
 
 /// Pairs each of `events`, which belong to `trace`, with its observable form. Events without one are left out.
 ///
-/// Two runs can give the same arguments different ids, so the forms use the ids of the run `reference`.
+/// Two runs can give the same arguments different ids, so the forms use the ids of the run `ids_from`.
 fn with_observables<'a>(
     trace: &'a Trace,
     events: &'a [Event],
-    reference: &Trace,
+    ids_from: &Trace,
 ) -> impl Iterator<Item = (&'a Event, Observable)> + use<'a> {
-    const NOT_IN_REFERENCE: ArgsId = ArgsId(u32::MAX);
+    const NOT_SHARED: ArgsId = ArgsId(u32::MAX);
 
-    let reference_ids: Vec<Option<ArgsId>> = all_args(trace).map(|args| find_args_id(reference, args)).collect();
+    let shared_ids: Vec<Option<ArgsId>> = all_args(trace).map(|args| find_args_id(ids_from, args)).collect();
     events.iter().filter_map(move |event| {
         let mut form = observable(event, |id| trace.message(id).payload)?;
         if let Some(Payload::Request { args, .. }) = form.payload_mut() {
-            *args = reference_ids[args.index()].unwrap_or(NOT_IN_REFERENCE);
+            *args = shared_ids[args.index()].unwrap_or(NOT_SHARED);
         }
         Some((event, form))
     })

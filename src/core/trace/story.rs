@@ -62,7 +62,8 @@ pub fn who(trace: &Trace, event: &Event) -> Actor {
 
 /// The party that a message's `Sent` event is attributed to.
 fn sending_actor(trace: &Trace, message: &Message) -> Actor {
-    // If a log shows only one end of a message, the event belongs to that end.
+    // A message is *unseen* if a log shows only one of its ends, and the event then belongs to that end. That is the
+    // agent, except for a response that the service sent and that nobody saw arrive.
     if trace.is_unseen(message.id) {
         let was_seen_at_agent = message.is_outbound() || message.arrives_at().is_some();
         return if was_seen_at_agent { Actor::Agent } else { Actor::Service };
@@ -211,6 +212,7 @@ fn duplicate_note(trace: &Trace, event: &Event, charge: ChargeId) -> String {
     format!(" This is {} number {nth}{for_task}.", task.effect().noun)
 }
 
+/// A screen passes its own `vocabulary`, to call keys by the short names in its picture.
 fn narrate_attempt_start(
     trace: &Trace,
     attempt: u32,
@@ -219,8 +221,8 @@ fn narrate_attempt_start(
     vocabulary: &impl Vocabulary,
 ) -> String {
     let mut details = Vec::new();
-    if let Some(name) = key.and_then(|key| vocabulary.key(key)) {
-        details.push(format!("idempotency key {name}"));
+    if let Some(short_name) = key.and_then(|key| vocabulary.key(key)) {
+        details.push(format!("idempotency key {short_name}"));
     } else if key.is_some() || vocabulary.mentions_missing_key() {
         details.push(idempotency_key_phrase(trace, key));
     }

@@ -7,7 +7,7 @@
 //!
 //! | Move | Effect |
 //! |---|---|
-//! | `Trick(Hold)` at 00:01 | The message's *slot*, `Request(1)`, gets the *fate* `Held` and fills *hand* 0. |
+//! | `Trick(Hold)` at 00:01 | `fates` maps `Slot::Request(1)` to `Held`. The player's hand 0, of two, now holds it. |
 //! | `Release(0)` at 00:36 | The hand is free again. The request needs 1 s more, so its fate is a delay of 37 s. |
 
 use super::slot::{Fate, Slot};
@@ -26,6 +26,7 @@ impl Game {
             Stop::End => return Vec::new(),
             Stop::Opening => return [Move::Proceed].into_iter().chain(self.switches()).collect(),
             Stop::Call(_) => return vec![Move::Proceed, Move::Trick(Trick::Reword)],
+            // Nothing else happens until a held message is released, so the player cannot just proceed.
             Stop::Idle => Vec::new(),
             Stop::Message(_) | Stop::Timer => vec![Move::Proceed],
         };
@@ -134,7 +135,7 @@ impl Game {
 
     fn may_release(&self, hand: usize) -> bool {
         let Some(held) = self.held_in(hand) else { return false };
-        // At `Idle`, nothing else happens until a message is released, so that must always be possible.
+        // Without a release, an idle game could not go on.
         if self.stop == Stop::Idle {
             return true;
         }
@@ -214,6 +215,7 @@ impl Game {
             Circumstance::SecondWorker(starts_at) => {
                 *starts_at = if self.may_reword() { half_latency_later } else { now }
             }
+            // A second worker (agent 2) may have been postponed above. With the same delay, agent 3 cannot start first.
             Circumstance::SecondOperation(starts_at) => {
                 let has_worker = self.has_played(Move::Trick(Trick::SecondWorker));
                 *starts_at = if has_worker { half_latency_later } else { now };

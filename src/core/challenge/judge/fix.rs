@@ -62,8 +62,9 @@ impl ChallengeSpec {
                 let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
                 return Submission { grade, counterexample: None, failure: Some(crash) };
             }
-            // Failing every attempt can take more faults than the challenge allows, so harm there is only mentioned.
-            other => other,
+            // Failing every attempt can take more faults than the challenge allows, so this only adds to the feedback.
+            Some(exhaustion) => Some(exhaustion),
+            None => None,
         };
         if !ends_by_asking_person(&spec.settings().strategy) {
             return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
@@ -159,6 +160,7 @@ impl ChallengeSpec {
     /// Rates a standard policy. `None` if a quick check shows that it cannot be the best fix.
     fn rate(&self, policy: &RunSpec) -> Option<RatedFix> {
         let strategy = &policy.plain().strategy;
+        // One challenge of version 0.1.1 sets its best score without policies that look up a charge by its arguments.
         let has_excluded_lookup = self.rules.best_has_no_lookup && strategy.verify.looks_alike();
         if has_excluded_lookup || !ends_by_asking_person(strategy) {
             return None;
@@ -197,6 +199,7 @@ fn ends_by_asking_person(strategy: &Strategy) -> bool {
 
 /// The feedback on a fix that guesses the outcome after its last attempt.
 fn why_ask_a_person(fix: &RunSpec) -> &'static str {
+    // A pinned key's record shows that an attempt may have taken effect, so the harness turns "failed" into unknown.
     let is_overruled = fix.key().pin().is_some() && fix.settings().strategy.on_exhausted == OnExhausted::Failed;
     if is_overruled {
         "If every attempt times out, \"failed\" may be false, so the harness overrules it. Choose to ask a person."

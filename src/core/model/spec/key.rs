@@ -1,14 +1,16 @@
 //! How a harness makes its key.
 //!
-//! A *pinned* key is saved with the first arguments in a *record*, and resent with them, as the starter's `once` does.
-//! A *hashed* key is computed again from each call. An argument is *material* if another value means another write: an
-//! amount is, but a description is not.
+//! Four kinds of key stay the same on an ordinary retry. They differ once the model rewords "March invoice":
 //!
-//! The *intent key* is computed from the operation ID, the tool and the arguments. A strategy's `drift` changes the
-//! arguments on a later attempt, and its `key_follows` says whether the intent key is then computed again.
+//! | [`KeySource`] | The key comes from | The reworded retry has |
+//! |---|---|---|
+//! | `Hashed` | This call's tool and arguments | Another key |
+//! | `HashedWithId` | The operation ID, and this call's tool and arguments | Another key |
+//! | `PerIntent` | The operation ID, and the first call's tool and arguments | See [`KeySource::decides_rewording`] |
+//! | `Pinned` | The record under the operation ID | The first key, with the first words |
 //!
-//! A [`Strategy`] names its key with a [`KeyPolicy`], which has no value for a pinned or hashed key. [`KeySource`] is
-//! the complete list. [`Parts`] is the editable form of a run, and `parts.plain` is its scenario before circumstances.
+//! The `key` field of a [`Strategy`] is a [`KeyPolicy`], a released enum that calls all four `PerIntent`. So a
+//! [`Policy`] carries the exact source beside the strategy.
 
 use std::collections::BTreeSet;
 
@@ -37,7 +39,7 @@ pub enum KeySource {
     None,
     /// A new key for each attempt.
     PerAttempt,
-    /// The intent key of the task's first arguments, without a record.
+    /// The *intent key*, which is computed from the operation ID, the tool and the first arguments. It has no record.
     PerIntent,
     /// A new key for each run of the agent.
     PerRun,
@@ -76,7 +78,8 @@ impl From<KeyPolicy> for KeySource {
 }
 
 impl KeySource {
-    /// The source that a strategy's `key` and `drift` describe. It is never `Hashed` or `Pinned`.
+    /// The source that a strategy describes, which is never `Hashed` or `Pinned`. Its `drift` changes the arguments in
+    /// a retry, and `key_follows` says whether the key is then computed again.
     pub(super) fn of_strategy(strategy: &Strategy) -> &'static Self {
         let follows_arguments = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
         match strategy.key {
@@ -150,7 +153,7 @@ impl Pin {
     pub const KEY_LIFETIME: SimDuration = SimDuration::hours(23);
 
     /// The options that the recipe gives this run: every argument is material, except for the model's own words.
-    /// An amount stays material even if a rewording changes it.
+    /// An amount stays material even if a rewording changes it. `parts.plain` is the scenario before circumstances.
     ///
     /// For example, of `customer`, `amountCents` and `description: "March invoice"`, the first two are material.
     pub fn for_run(parts: &Parts) -> Self {

@@ -32,6 +32,16 @@ impl UnclearResult {
         }
     }
 
+    const fn reaction(self, strategy: &Strategy) -> Reaction {
+        match self {
+            Self::Timeout => strategy.on_timeout,
+            Self::ServerError => strategy.on_server_error,
+            Self::BrokenConnection => strategy.on_reset,
+            Self::Conflict => strategy.on_conflict,
+            Self::Unavailable => strategy.on_unavailable,
+        }
+    }
+
     const fn reaction_mut(self, strategy: &mut Strategy) -> &mut Reaction {
         match self {
             Self::Timeout => &mut strategy.on_timeout,
@@ -76,13 +86,11 @@ impl UnclearResult {
 }
 
 /// One sentence of advice, such as: after a timeout, retry instead of reporting "completed".
-///
-/// It covers every event to which a strategy reacts with `guess`, while the honest reaction is `replacement`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GuessCorrection {
     guess: Reaction,
     replacement: Reaction,
-    /// The honest reaction to each of [`UnclearResult::ALL`].
+    /// Indexed by [`UnclearResult`]. An event that needs another reaction than `replacement` gets another sentence.
     honest_reactions: [Reaction; 5],
 }
 
@@ -98,30 +106,24 @@ impl GuessCorrection {
         ]
     }
 
-    /// Makes the correction, and returns the events whose reaction has changed.
-    fn correct(self, strategy: &mut Strategy) -> Vec<UnclearResult> {
-        let mut changed = Vec::new();
-        for (event, honest) in UnclearResult::ALL.into_iter().zip(self.honest_reactions) {
-            let reaction = event.reaction_mut(strategy);
-            if *reaction == self.guess && honest == self.replacement {
-                *reaction = honest;
-                changed.push(event);
-            }
-        }
-        changed
+    fn applies_to(self, event: UnclearResult, strategy: &Strategy) -> bool {
+        event.reaction(strategy) == self.guess && self.honest_reactions[event as usize] == self.replacement
     }
 
     pub(super) fn apply(self, strategy: &mut Strategy) {
-        self.correct(strategy);
+        for event in UnclearResult::ALL {
+            if self.applies_to(event, strategy) {
+                *event.reaction_mut(strategy) = self.replacement;
+            }
+        }
     }
 
     pub(super) fn sentence(self, run: &RunSpec) -> String {
-        // Correct a copy of each strategy, to learn which events the sentence has to name.
-        let agents = run.settings().all_agent_settings();
-        let changed: Vec<UnclearResult> =
-            agents.flat_map(|(_, strategy, _)| self.correct(&mut strategy.clone())).collect();
-        let events = UnclearResult::ALL.into_iter().filter(|event| changed.contains(event));
-        let events = events.map(UnclearResult::name).collect::<Vec<_>>().join(" or ");
+        let mut changed = UnclearResult::ALL.to_vec();
+        changed.retain(|event| {
+            run.settings().all_agent_settings().any(|(_, strategy, _)| self.applies_to(*event, strategy))
+        });
+        let events = changed.iter().map(|event| event.name()).collect::<Vec<_>>().join(" or ");
 
         let retries = self.replacement == Reaction::Retry;
         let action = if retries { "retry instead of reporting" } else { "report unknown instead of" };

@@ -33,18 +33,20 @@ pub(in crate::search) fn all_in(run: &Trace, harm: OutcomeKind, assumptions: &[A
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
     let by_trial = Trial { run: run.spec().flattened(), harm, assumptions }.causes();
 
-    // The order of this list becomes the order of the causes. A kind may be in it more than once.
+    // Blame the duplicates in order. A kind may be listed twice, and its first position decides its place.
     let mut blamed = Vec::new();
     for duplicate in &duplicates {
         let by_origin = blamed_by_origin(*duplicate, assumptions);
         blamed.extend_from_slice(if by_origin.is_empty() { &by_trial } else { &by_origin });
     }
+    // If the harm is a false report, the loop has added nothing.
     blamed.extend(by_trial);
 
     let mut causes = Vec::new();
-    for (index, assumption) in
-        assumptions.iter().enumerate().filter(|(_, assumption)| blamed.contains(&assumption.kind))
-    {
+    for (index, assumption) in assumptions.iter().enumerate() {
+        if !blamed.contains(&assumption.kind) {
+            continue;
+        }
         let mut assumption = assumption.clone();
         // The usual clause blames the network for a copy, which would mislead if a queue made it.
         if assumption.kind == AssumptionKind::NoCopies

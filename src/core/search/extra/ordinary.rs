@@ -59,9 +59,11 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
 
             // Keep separate examples of harm that the client can prevent, and of harm that only the service can.
             let needs_service = priority::needs_service(settings, plan);
-            let seen_before = seen_outcomes.len();
-            seen_outcomes.extend(tally.kinds(&participants).map(|kind| (kind, needs_service)));
-            if seen_outcomes.len() > seen_before {
+            let mut has_new_outcome = false;
+            for kind in tally.kinds(&participants) {
+                has_new_outcome |= seen_outcomes.insert((kind, needs_service));
+            }
+            if has_new_outcome {
                 examples.extend(under(&variant, plan.clone()).trace_with(&mut simulator));
             }
         }
@@ -124,7 +126,7 @@ fn single_faults(spec: &RunSpec, bounds: &Bounds, target: Call) -> Vec<FaultPlan
     plans
 }
 
-/// The delays that the user has listed, or else the allowed delay that is nearest to `usual`.
+/// The delays that the user has listed, or else only `usual`, shortened if the run has a limit on delays.
 fn delays_to_try(usual: SimDuration, spec: &RunSpec, bounds: &Bounds) -> Vec<SimDuration> {
     match &bounds.delays {
         Delays::Critical => vec![bounds.delays.nearest(usual, spec)],

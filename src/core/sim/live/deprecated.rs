@@ -2,7 +2,7 @@
 //!
 //! The heuristics guess which request caused which effect in a real service, the *upstream*. For example, a request
 //! times out, so an effect may still be *owed* for it. If the service's count of effects later grows by one,
-//! `made_late` attributes that effect to the request.
+//! `made_late` attributes that effect to the request. `served` does the same for effects that come with a response.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -28,7 +28,7 @@ const MAY_BE_OF_OTHERS: &str = "A late effect may belong to either of two tasks.
 struct Candidate {
     request: MessageId,
     call: u32,
-    /// Whether its response left open how many effects it had.
+    /// Whether its number of effects is unknown. In `owed`, `false` means a success after which the count did not grow.
     is_ambiguous: bool,
 }
 
@@ -192,33 +192,37 @@ impl Live {
     pub fn served(&mut self, request: MessageId, made: Option<u32>, served: UpstreamOutcome) -> bool {
         let Some(call) = self.end_forwarding(request) else { return false };
         let is_counted = self.heuristics.is_counted;
-        let known_effects = if made.is_some() || is_counted { made } else { self.infer_effects(call, served) };
-        let is_ambiguous = known_effects.is_none();
-        let new_effects = known_effects.unwrap_or_default();
+        let effects = if made.is_none() && !is_counted { self.infer_effects(call, served) } else { made };
+        let new_effects = effects.unwrap_or(0);
 
         for _ in 0..new_effects {
             self.commit_new_effect(request, call);
         }
-        if new_effects == 0 && served == UpstreamOutcome::Replayed && self.was_made_unseen(call) {
+        if new_effects == 0 && served == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
             let earlier = true;
             self.commit_upstream(request, call, earlier);
             self.warn("The service replayed an earlier response. The earlier effect is counted.");
         }
-        let charge = if is_ambiguous && !is_counted { None } else { self.reported_charge(call, served) };
 
+        // Remember the request, in case the count grows later.
         if is_counted {
-            // An effect is owed for a success without a charge, and for any other response with uncounted effects.
-            let is_owed = if served.is_success() { charge.is_none() } else { is_ambiguous };
+            let is_owed =
+                if served.is_success() { self.matching_charge(call, served).is_none() } else { effects.is_none() };
             if is_owed {
-                self.heuristics.owed.push(Candidate { request, call, is_ambiguous });
+                self.heuristics.owed.push(Candidate { request, call, is_ambiguous: effects.is_none() });
             } else if served.is_success() && new_effects == 0 {
                 self.heuristics.possible_replays.push_back(Candidate { request, call, is_ambiguous: true });
             }
         }
         self.heuristics.fallback = Some(Candidate { request, call, is_ambiguous: false });
 
-        // A response that is new to its task does not replay an earlier charge. Its own effect may still appear.
-        let charge = if new_effects == 0 && served == UpstreamOutcome::New { None } else { charge };
+        let charge = match effects {
+            // Neither a count nor the response shows what happened.
+            None if !is_counted => None,
+            // A response that is new to its task does not replay an earlier charge. Its own effect may still appear.
+            None | Some(0) if served == UpstreamOutcome::New => None,
+            _ => self.matching_charge(call, served),
+        };
         let replayed = new_effects == 0 && charge.is_some();
         self.send_upstream_response(request, call, served.response(charge, replayed))
     }
@@ -251,14 +255,14 @@ impl Live {
             }
             let Candidate { request, call, is_ambiguous } = candidate.unwrap_or(fallback);
 
-            // What is taken for this task's first effect could also be another task's second.
+            // Task A has a charge, and task B succeeded without one. This effect goes to B, but could be A's second.
             let are_only_others_charged = self.charged_task(call).is_none() && !self.charges().is_empty();
             may_hide_duplicate |= !is_ambiguous && are_only_others_charged;
             self.commit_new_effect(request, call);
             credited_tasks.extend(self.charged_task(call));
         }
 
-        // A charged task that is still owed an effect may be the true source of one that went to another task.
+        // The same doubt arises if an effect went to B while A, which has a charge, is still owed one for a retry.
         let mut owed_tasks = self.heuristics.owed.iter().filter_map(|candidate| self.charged_task(candidate.call));
         if may_hide_duplicate || owed_tasks.any(|owed| credited_tasks.iter().any(|credited| *credited != owed)) {
             self.mark_unknown_because(MAY_BE_OF_OTHERS);
@@ -296,13 +300,13 @@ impl Live {
     }
 
     /// Whether a replay refers to an effect that this run has not seen and will not see.
-    fn was_made_unseen(&self, call: u32) -> bool {
+    fn replays_unseen_effect(&self, call: u32) -> bool {
         let forwarded = self.upstream.iter().flat_map(BTreeMap::values).copied();
         !self.charges().iter().map(|entry| entry.call).chain(forwarded).any(|other| self.is_repeat(call, other))
     }
 
     /// The latest charge that a response can refer to: the call's own, or that of a call which it may replay.
-    fn reported_charge(&self, call: u32, served: UpstreamOutcome) -> Option<ChargeId> {
+    fn matching_charge(&self, call: u32, served: UpstreamOutcome) -> Option<ChargeId> {
         let may_be_replay = served == UpstreamOutcome::Replayed || self.sent_call(call).key.is_some();
         let is_match = |entry: &&Entry| entry.call == call || (may_be_replay && self.is_repeat(call, entry.call));
         self.charges().iter().rev().find(is_match).map(|entry| entry.charge)
@@ -318,8 +322,10 @@ impl Live {
         self.sent_call(call).key.is_some_and(|key| self.charged_tasks.contains_key(&TaskName::Key(key)))
     }
 
+    /// Collects the input of `mind_new_words`, which guesses whether two tasks are really one.
     pub(super) fn remember_ending(&mut self, call: u32, answer: Response) {
-        if self.assigned_tasks.is_empty() {
+        let caller_assigns_tasks = !self.assigned_tasks.is_empty();
+        if !caller_assigns_tasks {
             let has_succeeded = matches!(answer, Response::Success { .. });
             self.heuristics.ended_calls.push(EndedCall { call, has_succeeded, calls_at_end: self.calls() });
         }
