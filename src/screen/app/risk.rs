@@ -1,7 +1,9 @@
-//! What a command could give away or discard. The gate asks before it runs such a command.
+//! What a command could give away or discard. The app asks before it runs such a command.
 //!
 //! For example, Esc on an edited run shows "Press Esc again to leave and discard your edits." A *place* is an entry in
-//! the stack of open screens. The *gate* is the step that every command passes before it runs.
+//! the stack of open screens.
+//!
+//! A quiz shows its questions, its results, and then each answer. `is_quiz()` is false in that last phase.
 
 use super::command::Command;
 use super::gate::Confirmation;
@@ -76,7 +78,6 @@ impl App {
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
         let quiz = &self.lesson_or_quiz;
         if quiz.workshop_quiz.is_none() {
-            // A quiz shows its questions, its results, and then each answer. `is_quiz` is false in that last phase.
             let has_shown_every_answer = !quiz.is_quiz() && quiz.is_at_end();
             return (quiz.has_answers() && !has_shown_every_answer).then_some(Risk::DiscardsQuiz);
         }
@@ -109,6 +110,7 @@ impl App {
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
             // These stay among the questions of a quiz.
             Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_quiz(),
+            // The key that opens the lesson is safe if the lesson is already open.
             Action::Lesson => self.is_on_screen_of(action),
             // The speaker's note may state the answer. Hiding it is safe, and so is a page without one.
             Action::Notes => self.notes || lesson.note().is_none(),
@@ -117,7 +119,8 @@ impl App {
         (!is_safe).then_some(Risk::ShowsAnswer)
     }
 
-    /// Which second press confirms the prompt. The more there is to lose, the more deliberate the press must be.
+    /// Which second press confirms the prompt: any press, any but the repeat of a held key, or only one after a pause
+    /// for reading. The more there is to lose, the more deliberate the press must be.
     pub(super) fn confirmation_for(&self, risk: Risk) -> Confirmation {
         match risk {
             Risk::ShowsAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {

@@ -12,7 +12,8 @@ use crate::screens::challenges::actions::{self as challenges, Graded};
 use crate::screens::reply::SaveRequest;
 
 impl App {
-    /// Starts the background tasks that the current screen needs and cancels the others.
+    /// Starts the background tasks that the current screen needs and cancels the others. It also drops the state of the
+    /// Why screen once that screen is gone.
     pub(super) fn update_tasks(&mut self) {
         if self.drawn_view() != View::Why {
             self.analysis.why = None;
@@ -27,7 +28,7 @@ impl App {
             }
         }
 
-        if self.drawn_view() == View::Search && !self.is_on_page() {
+        if self.view() == View::Search {
             self.evidence.show(self.place.grid.current_spec(), &mut self.screens.map_run, self.look, &self.spawner);
         } else {
             self.evidence.leave();
@@ -86,8 +87,7 @@ impl App {
 
     /// The tasks of Search, Map and Advice. Grading is polled separately, by `collect_grades`.
     pub(super) fn tasks(&mut self) -> impl Iterator<Item = &mut dyn AnyTask> {
-        let Analysis { advising, .. } = &mut self.analysis;
-        let advising = advising.iter_mut().map(|advising| advising.search_mut() as &mut dyn AnyTask);
+        let advising = self.analysis.advising.iter_mut().map(|advising| advising.search_mut() as &mut dyn AnyTask);
         self.evidence.tasks().into_iter().chain(advising)
     }
 }

@@ -88,12 +88,15 @@ impl<'a> History<'a> {
                 self.trace.effect_id(duplicate.id)
             ));
         };
-        let from_closest_sender = self.earlier_effect_from_closest_sender(duplicate).unwrap_or(original);
-        let Repeat { reason, mut causes } = self.explain_repeat(from_closest_sender, duplicate);
 
-        // If any earlier effect had the duplicate's key, the question is why that key did not help, whoever sent it.
-        let compared = if have_same_key(original, duplicate) { original } else { from_closest_sender };
-        let key_cause = self.why_unrecognised(compared, duplicate);
+        // With two effects, both questions are about `original`. With more, each picks its own earlier effect.
+        // "Why was it sent again?" prefers an effect of the same request or agent.
+        let resent = self.earlier_effect_from_closest_sender(duplicate).unwrap_or(original);
+        let Repeat { reason, mut causes } = self.explain_repeat(resent, duplicate);
+
+        // "Why did the service not notice?" prefers an effect with the same key, whoever sent it.
+        let overlooked = if have_same_key(original, duplicate) { original } else { resent };
+        let key_cause = self.why_unrecognised(overlooked, duplicate);
 
         let detail = key_cause.sentence.clone();
         causes.truncate(CAUSES_MAX - 1);
@@ -183,7 +186,6 @@ impl<'a> History<'a> {
 }
 
 impl Explanation {
-    /// An explanation without causes.
     pub(crate) const fn without_causes(headline: String) -> Self {
         Self { headline, detail: String::new(), causes: Vec::new() }
     }

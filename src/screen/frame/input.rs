@@ -119,7 +119,8 @@ pub(crate) struct Clock {
     pub(crate) at: Time,
     /// `at`, plus the part of the next step that has passed during playback.
     pub(crate) animated_at: Time,
-    /// How far playback has got, while it plays, is paused or waits where a lesson page stops.
+    /// The details of playback, such as its caption and the playing time that is left. It is set while the run plays,
+    /// is paused, or waits at a lesson page's stop.
     pub(crate) position: Option<Position>,
     /// The end of the longest run on screen.
     pub(crate) end: Time,
@@ -188,7 +189,7 @@ pub enum StatusMessage {
     Problem(String),
     /// A confirmation. It replaces the caption.
     News(String),
-    /// A hint about the key that was just pressed. It replaces the footer.
+    /// A hint about the key that was just pressed. It replaces the key bar at the bottom of the screen.
     Elsewhere(String),
 }
 

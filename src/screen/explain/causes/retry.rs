@@ -128,7 +128,8 @@ impl<'a> History<'a> {
             && last_interval.initiator != first_interval.initiator
         {
             let mut later = self.explain_interval(first, &last_interval);
-            repeat.causes.extend(later.causes.pop());
+            let decision_to_resend = later.causes.pop();
+            repeat.causes.extend(decision_to_resend);
             repeat.reason.clause = format!("{}; later, {}", repeat.reason.clause, later.reason.clause);
         }
         repeat
@@ -136,6 +137,8 @@ impl<'a> History<'a> {
 
     /// Why the request that ends an interval was sent. The causes are the previous request's obstacle, if it had one,
     /// and then the decision to send again.
+    ///
+    /// If requests 1 and 3 took effect, the last interval has request 1 as `first`, 2 as `previous` and 3 as `retry`.
     fn explain_interval(self, first: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Repeat {
         let Interval { previous, request: retry, initiator, .. } = *interval;
         let agent_id = first.request.agent;
@@ -176,6 +179,7 @@ impl<'a> History<'a> {
             } else {
                 format!("{agent} could not know whether {first_name} had taken effect, and retried")
             };
+            // A request with an obstacle always has an end to its wait, so only an SDK's retry takes the second arm.
             causes.push(match self.end_of_wait(previous) {
                 Some(end) if !is_sdk_retry => Cause::of_agent(end, &decision),
                 _ => Cause::of_sender(retry, &format!("the SDK sent the request again, without telling {agent}")),

@@ -1,16 +1,16 @@
 //! The circumstances of a grid, which apply to every one of its runs.
 //!
-//! A grid stores them apart from its strategies, and adds them to each run. So after "the agent restarts", the columns
-//! keep their names, and the agent restarts in all of them. A circumstance has one of two sources:
+//! A grid has a column for each strategy and a row for each fault. It stores the circumstances separately, and adds
+//! them to each run. For example, "the agent restarts" can get into a grid in two ways:
 //!
-//! - A *listed* one is in the list of circumstances of the user's run, or was picked on the What if screen.
-//! - A *stated* one is a setting of the user's strategy: a crash, or a reworded retry. For a fair comparison, the grid
-//!   makes the same thing happen to the other strategies.
+//! - It is *listed*: the user's run has it as a circumstance, or the user picks it on the What if screen.
+//! - It is *stated*: the user's strategy has a `crash` setting. For a fair comparison, the grid *shares* it, so that
+//!   the other strategies crash too. A setting that rewords retries is shared in the same way.
 //!
 //! A `RunSpec` is the complete input of a run, `Parts` is its editable form, and `plain` is the scenario inside both.
 
 use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, found_in};
+use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, found_in as stated_in};
 use retryscope_core::internal::what_if::RunChange;
 use retryscope_core::model::{Scenario, SimDuration};
 
@@ -32,19 +32,23 @@ impl Circumstances {
         Self { listed: spec.circumstances().to_vec(), ..Self::default() }
     }
 
-    /// Like [`Self::of`], and the presets take the strategy's timeout.
+    /// The listed circumstances of `spec`, and its timeout.
     pub(super) fn with_timeout_of(spec: &RunSpec) -> Self {
         Self { timeout: Some(spec.plain().strategy.timeout), ..Self::of(spec) }
     }
 
-    /// Like [`Self::with_timeout_of`], with the stated circumstances too.
+    /// The listed and the stated circumstances of `spec`, and its timeout.
     pub(super) fn shared_from(spec: &RunSpec) -> Self {
-        Self { stated: found_in(spec.plain()), ..Self::with_timeout_of(spec) }
+        Self { stated: stated_in(spec.plain()), ..Self::with_timeout_of(spec) }
     }
 
-    /// The circumstances in force: the stated ones, and then the listed ones.
+    /// The circumstances in force: the shared ones, and then the listed ones.
     pub(super) fn all(&self) -> impl Iterator<Item = &Circumstance> {
-        self.stated.iter().filter(|stated| self.should_share(stated)).chain(&self.listed)
+        self.shared().chain(&self.listed)
+    }
+
+    fn shared(&self) -> impl Iterator<Item = &Circumstance> {
+        self.stated.iter().filter(|stated| self.should_share(stated))
     }
 
     /// Whether a stated circumstance should happen to the other strategies too.
@@ -70,13 +74,16 @@ impl Circumstances {
         self.all().any(|circumstance| matches!(circumstance, Circumstance::Rewording(_)))
     }
 
-    /// Gives a run these circumstances. A stated one is left out if the run's strategy already has it as a setting.
+    /// Gives a run these circumstances. A strategy that has the shared crash or rewording does not get it twice.
     pub(super) fn add_to(&self, parts: &mut Parts) {
-        let in_strategy = if self.stated.is_empty() { Vec::new() } else { found_in(&parts.plain) };
-        let needed = self.all().filter(|circumstance| {
-            self.listed.contains(circumstance) || !in_strategy.iter().any(|own| is_same_event(own, circumstance))
-        });
-        parts.circumstances = needed.cloned().collect();
+        let mut shared: Vec<Circumstance> = self.shared().cloned().collect();
+        if !shared.is_empty() {
+            for setting in stated_in(&parts.plain) {
+                shared.retain(|circumstance| !is_same_event(&setting, circumstance));
+            }
+        }
+        parts.circumstances = shared;
+        parts.circumstances.extend_from_slice(&self.listed);
 
         if self.has_what_if_change {
             // A file's `expect` says how the original run ends, which may no longer be true.
@@ -92,33 +99,35 @@ const fn starts_anew(circumstance: &Circumstance) -> bool {
 
 /// Whether both describe the same event. Two crashes need only the same timing, because each strategy has its own way
 /// to resume.
-fn is_same_event(own: &Circumstance, shared: &Circumstance) -> bool {
-    match (own, shared) {
-        (Circumstance::Restart { crash: own, .. }, Circumstance::Restart { crash: shared, .. }) => {
-            (own.at, own.resume_after) == (shared.at, shared.resume_after)
+fn is_same_event(one: &Circumstance, other: &Circumstance) -> bool {
+    match (one, other) {
+        (Circumstance::Restart { crash: one, .. }, Circumstance::Restart { crash: other, .. }) => {
+            (one.at, one.resume_after) == (other.at, other.resume_after)
         }
-        _ => own == shared,
+        _ => one == other,
     }
 }
 
 impl Grid {
-    /// The standard grid around `own`. A restart or a rewording in its strategy happens to the other strategies too.
-    pub(crate) fn with_shared_circumstances(own: &RunSpec) -> Self {
-        Self::build(own, Sets::default(), [own.clone(), own.clone()], Circumstances::shared_from(own))
+    /// The standard grid with the user's run selected, and its stated circumstances shared.
+    pub(crate) fn with_shared_circumstances(spec: &RunSpec) -> Self {
+        // A grid keeps the user's run both as opened and as last edited. So far, the two are the same.
+        let opened_and_edited = [spec.clone(), spec.clone()];
+        Self::build(spec, Sets::default(), opened_and_edited, Circumstances::shared_from(spec))
     }
 
     /// This grid with the current strategy's stated circumstances applied to all strategies. `None` if there is nothing
     /// to change.
     pub(crate) fn with_stated_circumstances(&self) -> Option<Self> {
-        let own = self.spec_without_circumstances(self.chosen);
-        let stated = found_in(own.plain());
+        let spec = self.spec_without_circumstances(self.chosen);
+        let stated = stated_in(spec.plain());
         let has_recorded_run = self.seen.is_some();
         let is_already_shared = !self.circumstances.stated.is_empty();
         if has_recorded_run || is_already_shared || stated.is_empty() {
             return None;
         }
         let circumstances = Circumstances { stated, ..self.circumstances.clone() };
-        Some(Self::build(&own, self.sets.clone(), self.own_specs(), circumstances))
+        Some(Self::build(&spec, self.sets.clone(), self.own_specs(), circumstances))
     }
 
     /// The circumstances in force, in the order in which they were added.
@@ -158,13 +167,12 @@ impl Grid {
     /// This grid after a change to its current run.
     pub(crate) fn after(&self, change: &RunChange) -> Self {
         let (spec, circumstances) = self.inputs_after(change);
-        let mut own = self.own_specs();
+        let [opened, mut edited] = self.own_specs();
         if let RunChange::Fault(fault) = change {
-            // The fault of the user's edited scenario always has a row, so storing the new fault there keeps its row.
-            let [_opened, edited] = &mut own;
-            *edited = edited.under(fault.clone());
+            // A grid always has a row for the edited run's fault, so the new fault stays selectable from now on.
+            edited = edited.under(fault.clone());
         }
-        Self::build(&spec, self.sets.clone(), own, circumstances)
+        Self::build(&spec, self.sets.clone(), [opened, edited], circumstances)
     }
 
     /// The cell that has exactly this run.
@@ -173,7 +181,6 @@ impl Grid {
         self.cells().filter(|cell| self.faults[cell.fault] == *fault).find(|cell| self.spec(*cell) == *spec)
     }
 
-    /// The spec of the current run.
     pub(crate) fn current_spec(&self) -> &RunSpec {
         self.open().spec()
     }

@@ -1,12 +1,12 @@
 //! The state of the Advice screen: a questionnaire about the user's client and service, and the verdict on them.
 //!
-//! The user's answers are stored as a `RunSpec`: a scenario (its `plain` part), plus the circumstances and the pinned
-//! or hashed key that a `Scenario` cannot hold. For example, the answer "24 hours" sets the contract's key retention.
-//! After each change, a background search looks for a *counterexample*: faults under which that client goes wrong.
-//! When the user asks for the advice, the search also looks for a *fix*: the changes that make the client safe. The
-//! user can apply that fix to the answers as a *preview*, or save it as a checklist.
+//! 1. Each answer changes a `RunSpec`, the input of a run. For example, "24 hours" sets the service's key retention.
+//! 2. A background search then looks for a *counterexample*: faults under which that client goes wrong.
+//! 3. When the user asks for the advice, the search also looks for a *fix*: the changes that make the client safe.
+//! 4. The user can apply that fix to the answers as a *preview*, or save it as a checklist.
 //!
-//! An `Advice` holds the results of the search. A `SpecAdvice` adds the `RunSpec` that those results are about.
+//! The public types `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key. So some methods have
+//! a twin for `RunSpec` and `SpecAdvice`, which can. A spec's `plain` part is its `Scenario`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -142,10 +142,10 @@ impl AdviceState {
         let answered = self.answered.clone();
 
         // Changing an answer discards the result. So an earlier result is about these same answers, and can be reused.
-        let earlier = self.told.latest.take();
+        let earlier = self.search_mut().latest.take();
         let earlier_verdict = earlier.as_ref().map(|assessment| self.spec_advice_from(&assessment.advice));
 
-        self.told.start_with(spawner, earlier, move |publisher| {
+        self.search_mut().start_with(spawner, earlier, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
             if !SpecAdvice::is_affordable(&answered) {
                 return;
@@ -156,7 +156,8 @@ impl AdviceState {
             let advice = if needs_fix { verdict.with_fix(stop, &progress) } else { verdict };
             let assessment = Assessment::of(advice);
             if !publisher.is_stopped() {
-                publisher.publish(assessment, (1, 1));
+                let done_and_total = (1, 1);
+                publisher.publish(assessment, done_and_total);
             }
         });
     }
@@ -373,7 +374,8 @@ impl AdviceState {
         let next_index = current.map_or(0, |index| wrapping_step(index, presets.len(), way));
         let next = &presets[next_index];
 
-        // Not every service takes payments, so each has a usual task, which changes with it. A custom task stays.
+        // Not every service takes payments, so each has a usual task, which changes with it. A custom task stays,
+        // and so does the task of a run that has more than its plain part.
         let has_usual_task =
             self.answered.is_plain() && self.answered.plain().task == usual_task(&self.starting_contract);
         // `flattened` turns circumstances such as `key-expires` into settings, which the new contract then replaces.
@@ -446,7 +448,7 @@ impl AdviceState {
         // Only the first request restarts the search, which then looks for a fix too.
         if !self.is_fix_requested() {
             self.mended = true;
-            self.told.renew();
+            self.search_mut().renew();
         }
     }
 

@@ -24,7 +24,7 @@ use crate::theme::Appearance;
 /// The size of the terminal until it is known.
 pub(crate) const USUAL_SIZE: Size = Size::new(80, 24);
 
-/// The state of the Search and Map tabs: which one is open, and the task and results of each.
+/// Which of the two tabs is open, and the task and results of each. The name `Evidence` is library API.
 #[derive(Debug, Default)]
 pub struct Evidence {
     pub tab: Tab,
@@ -43,8 +43,7 @@ pub struct Evidence {
 impl Evidence {
     /// Shows a run in the current tab, and starts its background work if needed.
     ///
-    /// `last_mapped_run` is the map's cache key: the map is computed again if `spec` differs from it. The caller keeps
-    /// it between calls, because adding a field to this public struct would break other crates.
+    /// `last_mapped_run` belongs in this struct, but a new field would break other crates, so the caller keeps it.
     pub(crate) fn show(
         &mut self,
         spec: &RunSpec,
@@ -58,7 +57,8 @@ impl Evidence {
             return self.search.open_spec(&without_fault(spec), spawner);
         }
 
-        // The map itself compares only the `Scenario` inside the spec, so it would miss a change to a pinned key.
+        // Compute the map again if the run has changed. `open_spec` notices only a change to the `Scenario` inside the
+        // spec, so it would miss a change to a pinned key.
         if last_mapped_run.as_ref() != Some(spec) {
             *last_mapped_run = Some(spec.clone());
             self.heat.task.renew();

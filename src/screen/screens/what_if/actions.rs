@@ -13,7 +13,8 @@ use crate::runs::grid::Grid;
 use crate::runs::message_faults::WhatIf;
 use crate::screens::reply::Reply;
 
-/// `faults` takes the place of the list while Tab has a message open. `asked_at` is the clock before the screen opened.
+/// `list` is `None` only if a user of the library has set `App::screen` directly. `faults` is `Some` while it covers
+/// the list. `asked_at` is the clock's time before the screen opened.
 pub(crate) fn act(
     list: Option<&mut QuestionList>,
     faults: &mut Option<WhatIf>,
@@ -55,6 +56,7 @@ fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> Reply {
     if !faults.move_selection(trace, action) {
         return Reply::Ignored;
     }
+    // `show` puts the newly selected fault's run beside the original run.
     faults.show(trace);
     Reply::RunsChanged
 }

@@ -43,11 +43,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     let status = titles::contract_label(input, area.width).unwrap_or_default();
     let body = geometry::content_area(chrome::draw_title_and_footer(frame, area, input, &title, &status));
 
-    let snapshot = Snapshot::at(trace, why.opened_at);
+    // This is the clock's time when the screen opened or, if there was no duplicate by then, the end of the run.
+    let explained_until = why.opened_at;
+    let snapshot = Snapshot::at(trace, explained_until);
     let explanation = why.explanation(trace, &snapshot);
     let scene = Scene {
         snapshot,
-        animated_at: why.opened_at,
+        animated_at: explained_until,
         shows_future: false,
         causes: &explanation.causes,
         // A long run scrolls to the selected cause.

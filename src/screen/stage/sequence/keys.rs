@@ -41,7 +41,7 @@ struct KeyRow<'a> {
 }
 
 impl Stage<'_> {
-    /// Whether the lesson page compares keys. A page that compares arguments does so too.
+    /// Whether the lesson page highlights keys or arguments, and shows the In flight column (`Pane::Wire`).
     pub(super) fn compares_keys(&self) -> bool {
         self.highlight != Highlight::None && self.shows(Pane::Wire)
     }
@@ -108,10 +108,10 @@ impl Stage<'_> {
         }
     }
 
-    /// The label of a request's arrow with its key. A card covers the arrow instead, and names the request itself.
+    /// The label of a request's arrow with its key.
     pub(super) fn keyed_label(&self, label: Label, message: &Message, key: Key, role: StyleRole) -> Label {
         if self.highlight == Highlight::LargeKeys {
-            // An empty label.
+            // A card covers the arrow, and names the request itself.
             return self.empty_label();
         }
 
@@ -157,7 +157,7 @@ impl Stage<'_> {
     }
 }
 
-/// The middle item, or the later of the two middle ones.
+/// The middle item, or the later of the two middle ones. It centres a text among the free rows between two arrows.
 pub(super) fn middle<T>(items: impl Iterator<Item = T>) -> Option<T> {
     let mut items: Vec<T> = items.collect();
     if items.is_empty() { None } else { Some(items.swap_remove(items.len() / 2)) }

@@ -73,8 +73,8 @@ impl Stage<'_> {
     fn person_label(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
         let now = self.scene.revealed_until();
-        if let RowKind::Wait(wait) = row.kind {
-            return self.person_wait_label(row, wait.from);
+        if let RowKind::Wait(pause) = row.kind {
+            return self.person_wait_label(row, pause.from);
         }
 
         let cell = row.agent.filter(|cell| cell.at <= now)?;
@@ -99,15 +99,16 @@ impl Stage<'_> {
         }
     }
 
-    /// `waits 10 s`, for a row in the pause between two events that begins at `pause_start`.
+    /// `waits 10 s`, if `row` is the one row that says so.
     ///
-    /// Other events can divide a person's wait into several such pauses. Only the first in view gets the label.
+    /// The stage draws a long pause between two events as `Wait` rows, one of which `is_labelled`. If a late request
+    /// arrives while the person waits, their wait spans two such pauses. Only the first in view gets these words.
     fn person_wait_label(&self, row: &Row, pause_start: Time) -> Option<Label> {
         let now = self.scene.revealed_until();
         let Range { start: asked_at, end: until } = self.waits_of_person().find(|wait| wait.contains(&pause_start))?;
         let (_, labelled_row) = self
             .rows_in_view()
-            .find(|(_, other)| other.wait().is_some_and(|wait| wait.is_labelled && wait.from >= asked_at))?;
+            .find(|(_, other)| other.wait().is_some_and(|pause| pause.is_labelled && pause.from >= asked_at))?;
         if row != labelled_row || asked_at > now || row.at > now {
             return None;
         }

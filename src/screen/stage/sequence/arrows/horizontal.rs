@@ -120,6 +120,7 @@ impl Stage<'_> {
             Arrow::Departure(_) => true,
             Arrow::Landing(_) => self.has_turned(message, index),
             Arrow::Whole(_) => {
+                // `revealed_until` advances in ticks of the clock, and `revealed_smoothly` also between them.
                 let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.revealed_smoothly();
                 has_moved || row.at <= self.scene.revealed_until()
             }
@@ -194,7 +195,12 @@ impl Stage<'_> {
         Segment { from, to: receiver_x, tail, head: self.head_symbol(message), is_lost: false, progress, role, stroke }
     }
 
-    /// Joins a copy to its original, if that is the arrow directly above.
+    /// Joins a copy to its original, if that is the arrow directly above:
+    ///
+    /// ```text
+    /// ├──┬─ request 1 ─▶│
+    /// │  └─── copy ────▶│
+    /// ```
     fn join_copy_to_original(&self, frame: &mut Frame<'_>, index: usize, original: MessageId, copy: &Segment) {
         let appearance = self.scene.appearance;
         let rows_above = &self.diagram.rows[..index];
@@ -215,6 +221,7 @@ impl Stage<'_> {
             if row > original_row || is_on_line {
                 let symbol =
                     if row == original_row { appearance.branch(copy.stroke) } else { appearance.junction(UP | DOWN) };
+                // A row that has scrolled out of view has an empty span, so nothing is drawn.
                 put(frame, (copy.from, span.y), symbol, span.width.into(), appearance.line_style(copy.role));
             }
         }

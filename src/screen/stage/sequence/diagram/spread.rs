@@ -11,7 +11,7 @@
 //! ```
 //!
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. A *card* is an
-//! idempotency key in large type, which needs free rows above and below its arrow.
+//! idempotency key in large type, which covers `CARD_MARGIN` rows above and below its arrow.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Payload;
@@ -148,14 +148,16 @@ impl Spreader {
     /// card and the one before.
     fn make_room_for_card(&mut self) {
         let request_row = self.rows.len() - 1;
-        let below_arrow =
+        let below_previous_arrow =
             self.rows[..request_row].iter().rposition(|row| row.arrow.is_some()).map_or(0, |index| index + 1);
         let earliest_card_top = match self.below_card {
-            Some(below_card) => below_card.max(below_arrow) + SIGN_ROWS,
-            None => below_arrow,
+            Some(below_card) => below_card.max(below_previous_arrow) + SIGN_ROWS,
+            None => below_previous_arrow,
         };
-        let missing_rows = (earliest_card_top + CARD_MARGIN).saturating_sub(request_row);
+        let earliest_request_row = earliest_card_top + CARD_MARGIN;
+        let missing_rows = earliest_request_row.saturating_sub(request_row);
 
+        // The blank rows go above the whole exchange, and take the time of the row before them.
         let start = self.exchange_start;
         let at = if start == 0 { self.rows[0].at } else { self.rows[start - 1].until };
         let filler = Row { activities: self.rows[start].activities, ..Row::empty(at, RowKind::Filler) };

@@ -1,8 +1,7 @@
 //! The rows for the model's calls, and for what the harness does with each.
 //!
-//! The model writes a tool call, and the *harness* is the code that sends it. With a pinned key, the harness keeps a
-//! *record* of the key and the first arguments, and may resend that or send nothing. A call gets rows of its own only
-//! if it explains the run, as a reworded retry does.
+//! With a pinned key, the harness may send the call, resend the one in its record, or send nothing. A call gets rows of
+//! its own only if it explains the run, as a reworded retry does.
 //!
 //! ```text
 //! model retries in other words        AgentEntry::Call      these two rows *quote* the call
@@ -33,7 +32,7 @@ pub(super) struct CallState {
     /// The number of the latest attempt.
     pub(super) attempt: u32,
     /// The arguments of a call that has no row yet.
-    written: Option<ArgsId>,
+    pending_args: Option<ArgsId>,
     /// Whether the harness has saved a new record for the current call.
     has_saved: bool,
     /// Whether the harness's latest step made the call wait for an attempt in flight.
@@ -41,9 +40,11 @@ pub(super) struct CallState {
 }
 
 impl CallState {
-    /// Makes `call` the latest call, and returns the arguments of the call before it. Does nothing without a call.
-    fn advance_to(&mut self, call: Option<ModelCall>) -> Option<ArgsId> {
-        self.last_args.replace(call?.args)
+    /// Takes the call that has no row yet, if there is one, and makes it the latest call.
+    fn take_call(&mut self, attempt: u32) -> Option<ModelCall> {
+        let args = self.pending_args.take()?;
+        self.last_args = Some(args);
+        Some(ModelCall { attempt, args })
     }
 }
 
@@ -66,7 +67,7 @@ impl Builder<'_> {
         let state = &mut self.call_states[step.agent.index()];
         let was_waiting = std::mem::take(&mut state.is_waiting);
         match step.what {
-            StepKind::Called(args) => state.written = Some(args),
+            StepKind::Called(args) => state.pending_args = Some(args),
             StepKind::Saves(_) => state.has_saved = true,
             StepKind::Restarts | StepKind::RepeatsTurn | StepKind::RunsAgain => {
                 *state = CallState { attempt: state.attempt, ..CallState::default() }
@@ -79,7 +80,7 @@ impl Builder<'_> {
                 }
             }
             // If a person decides in this run, their rows take the place of the blocked call's.
-            StepKind::Blocks if self.input.options.has_person => state.written = None,
+            StepKind::Blocks if self.input.options.has_person => state.pending_args = None,
             StepKind::PersonDecides { found, .. } => self.add_person_decision(step, found),
             StepKind::Refuses(_) | StepKind::Answers(_) | StepKind::Blocks => self.add_unsent_call(step),
             // This attempt proved nothing, but another agent's has succeeded meanwhile.
@@ -106,8 +107,8 @@ impl Builder<'_> {
         let HarnessStep { at, agent, .. } = *step;
         let cell_of = |entry| Cell { at, agent, entry };
         let state = &mut self.call_states[agent.index()];
-        let call = state.written.take().map(|args| ModelCall { attempt: state.attempt + 1, args });
-        let previous = state.advance_to(call);
+        let previous = state.last_args;
+        let call = state.take_call(state.attempt + 1);
 
         let is_side_by_side = self.input.is_side_by_side;
         let mut entries = match call {
@@ -166,77 +167,77 @@ impl Builder<'_> {
         self.rows.set_activity(agent, Activity::Waiting { since: at });
     }
 
-    /// Adds any rows for the call behind an attempt, and returns how the attempt's own row refers to them.
+    /// Adds any rows for the call behind an attempt, and returns the `Origin` that words the attempt's own row:
+    /// `attempt 2` if it is `Unstated`, `harness sends it` for a `Call`, or `harness resends` for a `SavedCall`.
     fn add_sent_call(&mut self, at: Time, agent: AgentId, attempt: u32, key: Option<Key>, sent: ArgsId) -> Origin {
         let cell_of = |entry| Cell { at, agent, entry };
-        let trace = self.trace;
-        let pin = trace.spec().key_of(agent).pin();
+        let LayoutInput { options, is_side_by_side, .. } = self.input;
+        let pin = self.trace.spec().key_of(agent).pin();
+
         let state = &mut self.call_states[agent.index()];
-        let is_new = std::mem::take(&mut state.has_saved);
-        let written = match state.written.take() {
-            Some(written) => Some(written),
+        if pin.is_none() {
             // Without a pinned key, the model wrote what was sent.
-            None if pin.is_none() => Some(sent),
-            // The harness made the call wait, and the call got its rows then.
-            None => None,
-        };
-        let call = written.map(|args| ModelCall { attempt, args });
-        let previous = state.advance_to(call);
+            state.pending_args.get_or_insert(sent);
+        }
+        let is_new = std::mem::take(&mut state.has_saved);
+        let previous = state.last_args;
+        let call = state.take_call(attempt);
+        // If the harness made the call wait, the call got its rows then.
+        let call_already_has_rows = call.is_none();
         let quoted_call = call.filter(|call| self.should_quote(agent, *call, previous));
 
-        let LayoutInput { options, is_side_by_side, .. } = self.input;
-        if let Some(pin) = pin
-            && !is_side_by_side
-        {
+        let draws_record = pin.is_some() && options.has_record && !is_side_by_side;
+        if draws_record && (quoted_call.is_some() || call_already_has_rows) {
             // The model's words come first, and then a box with the record if the harness has just saved it.
-            let call_already_has_rows = call.is_none();
-            if options.has_record && (quoted_call.is_some() || call_already_has_rows) {
-                let record_box: &[RecordRow] =
-                    if is_new { &[RecordRow::Top(key), RecordRow::Saved(sent), RecordRow::Bottom] } else { &[] };
-                let rows = quoted_call.map(RecordRow::Call).into_iter().chain(record_box.iter().copied());
-                self.rows.push_exchange(rows.map(|row| cell_of(AgentEntry::Record(row))));
-                return Origin::DrawnRecord { args: sent, is_new };
-            }
+            let record_box: &[RecordRow] =
+                if is_new { &[RecordRow::Top(key), RecordRow::Saved(sent), RecordRow::Bottom] } else { &[] };
+            let rows = quoted_call.map(RecordRow::Call).into_iter().chain(record_box.iter().copied());
+            self.rows.push_exchange(rows.map(|row| cell_of(AgentEntry::Record(row))));
+            return Origin::DrawnRecord { args: sent, is_new };
+        }
 
+        let origin = if let Some(call) = quoted_call {
+            self.quote_sent_call(at, agent, call, previous, sent)
+        } else {
             // A harness that sends only once blocks a repeat, whose row reads `model asks again`. The first call gets
             // the matching row, `model wants a charge`.
-            let is_only_send = is_new && pin.sends_once();
-            let acts_alone = trace.agents().len() == 1 && !options.has_person;
-            if quoted_call.is_none() && is_only_send && acts_alone {
+            let is_only_send = is_new && pin.is_some_and(Pin::sends_once);
+            let acts_alone = self.trace.agents().len() == 1 && !options.has_person;
+            if is_only_send && acts_alone && !is_side_by_side {
                 self.rows.start_exchange(cell_of(AgentEntry::Asks { is_repeat: false }));
             }
-        }
-
-        // Runs side by side have room to quote only a simulated model's retry.
-        let shown_call = quoted_call.filter(|call| !is_side_by_side || is_simulated_retry(trace, agent, *call));
-        if let Some(call) = shown_call {
-            self.quote_sent_call(at, agent, call, previous, sent);
-        }
-
-        if attempts_mention_record(trace, agent) {
-            Origin::UndrawnRecord { is_new }
-        } else if shown_call.is_none() {
             Origin::Unstated
-        } else if previous == Some(sent) && !is_side_by_side {
-            Origin::SavedCall
-        } else {
-            Origin::Call
-        }
+        };
+        if attempts_mention_record(self.trace, agent) { Origin::UndrawnRecord { is_new } } else { origin }
     }
 
     /// Adds the row of a call, and its arguments below. `sent` differs from `call.args` if the model has reworded its
     /// call but the harness resends the saved one.
-    fn quote_sent_call(&mut self, at: Time, agent: AgentId, call: ModelCall, previous: Option<ArgsId>, sent: ArgsId) {
+    fn quote_sent_call(
+        &mut self,
+        at: Time,
+        agent: AgentId,
+        call: ModelCall,
+        previous: Option<ArgsId>,
+        sent: ArgsId,
+    ) -> Origin {
         let cell_of = |entry| Cell { at, agent, entry };
-        self.rows.start_exchange(cell_of(AgentEntry::Call { call, previous }));
+        if self.input.is_side_by_side {
+            // Runs side by side have room to quote only a simulated model's retry, in the words that were sent.
+            if !is_simulated_retry(self.trace, agent, call) {
+                return Origin::Unstated;
+            }
+            self.rows.start_exchange(cell_of(AgentEntry::Call { call, previous }));
+            self.rows.continue_exchange(cell_of(AgentEntry::Wording(ModelCall { args: sent, ..call })));
+            return Origin::Call;
+        }
 
+        self.rows.start_exchange(cell_of(AgentEntry::Call { call, previous }));
         if self.trace.observed().is_some() {
             // A real client's arguments include the tool's name as `tool`, which alone gets no row of arguments.
             if self.trace.args(sent).map().keys().any(|name| name != "tool") {
                 self.rows.continue_exchange(cell_of(AgentEntry::Arguments { args: sent, previous }));
             }
-        } else if self.input.is_side_by_side {
-            self.rows.continue_exchange(cell_of(AgentEntry::Wording(ModelCall { args: sent, ..call })));
         } else {
             self.rows.continue_exchange(cell_of(AgentEntry::Wording(call)));
             let is_first_call = call.attempt == 1 && agent.index() == 0;
@@ -244,6 +245,7 @@ impl Builder<'_> {
                 self.rows.continue_exchange(cell_of(AgentEntry::RestOfCall));
             }
         }
+        if previous == Some(sent) { Origin::SavedCall } else { Origin::Call }
     }
 }
 
