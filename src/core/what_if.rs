@@ -126,12 +126,13 @@ fn settles_question(circumstance: &Circumstance, run: &Trace) -> bool {
         Circumstance::LongerTimeout(_) => false,
         // The run may have ended before the crash was due, and then the question is still open.
         Circumstance::Restart { .. } => has_restart(run),
-        // A circumstance is left out of the simulation if it would exceed the limit on agents.
+        // Any other settles the question, unless the simulation left it out for adding too many agents.
         _ => !run.spec().left_out().contains(&circumstance),
     }
 }
 
-/// Whether an agent crashes in this run. A repeated turn is also logged as `HarnessCrashed`, but does not count.
+/// Whether an agent crashes in this run. An agent that starts over because a later step of its turn has failed is also
+/// logged as `HarnessCrashed`, but does not count.
 pub fn has_restart(run: &Trace) -> bool {
     let is_crash = |event: &Event| {
         matches!(event.what, EventKind::HarnessCrashed { .. }) && !steps::repeats_turn(run, event.agent, event.at)
@@ -181,7 +182,7 @@ fn is_already_so(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) ->
     match circumstance {
         // A file can also state a rewording as its strategy's `drift`, which changes the arguments of a retry.
         Circumstance::Rewording(_) => rewording_in(spec.plain()).is_some(),
-        // A fault may cause the 500 already, but this circumstance also makes the service store and replay it.
+        // This makes the service store errors, and answers the first effect with a 500. Both must be so already.
         Circumstance::ErrorAfterEffect => has_same_settings && has_error_after_first_effect(run),
         Circumstance::NoResponses => loses_every_response(run),
         Circumstance::TurnRepeats(_) | Circumstance::Rejected | Circumstance::PersonDecides(_) => {

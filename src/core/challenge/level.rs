@@ -1,7 +1,8 @@
 //! Finds the par of a challenge, and grades a finished game against it.
 //!
-//! A *level* is a challenge with `rules.tricks`, and is graded by the number of tricks that the player has made. Any
-//! other challenge is graded by the faults and circumstances in its finished run.
+//! The player's goal is to cause harm, such as a duplicate, or to reproduce an incident. If a challenge lists the
+//! tricks that it offers, it is a *level*, and the grade counts the tricks played. In any other challenge, the grade
+//! counts the faults and circumstances of the finished run.
 
 use super::game::Game;
 use super::game::search::Games;
@@ -22,7 +23,8 @@ impl ChallengeSpec {
         [by_plans, by_games].into_iter().flatten().min()
     }
 
-    /// Grades a finished game against `par`. `None` if it does no harm, or differs from the run to reproduce.
+    /// Grades a finished game against `par`. A game that misses the goal gets `None`, unless it does another harm than
+    /// the stated one, such as a false success instead of a duplicate. That is graded as unsolved.
     pub fn judge_game(&self, game: &Game, par: Option<usize>) -> Option<Grade> {
         let trace = game.trace();
         if !self.rules.is_level() {

@@ -10,12 +10,12 @@
 //!    └─ 0.1  response 2 is lost     …
 //! ```
 //!
-//! A *random delay* can have any length within limits. It belongs to a late message or to a *pause*, which is a backoff
-//! with jitter. It gets one branch for each range of lengths with the same order of events. A formula gives each
-//! range's probability, so a run with one random delay is exact.
+//! A late message or a *pause* (a backoff with jitter) has a *random delay*, with too many lengths to try each. But
+//! only the order of events matters. If a request takes 40 s to 2 h and the lookup comes at 60 s, all lengths below
+//! 60 s may share one branch. It is simulated once, at its mean length, and weighted by the probability of its range.
 //!
-//! [`Odds::error`] is the total weight of the inexact leaves: branches that were pruned for being less likely than the
-//! threshold `cut`, and runs with several random delays.
+//! Only one delay of a branch is split into ranges, so a run with several is inexact. So is a branch less likely than
+//! `cut`, which is *pruned*: it counts as a leaf. [`Odds::error`] is the total weight of both.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -170,13 +170,19 @@ impl Branch {
     }
 }
 
-/// The state of the enumeration. A branch less likely than `cut` is not divided further.
+/// A random choice, at which a branch divides.
+enum Choice {
+    /// Which fault a call or a lookup gets, if any.
+    FaultOf(Target),
+    LengthOf(DrawnPause),
+}
+
+/// The state of the enumeration.
 struct Tree<'a> {
     participants: &'a Participants<'a>,
     chances: &'a Chances,
     cut: f64,
     simulator: Simulator,
-    /// Splits a span of time into ranges that give the same order of events.
     sweep: Sweep,
     sums: Odds<Sum>,
     /// The last run.
@@ -213,36 +219,35 @@ impl Tree<'_> {
             return;
         }
         let probability = branch.probability(self.chances);
-        let next_message = self.next_undecided_message(branch);
-        let pauses = self.simulator.drawn();
+        let is_likely_enough = probability >= self.cut;
 
-        if probability >= self.cut {
-            // The first pause is the next random choice, unless an undecided message is sent before it.
-            let has_random_delay = branch.delay.is_some() || !plan.pauses.is_empty();
-            if !has_random_delay
-                && let Some(&pause) = pauses.first()
-                && next_message.is_none_or(|(event_index, _)| pause.event as usize <= event_index)
-            {
-                return self.divide_by_pause(plan, branch, pause);
-            }
-            if let Some((_, target)) = next_message {
-                return self.divide_by_fault(plan, branch, target);
+        match self.next_choice(plan, branch) {
+            Some(Choice::LengthOf(pause)) if is_likely_enough => self.divide_by_pause(plan, branch, pause),
+            Some(Choice::FaultOf(target)) if is_likely_enough => self.divide_by_fault(plan, branch, target),
+            skipped_choice => {
+                // If the plan does not fix a pause, the simulator draws one length, which stands in for all others.
+                let are_pauses_fixed = self.simulator.drawn().len() <= plan.pauses.len();
+                let is_exact = branch.is_exact && skipped_choice.is_none() && are_pauses_fixed;
+                if !is_exact {
+                    self.sums.error.add(probability);
+                }
+                self.sums.add_run(&self.events, self.participants, probability);
             }
         }
-
-        let is_pruned = next_message.is_some();
-        let has_pause_from_seed = pauses.len() > plan.pauses.len();
-        if !branch.is_exact || is_pruned || has_pause_from_seed {
-            self.sums.error.add(probability);
-        }
-        self.sums.add_run(&self.events, self.participants, probability);
     }
 
-    /// The first undecided message of the last run that can have a fault, with the index of the event that sends it.
-    fn next_undecided_message(&self, branch: Branch) -> Option<(usize, Target)> {
-        let mut sent =
-            self.events.iter().enumerate().filter_map(|(index, event)| Some((index, Target::sent_in(event)?)));
-        sent.find(|&(_, target)| !branch.has_decided(target) && can_have_fault(target, self.chances))
+    /// The earliest choice in the last run that `branch` has not made yet.
+    fn next_choice(&self, plan: &FaultPlan, branch: Branch) -> Option<Choice> {
+        // A branch splits only one random delay, so a pause is a choice only if it would be the first.
+        let has_random_delay = branch.delay.is_some() || !plan.pauses.is_empty();
+        let pause = if has_random_delay { None } else { self.simulator.drawn().first().copied() };
+
+        let events_before_pause = pause.map_or(self.events.len(), |pause| pause.event as usize);
+        let mut sent = self.events.iter().take(events_before_pause).filter_map(Target::sent_in);
+        match sent.find(|&target| !branch.has_decided(target) && can_have_fault(target, self.chances)) {
+            Some(target) => Some(Choice::FaultOf(target)),
+            None => pause.map(Choice::LengthOf),
+        }
     }
 
     /// Follows every length of `pause`.
@@ -311,7 +316,7 @@ impl Tree<'_> {
         }
     }
 
-    /// Splits a delay into ranges with the same order of events.
+    /// Splits a delay into ranges with the same order of events. The sweep picks the lengths to simulate.
     fn split_by_event_order(&mut self, plan: &FaultPlan, delay: RandomDelay) -> Vec<TimeRange> {
         let participants = self.participants;
         let mut trial_plan = plan.clone();
@@ -325,6 +330,7 @@ impl Tree<'_> {
             delay.source.set_length(&mut trial_plan, length);
             self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
             if let DelaySource::FirstPause { starts_at, .. } = delay.source {
+                // The sweep sees only events. During a longer `Retry-After`, no real event marks the end of the pause.
                 add_end_of_pause(events, starts_at + length);
             }
         });

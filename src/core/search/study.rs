@@ -1,9 +1,9 @@
-//! Compares the model with "Where Does Exactly-Once Live? Model, Harness, and Tool Contract" (arXiv 2609.29095).
+//! Compares the simulator with "Where Does Exactly-Once Live? Model, Harness, and Tool Contract" (arXiv 2609.29095).
 //!
-//! The paper measured language models on its LIMBO benchmark, while this model follows a fixed strategy. Only the
+//! The paper measured language models on its LIMBO benchmark, while the simulator follows a fixed strategy. Only the
 //! direction of each effect is comparable, not its size.
 //!
-//! Each measurement has two values: that of version 1 on arXiv, and the author's later one from
+//! A pair such as `(72.0, 77.0)` is one measurement in percent: first from version 1 on arXiv, then as revised in
 //! `paper/generated/numbers.tex` in <https://github.com/jaxblack/limbo-bench> (commit 2db09fba).
 
 use super::bounds::FaultKind;
@@ -16,7 +16,7 @@ use crate::model::strategy::{Backoff, KeyPolicy, OnExhausted, RetryOn, Transport
 use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
 use crate::trace::Verdict;
 
-/// The model's result for one condition, with the paper's measurement if there is one.
+/// The simulator's result for one condition, with the paper's measurement if there is one.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
     /// The condition.

@@ -1,14 +1,12 @@
 //! The record that a pinning harness keeps of one operation.
 //!
-//! For example, a first call saves a key and sends it. A timeout makes the record unknown. A second call sends the same
-//! key again or, if the service may have forgotten it, is blocked. A person can then resolve the record.
+//! For example, a first call saves a key (the state is `Ready`), sends it (`Sending`) and times out (`Unknown`). A
+//! second call sends the same key again or, if the service may have forgotten it, is blocked. A person can then resolve
+//! the record as `Completed` or `Failed`.
 //!
 //! The real implementation of these rules is the library `once`, and `tests/external/starter/test_simulator.py`
 //! compares every decision with it. Tags such as S4 serve only to find the same rule in the table in `once.py`: S is
 //! for the start of a call, F for the finish of an attempt, and R for a person's resolution.
-//!
-//! An attempt is *in flight* until its result is stored or its timeout passes. Unlike `once`, this record never lets a
-//! person choose "failed" during that time, so it omits the rules for an attempt that succeeds after that choice.
 
 use crate::model::{AgentId, ArgsId, SimDuration, Time};
 use crate::trace::Key;
@@ -154,6 +152,7 @@ impl Record {
         RecordDecision::Send // S8
     }
 
+    /// The attempts that have no stored result, and have not timed out yet.
     fn in_flight(&self, now: Time) -> impl Iterator<Item = &PendingAttempt> {
         self.pending.iter().filter(move |attempt| now < attempt.in_flight_until)
     }
@@ -193,6 +192,8 @@ impl Record {
     }
 
     /// Applies a person's decision about the version that they saw. Returns whether it is accepted.
+    ///
+    /// Unlike `once`, this never accepts "failed" while an attempt is in flight, so no success can follow that choice.
     pub(super) fn resolve(&mut self, resolution: Resolution, version_seen: Version, now: Time) -> bool {
         if version_seen.key != self.key {
             return false; // R1: the decision is about a key that has been replaced.

@@ -6,12 +6,15 @@
 //!
 //! ```text
 //! {"run":{"version":1,"scenario":{…},"observed":{…}}}     the header
-//! {"key":"order-7"}                                       an idempotency key, which gets the next id
-//! {"args":{"customer":"acme","amountCents":4900}}         arguments, which get the next id
-//! {"fault":{"name":"lost-ack","plan":[…]}}                replaces the fault
-//! {"observed":{…}}                                        replaces the description of the evidence
+//! {"key":"order-7"}                                       an idempotency key
+//! {"args":{"customer":"acme","amountCents":4900}}         the arguments of a call
+//! {"fault":{"name":"lost-ack","plan":[…]}}                the faults injected so far
+//! {"observed":{…}}                                        a real run's source, and what is known of it
 //! {"event":{"at":2000,"agent":0,"what":{…}}}              an event, with times in ms
 //! ```
+//!
+//! Keys and arguments are each numbered in the order of their lines, and events refer to them by number. A `fault` or
+//! `observed` line replaces the header's value, because both can change while a real client runs.
 
 mod validate;
 

@@ -17,7 +17,7 @@ use crate::model::{SimDuration, Text, json};
 /// The name of a strategy that matches no preset.
 const CUSTOM_CLIENT_NAME: &str = "your-client";
 
-/// The questions with all of their answers. Only [`answered_spec`] can apply the answer that pins the key.
+/// The questions with all of their answers, including the pinned key, which needs a `RunSpec`.
 pub fn all_questions() -> Vec<Question> {
     serde_json::from_str(include_str!("../../assets/advise.json")).expect("the questions are read in a test")
 }
@@ -91,7 +91,7 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
     let is_hashed = *changed.key() == KeySource::Hashed;
     Ok(changed.with(|parts| {
         let plain = &mut parts.plain;
-        // No preset has a hashed key.
+        // `plain` shows a hashed key as `per-intent`, so comparing it with the presets would mislead.
         plain.strategy.name =
             if is_hashed { Text::new(CUSTOM_CLIENT_NAME) } else { preset_name_or(&plain.strategy, CUSTOM_CLIENT_NAME) };
         if !is_same_service(&plain.contract, &flat.plain().contract) {
@@ -101,7 +101,8 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
     }))
 }
 
-/// Removes the settings that came with the previous key: the rewording of `hashed`, and the options of `pinned`.
+/// Removes the settings that came with the previous key. The answer `hashed` adds a `drift`, which rewords the retry,
+/// and only the key `pinned` has the options `keyLifetime` and `material`.
 fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
     if document["strategy"]["drift"] == json!(rewording::drift()) {
         merge(document, &json!({ "strategy": { "drift": null } }));

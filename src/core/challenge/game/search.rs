@@ -20,7 +20,7 @@ pub enum Games {
 }
 
 impl ChallengeSpec {
-    /// Plays every game without a trick, then every game with up to one, and so on, until one earns the best mark.
+    /// Plays every game without a trick, then every game with up to one, and so on, until one wins.
     pub fn play_every_game(&self) -> Games {
         let Ok(start) = Game::new(self) else { return Games::Incomplete };
         let most_tricks = self.rules.moves as usize;
@@ -45,7 +45,7 @@ impl ChallengeSpec {
                     return Games::Incomplete;
                 }
                 // A game with fewer tricks has already lost under a lower limit.
-                if game.tricks() == trick_limit && self.is_best_mark_possible(&game) {
+                if game.tricks() == trick_limit && self.is_win(&game) {
                     return Games::Won { tricks: trick_limit };
                 }
             }
@@ -60,8 +60,9 @@ impl ChallengeSpec {
         Games::Lost { games: finished_games }
     }
 
-    /// Whether a finished game meets every condition for the best mark, apart from the par, which is not known yet.
-    fn is_best_mark_possible(&self, game: &Game) -> bool {
+    /// Whether a finished game meets the goal and every side condition, such as "without late requests".
+    fn is_win(&self, game: &Game) -> bool {
+        // If no par is given, every such game counts as `at_par`.
         self.judge_game(game, None).is_some_and(|grade| grade.at_par)
     }
 }

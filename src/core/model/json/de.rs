@@ -1,4 +1,5 @@
-//! A serde deserializer over a JSON value that tracks error paths and rejects arrays for structs.
+//! A serde deserializer over a JSON value whose errors say where they occurred. It also requires an object for a
+//! struct, whereas `serde_json` would accept an array of the fields' values.
 //!
 //! An error gains its path on the way out. If `"x"` is invalid in `{"fault": [{"call": "x"}]}`, the inner object sets
 //! the path to `call`, the array extends it to `[0].call`, and the outer object to `fault[0].call`.
@@ -14,7 +15,8 @@ use serde_json::{Map, Value};
 use super::error::{Error, one_of, quote};
 use super::order::Order;
 
-/// Rename an enum to this with `#[serde(rename)]` to select its variant by the presence of a field.
+/// Serde passes an enum's name to the deserializer, so the name can serve as an option. An enum with
+/// `#[serde(rename = "by member")]` reads `{"call": 1, "response": "lose"}` as its variant `Call`, because of `"call"`.
 const BY_MEMBER: &str = "by member";
 
 /// The deserializer of one value.

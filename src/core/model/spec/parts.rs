@@ -1,7 +1,7 @@
 //! The editable form of a run's input: a scenario, its circumstances, and its pinned or hashed keys.
 //!
-//! A *policy* is a strategy with the source of its key. A [`Strategy`] has no value for the keys `pinned` and `hashed`.
-//! For those, its `key` field says `per-intent`, and [`Parts`] keeps the real source beside it.
+//! A *policy* is a [`Strategy`] with a [`KeySource`]. The strategy's own `key` field cannot express a pinned or a
+//! hashed key, and says `per-intent` for both. [`Parts`] therefore stores those two sources beside the scenario.
 //!
 //! An agent *owns* its policy if it is the first, or has a strategy of its own. Every other agent shares the first
 //! one's strategy and key. With `"others": [{}, {"strategy": "naive-retry"}]`, agents 0 and 2 own their policies, and
@@ -79,6 +79,7 @@ impl Parts {
     /// Gives an agent its own copy of the policy that it has shared until now, and returns its strategy.
     pub(crate) fn unshare(&mut self, agent: usize) -> &mut Strategy {
         if !self.owns_policy(agent) {
+            // Setting the key also copies the strategy.
             self.set_key_of(agent, self.key().clone());
         }
         self.own_strategy_mut(agent)

@@ -31,7 +31,9 @@ pub(crate) enum Habit {
         repeats_key: bool,
     },
     TransportRetriesOn(RetryOn),
+    /// The key is hashed from the arguments, but no retry changes them.
     KeyWouldFollowArguments,
+    /// A retry has other arguments. With `key_follows`, it also has another key.
     Drifts {
         from_attempt: u32,
         key_follows: bool,
@@ -127,8 +129,6 @@ impl Strategy {
             }
         }
         if let Some(drift) = &self.drift {
-            // `drift` lists the arguments that change in a retry. An empty list with `key_follows` is how a strategy
-            // states that its key is hashed from the arguments.
             habits.push(if drift.args.is_empty() && drift.key_follows {
                 Habit::KeyWouldFollowArguments
             } else {
@@ -149,7 +149,7 @@ impl Strategy {
 }
 
 impl Habit {
-    /// Like [`Self::sentence`], for a pinned key. Its record turns "failed" into unknown if an effect is possible.
+    /// Like [`Self::sentence`], for a pinned key. That harness never reports "failed" if an effect is possible.
     pub(crate) fn sentence_with_record(self) -> String {
         const FAILED_IF_CERTAIN: &str = "failed if no attempt can have taken effect, and otherwise";
         match self {

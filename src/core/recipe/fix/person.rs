@@ -39,11 +39,10 @@ fn request_transit_time(trace: &Trace, message: &Message) -> Option<SimDuration>
 /// person already waits that long, or if no person decides.
 pub(super) fn wait_for_check(run: &RunSpec) -> Option<SimDuration> {
     let settings = run.settings();
-    // The search delays a request by up to the `horizon`. The check's fixed list of everyday faults, its "ordinary
-    // events", also sends a late request to a slow service.
-    let in_search = settings.horizon + settings.contract.processing;
-    let in_ordinary_events = usual_delay(settings) + slow_processing(settings);
-    let longest = in_search.max(in_ordinary_events).min(SimDuration::MAX);
+    // The slowest request that `explore` tries is one of these two. The `horizon` is its longest delay.
+    let most_delayed = settings.horizon + settings.contract.processing;
+    let late_to_slow_service = usual_delay(settings) + slow_processing(settings);
+    let longest = most_delayed.max(late_to_slow_service).min(SimDuration::MAX);
     (longest > run.person_waits()?).then_some(longest)
 }
 

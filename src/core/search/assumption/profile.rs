@@ -1,7 +1,7 @@
-//! The facts about one agent and its service, from which its assumptions and their witnesses follow.
+//! Reduces the settings of one agent and its service to the facts that matter for safety.
 //!
-//! An *assumption* is a condition for safety, such as "the network never delivers a request twice". A *witness* is a
-//! run in which it does not hold.
+//! For example, an agent is `Keyless` if it sends no key, or if the service ignores keys. From that fact, `table.rs`
+//! derives the *assumption* "the network never delivers a request twice". A *witness* is a run that breaks it.
 //!
 //! No pattern here has `..`, and no `match` has a wildcard. A new field or value therefore does not compile until it is
 //! classified: it either becomes a fact that `table.rs` reads, or it is listed here as harmless, with the reason.
@@ -166,9 +166,11 @@ impl Profile {
 
     /// Whether changed arguments get another key.
     pub(super) fn key_follows_arguments(&self) -> bool {
-        let follows_drift = self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
-        // `is_hashed` covers a `per-intent` key with `keyFollows`, but not an `after-first` key with it.
-        self.key_source().is_hashed() || (follows_drift && *self.key_source() == KeySource::AfterFirst)
+        // `AfterFirst` says only that keys start with attempt 2. The drift says whether they are hashed.
+        if *self.key_source() == KeySource::AfterFirst {
+            return self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
+        }
+        self.key_source().is_hashed()
     }
 
     /// The file's own rewording, or else one that is generated from the task.
@@ -204,7 +206,7 @@ impl Profile {
     }
 }
 
-/// The run of one agent without faults, events or expectations.
+/// The file's run with only this agent, and without its crash, the circumstances or the expected outcome.
 fn run_of_one_agent(file: &RunSpec, agent: AgentId) -> RunSpec {
     let settings = file.settings();
     let (task, strategy, _) = settings.agent_settings(agent.index());
@@ -304,10 +306,6 @@ impl Client {
         }
 
         let attempts = max_attempts.get();
-        let is_reached = |drift: &Drift| {
-            let Drift { from_attempt, args: _, key_follows: _ } = drift;
-            from_attempt.get() <= attempts
-        };
         let longest_pause = backoff.pause(attempts, |_, longest| longest);
         Self {
             attempts,
@@ -315,7 +313,9 @@ impl Client {
             // One timeout is for the request, and one for the lookup.
             longest_attempt: *timeout + *timeout + longest_pause + *verify_after + service.lag,
             sdk: transport.as_ref().and_then(|transport| Sdk::of(transport, *timeout)),
-            drift: drift.clone().filter(is_reached),
+            drift: drift
+                .clone()
+                .filter(|Drift { from_attempt, args: _, key_follows: _ }| from_attempt.get() <= attempts),
             compares_arguments: lookup_compares || cache_compares,
             reactions,
             on_exhausted: match on_exhausted {

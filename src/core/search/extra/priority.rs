@@ -29,6 +29,7 @@ pub(crate) fn needs_service(settings: &Scenario, plan: &FaultPlan) -> bool {
     if retries_during_work && runs_repeats_at_once(contract) {
         return true;
     }
+    // Only the service can keep an effect and its key together through its own crash.
     if plan.calls.iter().any(|fault| fault.service == ServiceOutcome::Crash) {
         return true;
     }
@@ -42,14 +43,6 @@ pub(crate) fn needs_service(settings: &Scenario, plan: &FaultPlan) -> bool {
         RequestDelivery::Once(MessageDelivery::Delayed(delay)) => can_outlive_key(settings, delay),
         RequestDelivery::Once(_) | RequestDelivery::Refused => false,
     })
-}
-
-/// Whether a resend with this delay can arrive after the service has forgotten its key.
-fn can_outlive_key(settings: &Scenario, delay: SimDuration) -> bool {
-    let Some(margin) = margin(settings) else { return false };
-    // If the margin takes up the whole retention, the recipe sends only once, and a late request is harmless.
-    let recipe_resends = settings.contract.retention.holds(margin);
-    recipe_resends && delay > margin
 }
 
 /// Whether a service with keys can work on two requests with one key at the same time.
@@ -71,4 +64,12 @@ pub(crate) fn margin(settings: &Scenario) -> Option<SimDuration> {
     let fraction_ms = if fraction_ms > 1_000 { fraction_ms.next_multiple_of(1_000) } else { fraction_ms };
     let timeouts = settings.all_agent_settings().map(|(_, strategy, _)| strategy.timeout);
     Some(timeouts.fold(SimDuration::ms(fraction_ms), SimDuration::max))
+}
+
+/// Whether a resend with this delay can arrive after the service has forgotten its key.
+fn can_outlive_key(settings: &Scenario, delay: SimDuration) -> bool {
+    let Some(margin) = margin(settings) else { return false };
+    // If the margin takes up the whole retention, the recipe sends only once, and a late request is harmless.
+    let recipe_resends = settings.contract.retention.holds(margin);
+    recipe_resends && delay > margin
 }

@@ -10,7 +10,7 @@ use crate::model::fault::{Call, CallFault, Outage};
 use crate::model::number::place;
 use crate::model::{Fault, FaultPlan, Scenario, SimDuration, Text};
 
-/// An index that is beyond every plan.
+/// A sent call stores its fault as an index into the plan. This index is beyond every plan.
 const NO_FAULT: u32 = u32::MAX;
 
 /// Selects the calls that get a fault.
@@ -63,7 +63,8 @@ impl Faults {
         }
     }
 
-    /// Stops the plan's outages, and its faults for numbered calls, until `restart`.
+    /// Stops the plan's outages, and its faults for numbered calls, until `restart`. The lab does this if a client
+    /// starts with a call that writes nothing, such as a login, so that "call 1" can be the first write.
     pub(super) fn suspend(&mut self) {
         self.calls_before = None;
         self.plan.outages.clear();
@@ -130,8 +131,9 @@ impl Faults {
         let entry = fault.plan.calls.first();
         self.set_injected(call, entry);
 
-        // A fault without an entry, such as `none`, spares this call. It names a run that has no other fault.
+        // A fault without an entry, such as `none`, spares this call.
         let Some(entry) = entry else {
+            // The trace shows the name `none` only if nothing else was injected.
             if self.injected.plan.is_empty() {
                 self.injected.name.clone_from(&fault.name);
             }

@@ -25,6 +25,7 @@ pub(super) enum TaskName {
 impl Live {
     /// The task that gets the charge, if this call causes one now.
     pub(super) fn task_of_next_charge(&self, call: u32) -> TaskId {
+        // Each further item of a bulk request is a separate charge, and does not join the task of its call.
         if let Some(task) = self.charged_task(call)
             && !self.is_next_charge_separate
         {
@@ -37,6 +38,8 @@ impl Live {
         if has_all_tasks && let Some(latest) = self.charges().last() {
             return latest.task;
         }
+
+        // The charge starts a new task.
         TaskId(u32::try_from(task_count).unwrap_or(u32::MAX))
     }
 
