@@ -39,11 +39,13 @@ pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
 
     let both_fixed = changes.complete();
     let full_fix = search_faults(&prepared_for_check(&both_fixed), stop, progress);
-    let is_confirmed = full_fix.swept.wrong.is_none() && full_fix.swept.too_long == 0;
-    if !is_confirmed {
+    // Unlike `is_right` above, this lets a policy pass that gives up honestly even without a fault.
+    let may_do_harm = full_fix.swept.wrong.is_some() || full_fix.swept.too_long > 0;
+    if may_do_harm {
         return RecipeCheck { remedy: Remedy::None, stopgap: Some(client_fix) };
     }
 
+    // The user described the service in a questionnaire, so the remedy lists the answers that have to change.
     let answers = changes.service().iter().map(|change| as_answer(*change, spec, &both_fixed)).collect();
     let contract = both_fixed.settings().contract.clone();
     let scenario = Box::new(Scenario { contract, ..super::without_fault(&spec.to_scenario()) });
@@ -98,14 +100,13 @@ pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
     for strategy in scenario.strategies_mut() {
         // A `drift` would change the arguments in a retry, but the record resends the first ones.
         strategy.drift = None;
-        // This name appears in the JSON output, and must not change. If the strategy had the name of a preset, the
-        // output could hold only that name in place of its fields.
+        // Earlier releases print this name in their JSON output, so it must stay.
         strategy.name = Text::new("mended");
     }
     scenario
 }
 
-/// A change to the service, in the form of an answer to the questionnaire: a patch of one field of the contract.
+/// A change to the service, as an answer that patches one field of the contract.
 fn as_answer(change: ServiceChange, before: &RunSpec, after: &RunSpec) -> Answer {
     let field = change.field();
     let value = json!(after.settings().contract)[field].take();

@@ -1,4 +1,7 @@
 //! Reads a challenge file, such as `assets/challenges/01-naive-retry.json`, into a [`ChallengeSpec`].
+//!
+//! A file's `rules` can offer circumstances, such as a restart, as moves for the player. In a challenge of the kind
+//! `read`, the player has to find the faults and moves that produced a run, so its `scenario` is the solution.
 
 mod rules;
 
@@ -68,13 +71,14 @@ impl ChallengeFile {
         // Without rules, circumstances, or a pinned or hashed key, this may be a file of an earlier release.
         // `ChallengeSpec::of` gives such a file the rules that it had then.
         if rules.is_none() && spec.is_plain() {
-            let circumstance_count = 0;
-            challenge.check_read_solution(circumstance_count)?;
+            let moves_in_solution = 0;
+            challenge.check_read_solution(moves_in_solution)?;
             return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::of(challenge) });
         }
 
         let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
-        challenge.check_read_solution(rules.chosen_in(&spec).count())?;
+        let moves_in_solution = rules.chosen_in(&spec).count();
+        challenge.check_read_solution(moves_in_solution)?;
 
         // The older strategy `pinned-intent-key` gets a record as soon as a run needs one, as after a rewording. If
         // that happened in the middle of a game, it would change what the player has already seen. So add every offered

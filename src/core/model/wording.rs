@@ -95,12 +95,14 @@ impl Wordings {
 
     /// The two wordings if a retry sets the argument `name` to `retry`. `None` if that change is not a rewording.
     fn of_change(task: &Task, name: &str, retry: &str) -> Option<Self> {
-        if ["customer", "currency", "amountCents"].contains(&name) {
+        let makes_another_payment = ["customer", "currency", "amountCents"].contains(&name);
+        if makes_another_payment {
             return None;
         }
         let first = if let Some(first) = task.args.map().get(name) {
             first.as_str()?.to_owned()
         } else {
+            // Only the retry has this argument, so the first attempt needs an invented wording.
             let is_payment = task.args.customer().is_some() && task.args.amount_cents().is_some();
             Self::invented_description(task, is_payment).first
         };
@@ -159,8 +161,8 @@ pub(crate) fn is_free_text(name: &str, text: &str) -> bool {
     text.contains(' ') && is_message_or_heading(name)
 }
 
-/// Whether a new value for an argument can mean the same as its old one. Only prose can, so another amount, customer or
-/// identifier never does.
+/// Whether a new value for an argument can mean the same as its old one. Unlike [`is_free_text`], this has two values
+/// to compare, so it also accepts several words under an unknown name, provided that their digits stay the same.
 pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
     let (Some(old), Some(new)) = (old.as_str(), new.as_str()) else { return false };
     if is_message_or_heading(name) {

@@ -100,7 +100,7 @@ pub fn without_copies(mut bounds: Bounds) -> Bounds {
 }
 
 impl Bounds {
-    /// The faults that the [safety check](super::safety) can inject, as a phrase.
+    /// The faults that the [safety check](super::safety) can inject, as a phrase. A given check may try fewer.
     pub fn tested(&self) -> String {
         let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing; ordinary events" } else { "" };
         format!("{}{extra}", self.describe_search())
@@ -134,7 +134,8 @@ pub fn untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
     untested_beside(OwnFault::Ignored, spec, bounds, extra)
 }
 
-/// Like [`untested`], for a verdict that may also cover the fault of `spec`.
+/// Like [`untested`], for a caller that may also have run the fault in the scenario file. If it has, and that fault is
+/// an outage, the list says "outages beyond the file's own".
 pub(crate) fn untested_beside(own_fault: OwnFault, spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
     let mut names: Vec<String> = main_gaps(spec, bounds, extra).into_iter().map(str::to_owned).collect();
     if bounds.faults > 0 {
@@ -191,7 +192,7 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
         || tried.iter().any(|outcome| outcome.trigger == Trigger::Rewording);
 
     let faults = if bounds.faults == 0 { "any injected fault" } else { "more faults" };
-    let crashes = if tried_crash { "other crashes" } else { Hazard::ServiceCrash.name() };
+    let crashes = if tried_crash { "other crashes" } else { "crashes" };
     let mut names = vec![faults, crashes];
     if !tried_rewording {
         names.push("reworded retries");

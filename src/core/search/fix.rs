@@ -111,7 +111,7 @@ pub(crate) fn run_plans(
     fail_fast: bool,
     stop: &AtomicBool,
 ) -> SweepResult {
-    let equal_rank = |_: &FaultPlan, _| ();
+    let equal_rank = |_: &FaultPlan, _| 0;
     run_ranked_plans(spec, bounds, is_wrong, fail_fast, || stop.load(Ordering::Relaxed), equal_rank)
 }
 
@@ -145,9 +145,10 @@ pub(super) fn run_ranked_plans<R: Ord>(
 
         // With jitter there are several plans without a fault. The policy works if it completes under any of them.
         if plan.is_empty() {
-            swept.never_works = tally.kinds(&participants).find(|kind| gives_up(*kind));
+            let given_up = tally.kinds(&participants).find(|kind| gives_up(*kind));
+            works_without_faults |= given_up.is_none();
+            swept.never_works = if works_without_faults { None } else { given_up };
             swept.does_nothing |= participants.agents().any(|agent| tally.verdict_of(agent.task) == Verdict::Missing);
-            works_without_faults |= swept.never_works.is_none();
         }
 
         let wrong = tally.kinds(&participants).filter(|kind| is_wrong(*kind)).min_by_key(|kind| rank(plan, *kind));
@@ -165,9 +166,6 @@ pub(super) fn run_ranked_plans<R: Ord>(
         if fail_fast { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
-    if works_without_faults {
-        swept.never_works = None;
-    }
     // A circumstance is left out if its agent would exceed the limit on agents. That is inconclusive too.
     SweepResult { too_long: too_long + spec.left_out().len() as u64, ..swept }
 }
@@ -287,15 +285,16 @@ const fn key_rank(strategy: &Strategy) -> u8 {
 /// The number of settings that differ. All settings beyond the six named here count as one.
 fn changed_settings(one: &Strategy, other: &Strategy) -> usize {
     let Strategy { key, verify, max_attempts, on_exhausted, on_unverified, transport, .. } = one.clone();
-    let with_same_six = Strategy { key, verify, max_attempts, on_exhausted, on_unverified, transport, ..other.clone() };
-    let parts = [
+    let differs_elsewhere =
+        *one != Strategy { key, verify, max_attempts, on_exhausted, on_unverified, transport, ..other.clone() };
+    let differences = [
         key != other.key,
         verify != other.verify,
         max_attempts != other.max_attempts,
         on_exhausted != other.on_exhausted,
         on_unverified != other.on_unverified,
         one.transport != other.transport,
-        *one != with_same_six,
+        differs_elsewhere,
     ];
-    parts.into_iter().filter(|differs| *differs).count()
+    differences.into_iter().filter(|differs| *differs).count()
 }

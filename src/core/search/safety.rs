@@ -3,15 +3,14 @@
 //! The check first searches every *plan* (list of faults) within [`Bounds`], such as 3 faults in 4 calls. It then adds
 //! the [`ExtraRuns`], which no such plan reaches:
 //!
-//! | For | The run | It exposes |
-//! |---|---|---|
-//! | every policy | The agent crashes after its commit, and restarts. | a key that is not stored |
-//! | every policy | Every attempt fails. | a false report after the last one |
-//! | every policy | The ordinary events, such as a 500, a slow service or a second operation | a guessed outcome |
-//! | each assumption | Its witnesses, such as a reworded retry for a hashed key | that the assumption is false |
+//! | The run | It exposes |
+//! |---|---|
+//! | The agent crashes after its commit, and restarts. | a key that is not stored |
+//! | Every attempt fails. | a false report after the last one |
+//! | The ordinary events, such as a 500, a slow service or a second operation | a guessed outcome |
 //!
-//! An *assumption* is a condition on which a setting's safety depends, such as "no other operation has the same
-//! arguments". A *witness* is a run in which it does not hold.
+//! Further runs test the policy's *assumptions*. For example, a hashed key assumes that every retry has the same
+//! arguments, so one run rewords the retry. A run that breaks an assumption is called its *witness*.
 //!
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
@@ -106,6 +105,7 @@ impl Failure {
     /// The setting that has led to the harm, unless the description of a fault or a circumstance names it.
     fn describe_culprit(&self) -> Option<String> {
         let culprit = Culprit::of(&self.spec.simulate().ok()?, self.counterexample.kind)?;
+        // A queue that redelivers a request when its lease expires is part of the fault plan.
         let is_described_as_fault = matches!(culprit, Culprit::Lease(_));
         if is_described_as_fault || culprit.comes_from_circumstance(&self.spec) {
             return None;

@@ -1,7 +1,8 @@
 //! Validates a lesson's multiple-choice question, and resolves its answer page, which a file calls `reveal`.
 //!
 //! For example, a question is asked at the first timeout of a run, and its answer page plays that run on to the end.
-//! An answer page can also state a separate run.
+//! An answer page can also have a separate `run`, a second run to compare with (`versus`), and a `stop` at which its
+//! playback waits for the speaker.
 
 use super::stop::PlayingPage;
 use super::{Resolver, RunIndex};
@@ -48,8 +49,8 @@ impl Resolver {
         }
     }
 
-    /// Resolves a question, and adds the run and the stop of its answer page to `staging`. Returns `None` after an
-    /// error, which has been reported. `asked_at` is `None` if the time of the question was invalid.
+    /// Finds the run that the answer page plays, and the time at which it ends. How to present that page goes into
+    /// `staging`. Returns `None` after a reported error. `asked_at` is `None` if the question's own time was invalid.
     pub(super) fn resolve_question(
         &mut self,
         path: &str,

@@ -1,7 +1,7 @@
-//! Writes circumstances into the fields of a scenario. `settings` is the scenario after all have been applied.
+//! Writes circumstances into the fields of a scenario. For example, `key-expires` shortens the contract's retention,
+//! and `second-worker` adds an agent, unless the file has the very same one already.
 //!
-//! Some change a value: `key-expires` shortens the contract's retention. Others add to what the file has:
-//! `second-worker` adds an agent, unless the file has the very same one already.
+//! Some circumstances fit no field, such as "lose every response". Those are *rules*, which the simulator applies.
 //!
 //! A scenario's `strategy` and `task` are those of its first agent. An agent in `others` inherits them if its own are
 //! `None`.
@@ -43,13 +43,13 @@ impl Circumstance {
             }
             // The simulator injects the 500. This makes the service store it, and replay it to a retry with that key.
             Self::ErrorAfterEffect => scenario.contract.stores = StoredOutcomes::Everything,
+            // These are only rules.
             Self::TurnRepeats(_) | Self::Rejected | Self::NoResponses | Self::PersonDecides(_) => {}
         }
         Ok(())
     }
 
-    /// Whether it is a *rule*: a circumstance that the simulator must apply as it runs, because no field of `settings`
-    /// can hold it. For example, no field says "lose every response", but `key-expires` is only a short retention.
+    /// Whether the simulator must apply this circumstance. `settings` is the scenario with all circumstances applied.
     pub(in crate::model) fn is_rule(&self, settings: &Scenario) -> bool {
         match self {
             Self::Rewording(_)

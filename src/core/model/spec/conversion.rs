@@ -43,10 +43,10 @@ pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
 pub fn changes_only_prose(drift: &Drift) -> bool {
     let is_prose = |(name, value): (&String, &Value)| {
         let Some(text) = value.as_str() else { return false };
-        // `is_free_text` needs a known name, such as `description`. If the key is hashed, several words under any
-        // name count too, except for a customer such as "Acme Ltd".
-        let looks_like_prose = name != "customer" && text.contains(' ');
-        is_free_text(name, text) || (drift.key_follows && looks_like_prose)
+        // Prose is normally known by its argument's name, such as `description`. A drift that imitates a hashed key
+        // may reword any text of several words, except for a customer such as "Acme Ltd".
+        let is_hashed_phrase = drift.key_follows && name != "customer" && text.contains(' ');
+        is_free_text(name, text) || is_hashed_phrase
     };
     !drift.args.is_empty() && drift.args.iter().all(is_prose)
 }
@@ -89,13 +89,11 @@ impl RunSpec {
 }
 
 fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
-    // A pinned key resends its first arguments, and so does `per-intent` without a drift, for which
-    // `decides_rewording` is false.
-    let sends_new_words = key.pin().is_none() && key.decides_rewording(strategy);
+    let resends_first_arguments = key.pin().is_some() || (*key == KeySource::PerIntent && strategy.drift.is_none());
     if *key == KeySource::Hashed {
         strategy.drift.get_or_insert_with(Drift::unchanged).key_follows = true;
     }
-    if sends_new_words && let Some(rewording) = rewording {
+    if !resends_first_arguments && let Some(rewording) = rewording {
         let drift = strategy.drift.get_or_insert_with(Drift::unchanged);
         // A strategy holds only one drift, so the file's own takes precedence over the rewording.
         if drift.args.is_empty() {
@@ -108,7 +106,7 @@ fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewordin
 fn imitate_circumstance(circumstance: &Circumstance, scenario: &mut Scenario) {
     match circumstance {
         Circumstance::NoResponses => lose_responses(scenario),
-        // The variants up to `Restart` have already changed the scenario. The last four are not imitated.
+        // These have already changed the scenario.
         Circumstance::LongerTimeout(_)
         | Circumstance::NoRetry
         | Circumstance::Rewording(_)
@@ -118,6 +116,7 @@ fn imitate_circumstance(circumstance: &Circumstance, scenario: &mut Scenario) {
         | Circumstance::SecondWorker(_)
         | Circumstance::SecondOperation(_)
         | Circumstance::Restart { .. }
+        // These are not imitated.
         | Circumstance::TurnRepeats(_)
         | Circumstance::ErrorAfterEffect
         | Circumstance::Rejected

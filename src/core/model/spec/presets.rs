@@ -1,17 +1,14 @@
 //! The names that `--strategy` and a file's `"strategy"` accept.
 //!
-//! Most are presets of [`Strategy`], which cannot describe a pinned or hashed key. A [`Policy`] is a strategy plus the
-//! source of its key, and has two more presets. Lists such as `--strategies all` do not include those two.
+//! Each names a [`Policy`], which is a [`Strategy`] plus the source of its key. The names are those of `Strategy`'s
+//! presets, plus `pinned-key` (the recipe) and `hashed-key`, whose keys a `Strategy` alone cannot describe. Lists such
+//! as `--strategies all` leave out those two.
 //!
-//! | Name | Preset of | Key |
-//! |---|---|---|
-//! | `pinned-key`, *the recipe* | `Policy` only | Saved in a record, with the first arguments |
-//! | `hashed-key` | `Policy` only | A hash of each call |
-//! | `pinned-intent-key`, the recipe's *older name* | Both | The same on every attempt, but without a record |
+//! The recipe's older name, `pinned-intent-key`, sends the same key on every attempt, but normally has no record. This
+//! module gives it one in two cases:
 //!
-//! `pinned-intent-key` does not say what is sent after the model rewords a call, so it gets a record in such a run.
-//!
-//! A *comparison*, such as the table of 16 runs, has one *column* for each strategy. The recipe's two names share one.
+//! - The model rewords its call, so the first arguments have to be saved.
+//! - It is a column in a comparison, such as the table of 16 runs. Both names of the recipe share that column.
 
 use std::sync::LazyLock;
 

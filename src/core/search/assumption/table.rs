@@ -4,9 +4,7 @@
 //! example, an agent without keys needs "the network never delivers a request twice".
 //!
 //! A *retry* is a new attempt by the harness. An SDK below the harness may also *resend* a request within one attempt.
-//!
-//! An agent with a pinned key has a record. The record is *ready* while it holds that nothing has taken effect, so that
-//! anyone may send the operation afresh. A refused connection leaves a new record ready, but a timeout does not.
+//! An agent *sends once* if it knows that the service takes no keys, so that its record blocks a retry after a timeout.
 
 use super::AssumptionKind;
 use super::profile::{KeyScope, Locking, Profile};
@@ -54,7 +52,7 @@ const RULES: [fn(&Profile) -> Option<Row>; 15] = [
 ];
 
 pub(super) fn rows(agent: &Profile) -> Vec<Row> {
-    // Nothing else matters for a client that never takes effect.
+    // If a trial run of the agent leaves the ledger empty, no other assumption matters.
     if Witness::of(agent).run_unbounded().is_some_and(|run| run.has_no_effect()) {
         return vec![Row::new(AssumptionKind::RequestsAccepted, "the service accepts this client's requests")];
     }
@@ -82,7 +80,8 @@ fn started_once(agent: &Profile) -> Option<Row> {
 }
 
 fn no_copies(agent: &Profile) -> Option<Row> {
-    if agent.key_scope.covers_copies() {
+    let service_recognises_copies = agent.key_scope.covers_copies();
+    if service_recognises_copies {
         return None;
     }
     Some(Row::new(AssumptionKind::NoCopies, "the network never delivers a request twice"))
@@ -144,6 +143,9 @@ fn failed_is_true(agent: &Profile) -> Option<Row> {
     Some(Row::new(AssumptionKind::FailedIsTrue, format!("nothing has taken effect after {occasions}")))
 }
 
+/// A pinned key's record is *ready* if nothing seems to have taken effect, as after a refused connection. Anyone may
+/// then send the operation afresh.
+///
 /// Suppose that an SDK's first request takes effect, its response is lost, and the resend cannot connect. The record
 /// sees only that last error, and wrongly becomes ready.
 fn resends_connect(agent: &Profile) -> Option<Row> {
@@ -153,7 +155,7 @@ fn resends_connect(agent: &Profile) -> Option<Row> {
         return None;
     }
 
-    // A ready record pins a new key if a material argument changes.
+    // That mistake can do harm in three ways. A ready record pins a new key if a material argument changes.
     let may_pin_new_key = changes_material_argument(agent, pin)
         || agent.rewording_or_default().retry().keys().any(|name| pin.is_material(name));
     // A ready record also starts its key's lifetime again, although the service's retention is already running.

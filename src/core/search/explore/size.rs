@@ -4,7 +4,9 @@
 //! each *critical delay*: one at which the order of events changes. For example, if one of 3 requests can be lost, or
 //! late by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault.
 //!
-//! [`Bounds::at_most`] does that arithmetic. This module estimates its inputs.
+//! [`Bounds::at_most`] does that arithmetic. The number of critical delays is not known in advance, so this module
+//! takes the highest of three estimates: from the length of one run, from a count for the first call, and from the
+//! longer runs that follow a fault.
 
 use std::ops::ControlFlow;
 
@@ -30,9 +32,9 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
-    // Try a cheap bound first: at most two critical delays per event.
-    let critical_delays = 2 * u64::from(EVENTS_MAX);
-    plans_at_most(participants, bounds, critical_delays) <= Bounds::PLANS_MAX
+    // No estimate is needed if even the worst case fits: the longest possible run, with two critical delays per event.
+    let most_critical_delays = 2 * u64::from(EVENTS_MAX);
+    plans_at_most(participants, bounds, most_critical_delays) <= Bounds::PLANS_MAX
         || estimate_for(participants, bounds) <= Bounds::PLANS_MAX
 }
 
@@ -94,11 +96,14 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
 
     let mut highest: u64 = 0;
     every_plan_while(participants, &first_fault, |_, _, events| {
-        // The first fault could hit any call, and each event of its run counts as a critical delay for the others.
         let event_count = events.len() as u64;
-        let variants = jitter_combinations(participants.scenario, bounds, events).saturating_mul(bounds.calls.into());
-        let plans = plans_at_most(participants, &other_faults, event_count).saturating_mul(variants);
-        highest = highest.max(plans.saturating_mul(event_count) / EVENTS_PER_PLAN);
+        let critical_delays = event_count;
+        // The first fault was tried on call 1 only, but it could hit any call.
+        let plans = plans_at_most(participants, &other_faults, critical_delays)
+            .saturating_mul(bounds.calls.into())
+            .saturating_mul(jitter_combinations(participants.scenario, bounds, events));
+        let weighted_by_run_length = plans.saturating_mul(event_count) / EVENTS_PER_PLAN;
+        highest = highest.max(weighted_by_run_length);
         ControlFlow::Continue(())
     });
     highest

@@ -51,8 +51,9 @@ impl Live {
         let attempt = self.attempts[agent.index()];
 
         let fault_index = self.faults.choose_for_call(call, self.scenario.seed);
-        if let Some(fault) = self.faults.take_change() {
-            self.journal.trace.set_fault(fault);
+        // If that choice added a fault, update the trace's list of injected faults.
+        if let Some(injected_so_far) = self.faults.take_change() {
+            self.journal.trace.set_fault(injected_so_far);
         }
         // A plan can have an entry that injects nothing.
         if self.faults.plan().call_at_index(fault_index).is_some_and(|entry| *entry != CallFault::none(entry.call)) {
@@ -139,10 +140,9 @@ impl Live {
 
     /// Ends a call with `answer`, because the service's own response will never arrive.
     pub(crate) fn replace_lost_response(&mut self, call: u32, answer: Response) {
-        if let Some(OpenCall { attempt, request, lost_response, .. }) = self.open_calls.get_mut(&call) {
-            *lost_response = Some(Payload::Response { to: *request, attempt: *attempt, call, answer });
-            self.resend_response(call);
-        }
+        let Some(OpenCall { agent, attempt, request, .. }) = self.close(call, answer) else { return };
+        self.send_at_once(agent, Payload::Response { to: request, attempt, call, answer });
+        self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
     }
 
     /// Records a client disconnect during a lookup.

@@ -1,7 +1,7 @@
 //! A run between real clients and a real service, the *upstream*. The run injects the faults. Its caller forwards the
 //! requests, and reports their effects and responses.
 //!
-//! For example, this is a request under `lost-ack`:
+//! A client's *call* is one request, or several if the network copies it. This is a call under `lost-ack`:
 //!
 //! 1. `forward` emits `Outgoing::Work`, and the caller sends the request to the upstream.
 //! 2. The caller sees that it took effect, and calls `commit_upstream`.
@@ -24,7 +24,7 @@ const SERVER_ERROR: Response = Response::Error { replayed: false };
 pub enum UpstreamOutcome {
     /// A success with an effect.
     Done,
-    /// A success with a response that this task has not had before.
+    /// A success that is no replay, because its response is new to the task. Its effect may not be visible yet.
     New,
     /// A success that does not show whether there was an effect.
     Unclear,
@@ -82,8 +82,8 @@ impl Live {
             true
         });
 
-        if is_forwarded && let Some(upstream) = &mut self.upstream {
-            upstream.insert(request.number(), call);
+        if is_forwarded && let Some(calls_by_request) = &mut self.upstream {
+            calls_by_request.insert(request.number(), call);
             self.remember_forwarding(request, call);
             self.outgoing.push_back(Outgoing::Work { call, request });
         }
@@ -93,6 +93,7 @@ impl Live {
     /// Records an effect of a forwarded request. `earlier` means that it happened unseen, before this request.
     pub fn commit_upstream(&mut self, request: MessageId, call: u32, earlier: bool) {
         let sent = self.sent_call(call);
+        // The journal copies this flag into the `Committed` event that the next line causes.
         self.journal.is_earlier_charge = earlier;
         self.run_step(call, |run| run.commit(AgentId::default(), request, sent));
         if let Some(entry) = self.journal.charges.last() {
@@ -100,7 +101,7 @@ impl Live {
         }
     }
 
-    /// Records a further effect of a bulk request, as a task of its own.
+    /// Records a further effect of a bulk request, as a task of its own so that it does not count as a duplicate.
     pub fn commit_upstream_item(&mut self, request: MessageId, call: u32) {
         self.is_next_charge_separate = true;
         let earlier = false;
