@@ -1,7 +1,4 @@
 //! The non-interactive commands: each reads its input, simulates, and passes the result to [`report`].
-//!
-//! A `RunSpec` holds all inputs of a run. Its *plain* part is the `Scenario`, which cannot hold circumstances or a
-//! pinned or hashed key. `is_plain` says that the run has none of those.
 
 use std::fmt::Display;
 use std::io::{self, BufWriter};
@@ -39,7 +36,7 @@ pub fn summary(sets: &SetOptions, given: Scenario, format: SummaryFormat) -> Res
     summary_around(sets, &RunSpec::of(given), format)
 }
 
-/// Like [`summary`], but `given` may also have circumstances, or a pinned or hashed key.
+/// Like [`summary`], for a `RunSpec`: a *plain* `Scenario`, plus any circumstances and any pinned or hashed key.
 pub(super) fn summary_around(sets: &SetOptions, given: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
     let runs = summary_runs(sets, given)?;
     for run in &runs {
@@ -77,6 +74,7 @@ fn summary_runs(sets: &SetOptions, given: &RunSpec) -> Result<Vec<Trace>, String
         for column in &columns {
             let spec = column.under(fault.clone());
             let failed = |error: &dyn Display| format!("{} under {}: {error}", spec.plain().strategy.name, fault.name);
+            // A circumstance that is valid with the file's own strategy may be invalid with this column's.
             if !spec.circumstances().is_empty() {
                 spec.check().map_err(|errors| failed(&errors))?;
             }

@@ -66,6 +66,7 @@ fn listen(options: &LabOptions, setup: Setup) -> Result<Lab, String> {
     let address = SocketAddr::new(ip, options.port);
     Lab::open_with(address, setup, options.upstream()?, options.engine_options()?).map_err(|error| {
         let reason = match error.kind() {
+            // The proxy could not be set up, as with an unusable CA file. The address is not the problem.
             ErrorKind::InvalidData => return error.to_string(),
             ErrorKind::AddrInUse => "the port is taken; --port 0 picks a free one".to_owned(),
             ErrorKind::AddrNotAvailable => "this machine has no such address".to_owned(),
@@ -105,6 +106,7 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
             result => result,
         }
     };
+    // The client's output is passed on to standard error.
     let mut session = Session::start(lab, options.session.clone(), Output::Passed)?;
     session.save = record;
     // After `| head` has closed the pipe, a client command keeps running, because the exit status still matters.
@@ -112,6 +114,7 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
     let result = follow(&mut session, signals, on_poll, should_stop);
     let mut summary = RunSummary::new(&lab.engine, result.map_err(Failure::Output)?);
 
+    // A client that could not start gets no text summary. JSON is still printed, and the error follows it below.
     if !is_json && let Some(error) = client_start_error(&lab.engine) {
         return Err(error.into());
     }

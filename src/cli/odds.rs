@@ -81,6 +81,7 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
         rows: &rows,
         partial,
     };
+    // The report on a file also describes its key, service and circumstances.
     let setup = if file.is_some() { Some(first_spec.setup()) } else { None };
     let text = match args.format {
         Format::Text => odds_text(&odds, setup.as_ref()),
@@ -92,7 +93,7 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
 
 impl OddsArgs {
     /// The probabilities for each policy, until `stop` is set. Without `--samples`, all combinations of faults are
-    /// enumerated, except those whose probability is below the threshold `USUAL_CUT`.
+    /// enumerated. Those less likely than `USUAL_CUT` are approximated, and so are more if the work grows too large.
     fn rows(
         &self,
         specs: &[RunSpec],
@@ -118,7 +119,8 @@ impl OddsArgs {
                     None => continue,
                 }
             };
-            rows.push(Row { policy: odds_policy(spec), ..row });
+            let key_and_lookup = odds_policy(spec);
+            rows.push(Row { policy: key_and_lookup, ..row });
         }
         Ok(rows)
     }

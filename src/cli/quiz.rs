@@ -13,12 +13,14 @@ use retryscope_core::model::text::wrap;
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::quiz::{QuizCommand, QuizOptions, open};
 use super::out::Out;
-use super::output::{Failure, print};
+use super::output::{EXIT_OK, Failure, print};
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
 use super::{quiz_results, room};
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
+
+const HANDOUT_COLUMNS: usize = 77;
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -78,19 +80,20 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     if let Some(QuizSubcommand::Compare { before, after }) = &options.command {
         let before = quiz_results::read(before)?;
         let after = quiz_results::read(after)?;
-        return print(&comparison::text(&before, &after)).map(|()| 0);
+        return print(&comparison::text(&before, &after)).map(|()| EXIT_OK);
     }
 
     let quiz = lesson::from_str(options.form.lesson_source()).map_err(|errors| errors.to_string())?;
     let printed = handout(&quiz, options.answers);
     let appearance = appearance(&options.display);
     let mut app = App::with_lesson(LessonState::quiz(quiz), appearance).map_err(|error| error.to_string())?;
+    // With `--room`, this starts the voting server, or fails if there is no terminal.
     room::open(&options.room, &mut app)?;
     if !on_a_terminal() {
         if options.out.is_some() {
             return Err("--out needs a terminal to run the quiz in".to_owned().into());
         }
-        return print(&printed).map(|()| 0);
+        return print(&printed).map(|()| EXIT_OK);
     }
 
     // Create and discard the file now, so that an unwritable path fails before anyone answers.
@@ -120,5 +123,3 @@ fn handout(quiz: &Lesson, with_answers: bool) -> String {
     }
     text
 }
-
-const HANDOUT_COLUMNS: usize = 77;

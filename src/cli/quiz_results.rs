@@ -61,7 +61,7 @@ impl QuizResults {
         topics
     }
 
-    /// The score of each item.
+    /// The score of each item. If one person finished the quiz alone, a skipped question scores 0 of 1, not 0 of 0.
     pub(super) fn scores(&self) -> Vec<QuestionScore> {
         let answers = self.items.iter().map(|item| QuestionScore { right: item.right, of: item.answered });
         let is_finished = !self.unfinished;
@@ -106,6 +106,7 @@ fn save_workshop(app: &App) -> Result<String, String> {
     })
 }
 
+/// A relative path gets the current folder, as in `quiz-after.json in /home/ada/talk`.
 fn describe_location(file: &Path) -> String {
     if file.is_absolute() { input::shown(file).to_string() } else { name_and_directory(file) }
 }

@@ -22,7 +22,7 @@ use super::challenge::{self, ChallengeArgs};
 pub use super::deprecated::parser::open;
 use super::import::{self, ImportArgs};
 use super::input::Kind;
-use super::output::{Failure, print};
+use super::output::{EXIT_OK, Failure, print};
 use super::terminal::{appearance, exporting, on_a_terminal, run, run_walkthrough};
 use super::values::{Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{commands, input, room};
@@ -143,7 +143,7 @@ fn print_without_terminal(
         Some(_) => args.which.spec_from_presets()?,
     };
     print(&commands::summary_around(&args.sets, &base, SummaryFormat::Text)?)?;
-    Ok(0)
+    Ok(EXIT_OK)
 }
 
 /// Creates the app on the selected run, or else on the first page of the lesson.
@@ -168,7 +168,8 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
     Ok(app)
 }
 
-/// Connects the app to the room, the speaker's notes and the scenario file, and runs it until the user quits.
+/// Runs the app until the user quits. The runtime around the app saves its exports, shares the speaker's notes, and
+/// watches the scenario file.
 fn present(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
     let mut runtime = exporting(app);
     let saved_workshop = room::open_resumable_workshop(&args.room, args.short, app_of(&mut runtime))?;
@@ -201,5 +202,5 @@ pub fn notes(options: &LookOptions) -> Result<u8, Failure> {
     }
     let lines = notes_view::lines(folder.latest_notes().as_ref(), PRINTED_NOTES_COLUMNS);
     let lines: Vec<String> = lines.into_iter().map(|(_, line)| line).collect();
-    print(&format!("{}\n", lines.join("\n").trim_end())).map(|()| 0)
+    print(&format!("{}\n", lines.join("\n").trim_end())).map(|()| EXIT_OK)
 }

@@ -3,8 +3,9 @@
 //! [`Which`] selects one run, from a file or from presets. [`SetOptions`] selects the strategies and faults of a
 //! summary, and [`LookOptions`] the theme. A *preset* is a built-in strategy, fault or contract, such as `lost-ack`.
 //!
-//! The released types `Strategy` and `Scenario` cannot hold a pinned or hashed key, so newer types wrap them. A
-//! `Policy` is a strategy with its key, and a `RunSpec` is a scenario with its key and its circumstances.
+//! The released types `Strategy` and `Scenario` cannot hold a pinned or hashed key, but `Policy` and `RunSpec` can. So
+//! `--strategy hashed-key` finds the `Policy` of that name, and stores only its `Strategy`. When the run is built,
+//! [`RunSpec::of_presets`] recognises the preset and restores its key.
 
 use std::path::{Path, PathBuf};
 
@@ -146,30 +147,21 @@ impl SetOptions {
         if self.strategies.is_empty() {
             return Strategy::presets().to_vec();
         }
-
-        // `all` keeps its meaning from earlier releases, so it is expanded here to the names of `Strategy`. Those of
-        // `Policy` would add `pinned-key` and `hashed-key`.
-        let mut names = Vec::new();
-        for name in &self.strategies {
-            if name == ALL {
-                names.extend(Strategy::names().into_iter().map(str::to_owned));
-            } else {
-                names.push(name.clone());
-            }
-        }
-        distinct_presets::<Policy>(&names).into_iter().map(|policy| policy.strategy).collect()
+        // As in earlier releases, `all` leaves out `pinned-key` and `hashed-key`, which only `Policy` lists.
+        let policies: Vec<Policy> = distinct_presets(&self.strategies, &Strategy::names());
+        policies.into_iter().map(|policy| policy.strategy).collect()
     }
 
     /// The selected faults without duplicates, or the main four.
     pub fn faults(&self) -> Vec<Fault> {
-        if self.faults.is_empty() { Fault::presets().to_vec() } else { distinct_presets(&self.faults) }
+        if self.faults.is_empty() { Fault::presets().to_vec() } else { distinct_presets(&self.faults, &Fault::names()) }
     }
 
     /// The run whose settings all cells of a summary share, if there is no file.
     ///
-    /// It prefers the first *plain* strategy, which has neither a pinned nor a hashed key. A base with such a key would
-    /// turn the column `pinned-intent-key` into `pinned-key`. The runs of `--strategies hashed-key,pinned-intent-key`
-    /// would then depend on the order of the names.
+    /// If the base has a pinned or hashed key, the summary turns its column `pinned-intent-key` into `pinned-key`. So
+    /// a *plain* run, which has neither key, is preferred. For `--strategies hashed-key,pinned-intent-key`, the base
+    /// has the second strategy, and both columns stay as they were typed.
     pub(super) fn base_run(&self, contract: Option<Contract>) -> Result<RunSpec, String> {
         let first_run = RunSpec::of_presets(self.around(contract, None)?);
         let strategies = self.strategies();
@@ -194,22 +186,21 @@ pub(super) fn name_or_all<T: Preset>() -> PossibleValuesParser {
     PossibleValuesParser::new(T::names().into_iter().chain([ALL]))
 }
 
-/// Resolves preset names in order, without duplicates.
-pub(super) fn distinct_presets<T: Preset>(names: &[String]) -> Vec<T> {
+/// Resolves preset names in order, without duplicates. The name `all` stands for `all_names`.
+fn distinct_presets<T: Preset>(names: &[String], all_names: &[&str]) -> Vec<T> {
     let mut presets = Vec::new();
     for name in names {
-        for preset in T::known() {
-            let is_named = name == ALL || preset.name() == name;
-            if is_named && !presets.contains(preset) {
-                presets.push(preset.clone());
+        let expanded = if name == ALL { all_names } else { &[name.as_str()] };
+        for preset in expanded.iter().copied().filter_map(T::named) {
+            if !presets.contains(&preset) {
+                presets.push(preset);
             }
         }
     }
     presets
 }
 
-/// A parser for the names of all strategies. A `Strategy` cannot hold a pinned or hashed key, so
-/// [`RunSpec::of_presets`] adds that later.
+/// A parser for the names of all strategies, including `pinned-key` and `hashed-key`.
 pub(super) fn named_strategy() -> impl TypedValueParser<Value = Strategy> {
     named::<Policy>().map(|policy| policy.strategy)
 }

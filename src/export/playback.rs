@@ -1,7 +1,7 @@
 //! Samples a schedule into the frames of an export, which therefore has the same pace as the terminal.
 //!
-//! *Playing time* is the real time since playback began. A *schedule* maps it to simulated time: messages cross slowly,
-//! and waits are *hurried*. A *tick* is one simulated second.
+//! A `Schedule` maps *playing time*, the real time since playback began, to simulated time. Messages cross slowly, and
+//! waits are hurried.
 //!
 //! There is a frame at each of the schedule's *boundaries*, where a movement, a wait or a caption starts. More frames
 //! fill the gaps evenly. If a message moves from 0 to 200 ms of playing time, the frames are at 0, 67, 133 and 200 ms.
@@ -12,7 +12,7 @@ use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
 use retryscope_screen::internal::{Pace, Position, Schedule, Span, show_position};
 
-use super::stops::{STOPS_MAX, stops};
+use super::stops::{STOPS_MAX as REQUIRED_FRAMES_MAX, stops as event_and_tick_times};
 use crate::tui::app::App;
 use crate::tui::theme::StyleRole;
 use crate::tui::view::caption_text;
@@ -60,7 +60,7 @@ pub(super) fn caption_at(app: &mut App, at: Time) -> (StyleRole, String) {
     caption_text(app)
 }
 
-/// Which of the ticks in a wait get a frame.
+/// Which *ticks* (whole simulated seconds) of a wait get a frame.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ticks {
     /// Each tick, so that a reader can step through the run. Only long waits are thinned out.
@@ -72,7 +72,7 @@ pub(super) enum Ticks {
 /// The frames of a whole run, at the pace of the run screen. Fails if the run has too many events.
 pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, String> {
     // This also checks the number of events, so it is needed for `Ticks::Sampled` too.
-    let clock_times = stops(trace)?;
+    let clock_times = event_and_tick_times(trace)?;
     let schedule = Schedule::new(&[trace], Pace::RUN, Span::between(Time::ZERO, trace.end()));
     let mut required: Vec<Duration> = schedule.boundaries().collect();
     if ticks == Ticks::Every {
@@ -84,7 +84,7 @@ pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, Stri
 /// The frames of a lesson page. If its run has too many events, the frames are evenly spaced.
 pub(super) fn page_frames(schedule: &Schedule) -> Vec<Frame> {
     let boundaries: Vec<Duration> = schedule.boundaries().collect();
-    sample(schedule, if boundaries.len() <= STOPS_MAX { boundaries } else { Vec::new() })
+    sample(schedule, if boundaries.len() <= REQUIRED_FRAMES_MAX { boundaries } else { Vec::new() })
 }
 
 /// The frames at the `required` playing times, and enough between them for smooth motion.
@@ -135,7 +135,7 @@ mod tests {
             let times: Vec<Time> = frames.iter().map(|frame| frame.position.motion).collect();
             assert!(trace.events().iter().all(|event| times.contains(&event.at)), "{}", trace.title());
             assert!(times.is_sorted() && frames.is_sorted_by_key(|frame| frame.start_ms()), "{}", trace.title());
-            assert!(frames.len() <= STOPS_MAX);
+            assert!(frames.len() <= REQUIRED_FRAMES_MAX);
         }
     }
 }

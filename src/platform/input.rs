@@ -53,11 +53,11 @@ pub fn queries() -> &'static str {
         // Print a middle dot, and ask for the cursor's position (`ESC [6n`). The dot takes two columns instead of one
         // if the terminal lacks UTF-8 or uses East Asian widths.
         "\r\u{b7}\u{1b}[6n",
-        // The terminal's name (XTVERSION).
+        // The terminal's name (XTVERSION), because some terminals give misleading replies to the next two queries.
         "\u{1b}[>0q",
-        // Move 999 columns right, and ask for the position. Only such a relative move stops at the line's end.
+        // Measure a line: move 999 columns right, and ask for the position. Only a relative move stops at the end.
         "\r\u{1b}[999C\u{1b}[6n",
-        // Do the same on a line in double size (`ESC #3`), and then return to the normal size (`ESC #5`).
+        // Measure it again in double size (`ESC #3`, undone by `ESC #5`). If that works, it has half the columns.
         "\u{1b}#3\r\u{1b}[999C\u{1b}[6n\u{1b}#5\r",
     )
 }

@@ -80,6 +80,7 @@ impl Figures {
             "▶" => self.add_arrowhead(cell, RIGHT),
             "◀" => self.add_arrowhead(cell, LEFT),
             "▼" => self.add_arrowhead(cell, DOWN),
+            // Raising this triangle from the bottom edge puts it near the middle of its cell.
             "▲" => self.add_arrowhead(Piece { y: y - cell.height / 4, ..cell }, UP),
             "▏" => self.push(Piece { width: 1, ..cell }),
             "▒" | "▓" => self.push(Piece { pen: Pen::Shade, ..cell }),
@@ -100,6 +101,7 @@ impl Figures {
 
     /// A straight line between two opposite edges of a cell, or between an edge and the centre.
     fn add_line(&mut self, cell: Piece, from: Direction, to: Direction) {
+        // Directions are ordered from left to right, and from top to bottom.
         let (x, y) = cell.point(from.min(to));
         let (right, bottom) = cell.point(from.max(to));
         self.push(Piece { x, y, width: right - x, height: bottom - y, ..cell });

@@ -18,7 +18,8 @@ use crate::tui::app::App;
 
 const ARGUMENT_COLUMNS_MAX: usize = 60;
 
-/// The paragraph for the open page. If the stage shows a copy of a request, it explains the copy's label instead.
+/// The paragraph for the open page. If the stage shows a copy of a request, the paragraph instead explains that
+/// copy's label, such as `1c` for a copy of request 1.
 pub(super) fn paragraph(app: &App) -> Option<Element> {
     // A slide has no stage.
     if app.slide().is_some() {
@@ -31,7 +32,8 @@ pub(super) fn paragraph(app: &App) -> Option<Element> {
         // Only screen readers present the class `unseen`.
         return Some(element("p").class("unseen").text(format!("User: {user} Agent: {agent}")));
     }
-    if staging.hide.is_empty() && has_copied_request(app) {
+    let shows_whole_stage = staging.hide.is_empty();
+    if shows_whole_stage && has_copied_request(app) {
         return Some(element("p").class("model").text("The letter c marks a copy, as in 1c."));
     }
 

@@ -154,16 +154,17 @@ mod tests {
     fn the_seat_that_has_searched_least_goes_first_and_has_less_time_while_a_different_search_waits() {
         let searches = Arc::new(Searches::default());
         let template = SeatTemplate::new(&Challenges::default());
-        let (rival, _) = submitter(&searches, &template, "6", 9);
-        let _equal = submitter(&searches, &template, "4", 5);
-        let (_seat, modest) = submitter(&searches, &template, "4", 1);
+        // One seat plays level 6, and two play level 4. They have already searched for 9 s, 5 s and 1 s.
+        let (on_other_level, _) = submitter(&searches, &template, "6", 9);
+        let _on_same_level = submitter(&searches, &template, "4", 5);
+        let (_seat, least_used) = submitter(&searches, &template, "4", 1);
         assert_eq!(searches.queue.lock().len(), 3, "a search that was replaced leaves the queue");
-        assert!(Arc::ptr_eq(&searches.take_next().account, &modest));
+        assert!(Arc::ptr_eq(&searches.take_next().account, &least_used));
 
-        let since = modest.lock().running.unwrap().started_at;
-        let overdue = || [15, 16, 61].map(|secs| searches.is_overdue(&modest, since + Duration::from_secs(secs)));
+        let since = least_used.lock().running.unwrap().started_at;
+        let overdue = || [15, 16, 61].map(|secs| searches.is_overdue(&least_used, since + Duration::from_secs(secs)));
         assert_eq!(overdue(), [false, true, true]);
-        drop(rival);
+        drop(on_other_level);
         assert_eq!(overdue(), [false, false, true]);
     }
 }
