@@ -78,11 +78,11 @@ impl SpecAdvice {
 
     /// The verdict on a policy that is not called safe.
     pub fn objection(&self) -> String {
-        let outcomes = &self.results().now;
-        if let Some(problem) = outcomes.baseline_problem() {
+        let Advice { now: before_fix, .. } = self.results();
+        if let Some(problem) = before_fix.baseline_problem() {
             return format!("Not safe. {problem}");
         }
-        let Some((_plan, wrong_outcome)) = &outcomes.wrong else {
+        let Some((_plan, wrong_outcome)) = &before_fix.wrong else {
             return "Unknown: some runs have too many events to simulate.".to_owned();
         };
         let harm = match self.failure() {
@@ -94,7 +94,8 @@ impl SpecAdvice {
 
     /// What "safe" promises for this policy.
     pub fn meaning_of_safe(&self) -> String {
-        let caveats = general_caveats(self.spec().settings(), &self.results().now);
+        let Advice { now: before_fix, .. } = self.results();
+        let caveats = general_caveats(self.spec().settings(), before_fix);
         format!("It causes no duplicate and no false report.{caveats}")
     }
 
@@ -140,8 +141,8 @@ impl SpecAdvice {
             lines.push(FixLine::Remark(describe_safe_fix(&fixed_client, results)));
             lines.push(FixLine::Remark(self.not_tested_after_fix(&changes, &fixed_client)));
         }
-        // The fixed client was checked with reworded retries. They do not break a pinned key, so prefer an example that
-        // does not mention them.
+        // The fixed client was checked with reworded retries. If it also fails without rewording, show that simpler
+        // example.
         let remaining_harm = describe_remaining_harm(&without_rewording(&fixed_client), results)
             .or_else(|| describe_remaining_harm(&fixed_client, results));
         lines.extend(remaining_harm.map(FixLine::Remark));
@@ -172,13 +173,13 @@ impl SpecAdvice {
 }
 
 /// The claim that the changed client is safe, with its assumptions.
-fn describe_safe_fix(recipe: &RunSpec, results: &SweepResult) -> String {
-    let included = if recipe.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
+fn describe_safe_fix(fixed_client: &RunSpec, results: &SweepResult) -> String {
+    let included = if fixed_client.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
     format!(
         "With these changes it is safe in all {} simulated runs, with {included}{}.{}",
         thousands(results.plans),
-        proviso(&assumption::of(recipe)),
-        general_caveats(recipe.settings(), results),
+        proviso(&assumption::of(fixed_client)),
+        general_caveats(fixed_client.settings(), results),
     )
 }
 

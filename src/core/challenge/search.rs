@@ -1,10 +1,10 @@
-//! Runs a policy under every combination of moves that a challenge allows.
+//! Runs a policy under every combination of *moves* (faults and circumstances) that a challenge allows.
 //!
-//! A *move* is a fault or a circumstance. Each set of circumstances gets one *sweep*, which runs every fault plan that
-//! fits into the remaining moves. For example, with two moves, a restart is combined with every single fault.
+//! In a `break` challenge, the player makes a policy fail, and this search finds the par. In a `mend` challenge, the
+//! player fixes the policy, and this search tests the fix.
 //!
-//! The *given* circumstances always hold, and cost no move. The rules *offer* others, of which a run has the *chosen*
-//! ones. The search finds the par of a `break` challenge, and tests the player's policy in a `mend` challenge.
+//! Each choice of circumstances gets one *sweep* over the fault plans. For example, the rules allow two moves and offer
+//! a restart. One sweep tries up to two faults, and another tries the restart with up to one fault.
 
 use rayon::prelude::*;
 
@@ -74,12 +74,12 @@ impl ChallengeSpec {
         strict.search_all_moves(&self.start()).shortest_failure.map(|(moves, _)| moves)
     }
 
-    /// The player's run in the circumstances that the challenge gives, and under these moves.
+    /// The player's run in the challenge's fixed circumstances, and under these moves.
     pub fn under(&self, run: &RunSpec, moves: &Moves) -> RunSpec {
         self.in_circumstances(run, &moves.circumstances).with(|parts| parts.plain.fault.plan = moves.plan.clone())
     }
 
-    /// The player's run in the circumstances that the challenge gives, and in the `chosen` ones.
+    /// The player's run in the challenge's fixed circumstances, and in the `chosen` ones, which cost a move each.
     pub(super) fn in_circumstances(&self, run: &RunSpec, chosen: &[Circumstance]) -> RunSpec {
         let circumstances = [self.start().circumstances(), chosen].concat();
         run.with(|parts| parts.circumstances = circumstances)
@@ -145,9 +145,9 @@ impl ChallengeSpec {
     /// The usual variants of the challenge's strategy. A pinned key comes with each lifetime that the rules offer.
     pub(super) fn standard_policies(&self) -> Vec<RunSpec> {
         let start = self.start();
-        // `candidates` cannot express a pinned key, only the key `per-intent`, which has no record. Turn that into a
-        // pinned key if the challenge has circumstances, key lifetimes, or a pinned or hashed key.
-        let needs_record = self.rules.offers_circumstances_or_lifetimes() || !start.is_plain();
+        // `candidates` gives the older key `per-intent`, and `with_record` turns that into a pinned key.
+        let has_circumstance_or_newer_key = !start.is_plain();
+        let needs_record = has_circumstance_or_newer_key || self.rules.offers_circumstances_or_lifetimes();
         let mut policies = Vec::new();
         for strategy in candidates(start.plain()) {
             let policy = start.with(|parts| parts.set_policy(Policy::of(strategy)));

@@ -74,6 +74,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let until = self.now + crash.resume_after;
         self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, until);
+        // A run has `rules` if it has a circumstance, or a pinned or hashed key. Only such a run can call `once`.
         if self.rules.is_some() {
             self.end_once_call(StepKind::Restarts);
         }

@@ -144,6 +144,7 @@ struct OpenCall {
     request: MessageId,
     /// Whether the client is due a progress notification when the request arrives.
     wants_progress: bool,
+    /// Kept so that it can be resent if the client reconnects.
     lost_response: Option<Payload>,
 }
 
@@ -167,13 +168,12 @@ pub struct Live {
     scenario: Scenario,
     faults: Faults,
     state: Simulator,
+    /// Gives keys and arguments the numbers by which the simulator knows them.
     interner: Interner,
     journal: Journal,
     /// How many requests each agent has sent.
     attempts: [u32; Scenario::AGENTS_MAX],
-    /// The calls that a client waits for.
     open_calls: BTreeMap<u32, OpenCall>,
-    /// The lookups that a client waits for.
     open_lookups: BTreeMap<MessageId, OpenLookup>,
     outgoing: VecDeque<Outgoing>,
     /// The call of each request that the upstream is handling, by message number. `None` for the mock service.
@@ -187,11 +187,12 @@ pub struct Live {
     tasks_max: Option<usize>,
     /// Whether the next charge is a task of its own, whichever call causes it.
     is_next_charge_separate: bool,
-    /// The calls that a fault has touched.
     faulted_calls: BTreeSet<u32>,
     /// The payment intents, as in Stripe's API, that are charged or cancelled.
     closed_intents: BTreeMap<String, intents::ClosedIntent>,
+    /// The latest PUT to each resource. Writing the same content again is no new effect.
     resources: overwrites::Resources,
+    /// Finds a charged task by any of its *names*, such as its key or its customer.
     charged_tasks: BTreeMap<TaskName, TaskId>,
     now: Time,
     message_count: u32,
@@ -238,6 +239,7 @@ impl Live {
         }
     }
 
+    /// Stores the charges that stood in the ledger before the run, so that lookups can find them.
     fn load_existing_charges(&mut self) {
         for n in 0..self.scenario.contract.ledger.len() {
             let look_alike = Some(self.interner.intern_look_alike(&self.scenario.contract.ledger[n].0));
@@ -288,14 +290,14 @@ impl Live {
         let mut matches: Vec<_> =
             self.state.store.matching_charges(&self.interner.classes, visible_count, lookup).collect();
 
-        if let Query::Newest(Newest { object, after, .. }) = query {
+        if let Query::Newest(Newest { object: object_type, after, .. }) = query {
             // Pages go from newest to oldest, so the charges after the previous page have lower ids.
             if let Some(after) = after {
                 matches.retain(|id| id < after);
             }
             matches.retain(|id| {
                 let Some(charge) = self.charge_ref(*id) else { return false };
-                object.is_none_or(|wanted| charge.args.map().get("object").is_some_and(|actual| actual == wanted))
+                object_type.is_none_or(|wanted| charge.args.map().get("object").is_some_and(|actual| actual == wanted))
             });
             matches.reverse();
         }

@@ -1,7 +1,7 @@
 //! The person who resolves a record after a report of unknown.
 //!
-//! At the report, they note the record's version. Then they wait, and read the ledger. If the operation has an effect
-//! there, they resolve it as completed. Otherwise they resolve it as failed, and the agent runs it again.
+//! They wait, and then read the ledger. If the operation has an effect there, they resolve it as completed. Otherwise
+//! they resolve it as failed, and the agent runs it again.
 //!
 //! For example, a request takes 90 s and the person waits only 10 s. They find nothing, the agent sends a second
 //! request, and both take effect.
@@ -17,6 +17,7 @@ impl<R: Recorder> Run<'_, R> {
     /// Starts the person's wait, after the current agent has reported an unknown outcome.
     #[cold]
     pub(super) fn ask_person(&mut self) {
+        // There is a person only in the circumstance `person-decides`.
         let Some(rules) = self.rules else { return };
         let Some(wait) = rules.person_waits else { return };
         // Only a pinned key has a record to resolve.
@@ -39,6 +40,7 @@ impl<R: Recorder> Run<'_, R> {
         }
         let Some(record) = &operation.record else { return };
 
+        // If the record changes during the wait, it refuses "failed", because a newer attempt may take effect.
         operation.version_seen_by_person = Some(record.version(now));
         let at = now + wait;
         self.log_step(StepKind::PersonWaits(at));
@@ -75,6 +77,7 @@ impl<R: Recorder> Run<'_, R> {
         if self.agent.wakes_at == Agent::NEVER {
             self.active_agents += 1;
         }
+        // The agent starts over with all its attempts.
         self.end_once_call(StepKind::RunsAgain);
         self.agent.forgotten_attempts = self.agent.attempt;
         // The report cancelled the crashes that cannot harm a finished agent. They can interrupt the new call.

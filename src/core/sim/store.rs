@@ -41,7 +41,7 @@ impl LedgerRow {
     }
 }
 
-/// A stored idempotency key.
+/// An idempotency key as one request stored it. If the key expires and another request runs, it has two entries.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct KeyEntry {
     pub(super) key: Key,
@@ -181,19 +181,18 @@ impl Store {
     #[inline]
     pub(super) fn store_result(&mut self, result: KeyEntry) {
         let keys = self.bucket_mut(result.key);
-        keys.push(result);
-        if keys.len() > 1 {
-            self.merge_last_entry(result.key);
+        if keys.is_empty() {
+            keys.push(result);
+        } else {
+            self.update_or_insert(result);
         }
     }
 
-    /// Merges the entry just pushed with earlier entries for its key. Separate, so that the common case is a single
-    /// push.
+    /// Not inlined, so that the common case of [`Self::store_result`] is a single push.
     #[inline(never)]
-    fn merge_last_entry(&mut self, key: Key) {
-        let keys = self.bucket_mut(key);
-        let Some(result) = keys.pop() else { return };
-        match keys.iter_mut().find(|entry| entry.key == key && entry.request == result.request) {
+    fn update_or_insert(&mut self, result: KeyEntry) {
+        let keys = self.bucket_mut(result.key);
+        match keys.iter_mut().find(|entry| entry.key == result.key && entry.request == result.request) {
             Some(entry) => entry.state = result.state,
             None => self.insert_key(result),
         }

@@ -23,7 +23,8 @@ pub(super) struct State {
     pending_lookups: Vec<PendingLookup>,
     /// The number of charges without the pre-existing ones.
     pub(super) new_charges: usize,
-    /// The charges per task. An observed run can have more tasks than fit here, so its entry 0 is the highest count.
+    /// The charges per task. A real client can have more tasks than fit here, so its run uses only entry 0, for the
+    /// highest count. Three tasks with 1, 2 and 1 charges then give `[2, 0, 0, …]`.
     pub(super) charges_by_task: [u32; Scenario::AGENTS_MAX],
     /// In-flight messages that will arrive, in sending order.
     arriving: Vec<MessageId>,
@@ -85,7 +86,7 @@ impl State {
             EventKind::Committed { task, nth, .. } => {
                 self.ledger_len += 1;
                 self.new_charges += 1;
-                // Only an observed run states `nth`: the charge's number within its task, such as 2 for a duplicate.
+                // Only a real client's run states `nth`: the charge's number within its task, so 2 is a duplicate.
                 match nth {
                     None => self.charges_by_task[task.index()] += 1,
                     Some(nth) => self.charges_by_task[0] = self.charges_by_task[0].max(nth),

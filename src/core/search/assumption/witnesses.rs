@@ -2,8 +2,8 @@
 //!
 //! An *assumption* is a condition for safety, such as "a request without a clear response had no effect". A *witness*
 //! is a run in which that condition does not hold. `Witness::of(agent).on_call(1, LostResponse)` is one: the agent
-//! runs alone, and the response to call 1 is lost. *Calls* are numbered from 1 in the order in which they are sent, and
-//! each resend by an SDK is a call of its own.
+//! runs without the file's other agents, crashes or circumstances (`agent.alone`), and the response to call 1 is lost.
+//! Calls are numbered from 1 in sending order, and each resend by an SDK is a call of its own.
 //!
 //! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
 //! assumptions have several, with the simplest first.
@@ -85,6 +85,7 @@ fn second_starts(agent: &Profile) -> Vec<Witness> {
 /// The runs in which the first arguments take effect unnoticed, and a retry then sends other arguments.
 fn changed_retries(agent: &Profile) -> Vec<Witness> {
     let mut all = Vec::new();
+    // A `drift` is a change that the strategy itself makes in a later attempt, such as a new timestamp.
     if agent.client.drift.is_some() {
         for calls in calls_before_change(agent) {
             all.extend(HIDDEN_EFFECT.map(|hidden| Witness::of(agent).on_calls(1..=calls, hidden)));
@@ -211,29 +212,29 @@ fn runs_without_confirmation(agent: &Profile) -> Vec<Witness> {
 /// The runs in which call 1 takes effect unnoticed, and the SDK's resend is refused. The record sees only the refusal,
 /// and wrongly concludes that nothing has happened.
 fn refused_resends(agent: &Profile) -> Vec<Witness> {
-    let mut openings = Vec::from(HIDDEN_EFFECT.map(|hidden| Witness::of(agent).on_call(1, hidden)));
-    openings.push(slow_service(agent, brief_processing(agent)).on_call(1, CopyAfter(MILLISECOND)));
+    let mut unnoticed_effects = Vec::from(HIDDEN_EFFECT.map(|hidden| Witness::of(agent).on_call(1, hidden)));
+    unnoticed_effects.push(slow_service(agent, brief_processing(agent)).on_call(1, CopyAfter(MILLISECOND)));
     let rewording = Circumstance::Rewording(agent.rewording_or_default());
 
     let mut all = Vec::new();
-    for opening in &openings {
+    for run in &unnoticed_effects {
         for &refusal in refusals(agent) {
             // Every later call is refused, so the agent may falsely report "failed".
-            all.push(opening.clone().on_calls_from(2, refusal).with_lost_lookups());
+            all.push(run.clone().on_calls_from(2, refusal).with_lost_lookups());
 
             // One resend is refused, or all those of the first attempt. A changed call may then get a new key.
             for last_refused in first_and_last(2, agent.client.requests_per_attempt()) {
-                let refused = opening.clone().on_calls(2..=last_refused, refusal);
+                let refused = run.clone().on_calls(2..=last_refused, refusal);
                 let reworded = refused.clone().with(rewording.clone());
                 let reworded_with_worker = with_worker(reworded.clone(), agent.client.timeout + MILLISECOND);
                 all.extend([refused, reworded, reworded_with_worker]);
             }
 
-            // Every attempt ends in a refusal, after one refused call or after all its resends. The record then starts
-            // the key's lifetime again, so a late worker sends a key that has expired.
+            // Every attempt ends in a refusal, so the record starts the key's lifetime again, and a late worker sends
+            // an expired key. With 3 attempts, that takes calls 2 to 4, or more if the SDK resends refused calls.
             let Some(retention) = agent.service.retention else { continue };
             for last_refused in first_and_last(agent.client.attempts + 1, most_calls(agent)) {
-                let refused = opening.clone().on_calls(2..=last_refused, refusal);
+                let refused = run.clone().on_calls(2..=last_refused, refusal);
                 all.push(with_worker(refused, retention + agent.client.timeout));
             }
         }

@@ -76,7 +76,8 @@ fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
                 parts.unshare(other);
             }
         }
-        *parts.unshare(agent.index()) = strategy;
+        let own_strategy = parts.unshare(agent.index());
+        *own_strategy = strategy;
     })
 }
 
@@ -121,11 +122,12 @@ pub(in crate::search) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> 
         _ => "saves each attempt before sending",
     };
 
-    // The suggested JSON needs a time, at which the agent will then crash in every run of the user's file. With saved
-    // progress, a crash after 1 h is harmless because the agent has reported. An early crash would use up an attempt.
-    let earliest = if progress == Survival::Kept { SimDuration::hours(1) } else { crash.at };
+    // The user's agent will crash at the suggested time in every run. If its progress survives, an interrupted attempt
+    // counts against its limit. So suggest 1 h, by when the agent has reported.
+    let preferred_at = if progress == Survival::Kept { SimDuration::hours(1) } else { crash.at };
     // Other agents may share the strategy, and a crash before an agent's start is invalid.
-    let at = scenario.all_agent_settings().map(|(_, _, starts_at)| starts_at).fold(earliest, SimDuration::max);
+    let latest_start = scenario.all_agent_settings().map(|(_, _, starts_at)| starts_at).max().unwrap_or_default();
+    let at = preferred_at.max(latest_start);
     Some(format!(
         r#"If {} {saves}, state that in its strategy: "crash": {{"at": "{at}", "resumeAfter": "{}", "key": "kept", "progress": "{}"}}"#,
         agent_name(scenario, agent),

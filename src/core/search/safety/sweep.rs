@@ -1,6 +1,7 @@
 //! The whole safety check as one [`SweepResult`], which is the form that `retryscope advise` stores.
 //!
-//! The check runs every *plan* (list of faults) within the bounds, and then `ExtraRuns`, such as an agent crash.
+//! The check runs every *plan* (list of faults) within the bounds, and then `ExtraRuns`, such as an agent crash. A
+//! run's [`Trigger`] says which part of the check it is from. For example, in `Exhaustion`, every attempt fails.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -48,7 +49,7 @@ pub(crate) fn safe_policies(
         }
         let variant = RunSpec::of(Scenario { strategy: policy.strategy.clone(), ..scenario.clone() });
         let mut extra = ExtraRuns::crashes_and_exhaustion(&variant, bounds).with_witnesses(&variant, bounds);
-        // This keeps the tests of assumptions that have their own trigger, such as a reworded retry.
+        // A *witness* is a run that tests an assumption. Keep only those with a specific trigger, such as `Rewording`.
         extra.runs.retain(|run| run.trigger != Trigger::Witness);
         extra.add_to(&mut policy.swept, scenario, bounds, is_forbidden);
         policy.swept.is_right()
@@ -70,7 +71,7 @@ pub(crate) fn failure_behind(spec: &RunSpec, bounds: &Bounds, swept: &SweepResul
 }
 
 impl ExtraRuns {
-    /// Adds these runs to the result of a bounded search. Only those in which every attempt fails count as plans.
+    /// Adds these runs to the result of a bounded search.
     fn add_to(
         &self,
         swept: &mut SweepResult,
@@ -82,11 +83,12 @@ impl ExtraRuns {
             swept.too_long += 1;
         }
 
-        // `swept.wrong` is the failing run to show. A run with a lower rank replaces it.
         let mut shown_rank = swept.wrong.as_ref().map(|(plan, kind)| Rank::of(settings, plan, *kind));
         for ExtraRun { trigger, run, .. } in &self.runs {
             let scenario = run.trace.scenario();
             let plan = &scenario.fault.plan;
+
+            // `swept.wrong` is the failing run to show. Any failing run with a lower rank replaces it.
             let forbidden = run.kinds.iter().copied().filter(|kind| is_forbidden(*kind));
             let harm = forbidden.map(|kind| (Rank::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
             if let Some((rank, kind)) = harm
@@ -96,6 +98,7 @@ impl ExtraRuns {
                 swept.wrong = Some((plan.clone(), kind));
             }
 
+            // Only a run in which every attempt fails adds to the totals, unless the search has already counted it.
             let is_counted_by_search = plan.len() <= bounds.faults as usize && plan.lookups.is_empty();
             if *trigger != Trigger::Exhaustion || is_counted_by_search {
                 continue;

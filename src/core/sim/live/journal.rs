@@ -61,7 +61,7 @@ pub(super) struct Journal {
     // The live run sets these before a step.
     call: u32,
     task: TaskId,
-    /// Whether the step's charge happened unseen, before its request.
+    /// Whether the step's charge was made earlier, and is only known now because a real service has replayed it.
     pub(super) is_earlier_charge: bool,
     pub(super) latest_lookup: Option<LookupSummary>,
 
@@ -166,7 +166,7 @@ impl Recorder for Journal {
             EventKind::Reported(_) | EventKind::Ended { .. } => self.events_max + RESERVED_EVENTS,
             _ => self.events_max,
         };
-        // Drop everything after the first dropped event, so that no event refers to a missing one.
+        // A full trace drops new events rather than old ones, so that no event refers to a missing one.
         if self.trace.event_count() >= limit {
             self.dropped_events += 1;
         } else {

@@ -1,6 +1,7 @@
-//! The links (steps) that name the fault at the root of a chain of causes.
+//! Finds the fault that led to a charge.
 //!
-//! For example: "The network loses response 1. This is the lost-ack fault."
+//! A [`Chain`] explains one charge, and looks for no cause after its commit (`committed_at`). Each *link* is one
+//! cause, and the last link names the fault: "The network loses response 1. This is the lost-ack fault."
 
 use super::{Chain, Link, LinkKind};
 use crate::model::{SimDuration, Time};
@@ -12,6 +13,7 @@ impl<'a> Chain<'a> {
     /// Why an attempt timed out, as a suffix such as `: request 1 was lost`. Empty if the trace does not show why.
     pub(super) fn why_no_response(&self, attempt: &Attempt, timed_out_at: Time) -> String {
         let Some(request) = self.requests_of(attempt).last() else { return String::new() };
+        // In a run of real systems, only one end of the request may have been observed.
         if self.trace.is_unseen(request.id) {
             return String::new();
         }
