@@ -270,3 +270,20 @@ fn standard_input_tells_two_messages_apart() {
         assert_eq!(findings(&[bash(first, TIMEOUT), bash(second, "done")]), expected, "{second}");
     }
 }
+
+#[test]
+fn each_http_client_has_its_own_options() {
+    for (line, expected) in [
+        ("wget -c --post-data=a=1 shop.test/orders", 1),
+        ("wget -nc --post-data=a=1 shop.test/orders", 1),
+        ("wget -qO- -H --post-data=a=1 shop.test/orders", 1),
+        ("wget -d shop.test/orders", 0),
+        ("wget -X /tmp -F shop.test/orders", 0),
+        ("http -b shop.test/orders item=tea", 1),
+        ("http -d shop.test/orders", 0),
+        ("http --json GET shop.test/orders", 0),
+        ("irm -method post -uri shop.test/orders", 1),
+    ] {
+        assert_eq!(repeated(line, TIMEOUT), expected, "{line}");
+    }
+}

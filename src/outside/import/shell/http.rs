@@ -1,7 +1,9 @@
 //! The request that `curl`, `wget`, `gh api`, `HTTPie` or PowerShell sends.
 //!
-//! For example, `curl -sSd item=tea shop.test/orders` is a `POST` with the body `{"item": "tea"}`. All clients share
-//! one table of options. A *cluster* is several short options in one word, as in `-sSd`.
+//! For example, `curl -sSd item=tea shop.test/orders` is a `POST` with the body `{"item": "tea"}`. Clients differ in
+//! their short options: `-d` is a body for curl, but debug output for wget.
+//!
+//! A *cluster* is several short options in one word, as in `-sSd`.
 
 use std::collections::VecDeque;
 
@@ -15,8 +17,6 @@ use crate::import::access::Access;
 use crate::import::query;
 use crate::import::tool_kind::ToolKind;
 
-/// The short options of curl that take a value.
-const CURL_VALUE_LETTERS: &str = "XHdFouwmAbcerTxKEYyzUCD";
 /// Clients that are also recognised with capitals, as PowerShell allows.
 const CLIENTS_IN_ANY_CASE: &str = "curl wget invoke-restmethod invoke-webrequest irm iwr";
 const METHODS: &str = "GET HEAD POST PUT PATCH DELETE OPTIONS";
@@ -27,6 +27,7 @@ enum Client {
     /// `gh api` or `glab api`.
     GitApi,
     Httpie,
+    Wget,
     Other,
 }
 
@@ -34,11 +35,23 @@ impl Client {
     fn of_command(program: &str, arguments: &[String]) -> Option<Self> {
         match program {
             "curl" => Some(Self::Curl),
+            "wget" => Some(Self::Wget),
             "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GitApi),
             "http" | "https" | "xh" => Some(Self::Httpie),
             _ if words::list_contains(CLIENTS_IN_ANY_CASE, &program.to_lowercase()) => Some(Self::Other),
             _ => None,
         }
+    }
+
+    /// Whether the short option with this letter takes a value.
+    fn takes_value(self, letter: char) -> bool {
+        let letters = match self {
+            Self::Curl | Self::GitApi | Self::Other => "XHdFouwmAbcerTxKEYyzUCD",
+            Self::Httpie => "aAopPs",
+            // wget reads `-nv` as `-n` with the value `v`.
+            Self::Wget => "aABDeiIlnoOPQRtTUwX",
+        };
+        letters.contains(letter)
     }
 }
 
@@ -59,21 +72,28 @@ enum Part {
 impl Part {
     /// `None` for an option that is not known to take a value.
     fn set_by(option: &str, client: Client) -> Option<Self> {
+        let has_curl_letters = !matches!(client, Client::Httpie | Client::Wget);
         Some(match option {
-            "-X" | "--request" | "--method" | "-Method" => Self::Method,
-            "--url" | "-Uri" => Self::Url,
-            "-H" | "--header" => Self::Header,
-            "-d" | "--json" | "--post-data" | "--post-file" | "--body-data" | "--input" | "--raw" | "-Body" => {
+            "-X" if has_curl_letters => Self::Method,
+            "-H" if has_curl_letters => Self::Header,
+            "-d" if has_curl_letters => Self::Body,
+            "-F" if has_curl_letters => Self::Field,
+            // For HTTPie, these only choose the body's encoding.
+            "--json" | "--form" if client == Client::Httpie => return None,
+            "--request" | "--method" | "-Method" | "-method" => Self::Method,
+            "--url" | "-Uri" | "-uri" => Self::Url,
+            "--header" => Self::Header,
+            "--json" | "--post-data" | "--post-file" | "--body-data" | "--input" | "--raw" | "-Body" | "-body" => {
                 Self::Body
             }
-            "-F" | "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
+            "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
             "-f" if client == Client::GitApi => Self::Field,
             "-q" | "-t" | "--jq" if client == Client::GitApi => Self::Other,
             "--output" | "--write-out" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => {
                 Self::Other
             }
             _ if option.starts_with("--data") => Self::Body,
-            _ if option.len() == 2 && option.ends_with(|letter| CURL_VALUE_LETTERS.contains(letter)) => Self::Other,
+            _ if option.len() == 2 && option.ends_with(|letter| client.takes_value(letter)) => Self::Other,
             _ => return None,
         })
     }
@@ -222,7 +242,7 @@ fn split_option(word: &str, client: Client) -> (String, Option<&str>) {
     }
 
     // In a cluster, the first letter that takes a value takes the rest of the word.
-    match word.char_indices().find(|(_, letter)| CURL_VALUE_LETTERS.contains(*letter)) {
+    match word.char_indices().find(|(_, letter)| client.takes_value(*letter)) {
         Some((at, letter)) => (format!("-{letter}"), Some(&word[at + 1..]).filter(|value| !value.is_empty())),
         None => (word.to_owned(), None),
     }
