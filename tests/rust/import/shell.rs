@@ -287,3 +287,11 @@ fn each_http_client_has_its_own_options() {
         assert_eq!(repeated(line, TIMEOUT), expected, "{line}");
     }
 }
+
+#[test]
+fn only_standard_input_and_output_make_a_script() {
+    for (redirections, expected) in [("> a.sh 2>/dev/null", 1), ("1>a.sh 3<other", 1), ("2>a.sh", 0)] {
+        let line = format!("cat <<E {redirections}\n{POST}\nE\nsh a.sh");
+        assert_eq!(repeated(&line, TIMEOUT), expected, "{line}");
+    }
+}

@@ -13,6 +13,8 @@ const OPERATORS: [&str; 21] = [
     "<<<", "<<-", "&>>", "<<", ">>", "<&", ">&", "<>", ">|", "&>", "&&", "||", "|&", ";;", "<", ">", "&", "|", ";",
     "(", ")",
 ];
+/// Replaces a `<` or `>` that redirects neither standard input nor standard output, as in `2>log`.
+const OTHER_STREAM: &str = "n<>";
 /// The characters that end an unquoted word.
 const WORD_ENDS: [char; 11] = [' ', '\t', '\r', '\n', '<', '>', '&', '|', ';', '(', ')'];
 
@@ -166,10 +168,16 @@ impl<'a> Tokenizer<'a> {
     fn read_operator(&mut self) -> Option<&'static str> {
         // The `2` in `2>log` belongs to the operator.
         let after_descriptor = self.rest.trim_start_matches(|letter: char| letter.is_ascii_digit());
+        let descriptor = &self.rest[..self.rest.len() - after_descriptor.len()];
         if after_descriptor.starts_with(['<', '>']) {
             self.rest = after_descriptor;
         }
-        OPERATORS.into_iter().find(|operator| self.eat(operator))
+
+        match OPERATORS.into_iter().find(|operator| self.eat(operator))? {
+            "<" if !matches!(descriptor, "" | "0") => Some(OTHER_STREAM),
+            ">" if !matches!(descriptor, "" | "1") => Some(OTHER_STREAM),
+            operator => Some(operator),
+        }
     }
 
     /// The lines before the delimiter. They are not expanded.
