@@ -41,7 +41,10 @@ fn sql_access(body: &Value) -> Option<Access> {
     // `sql::classify` assumes that its input is a database statement, so it takes the sentence "Select a plan" for a
     // read. A body may hold any text, so the result counts only if the text also looks like SQL.
     match sql::classify(text)? {
-        Statement::Read if looks_like_sql_query(text) => Some(Access::Read),
+        Statement::Read if looks_like_sql_query(text) => {
+            // An unknown statement may write, as in `SELECT 1; COPY orders FROM 'file'`.
+            Some(if sql::is_understood(text) { Access::Read } else { Access::MayWrite })
+        }
         Statement::Write(_) if looks_like_sql_change(text) => Some(Access::MayWrite),
         // A query can write by calling a function, as `SELECT create_order(1)` does.
         Statement::Write(_) if looks_like_sql_query(text) => Some(Access::MayWrite),

@@ -295,3 +295,11 @@ fn only_standard_input_and_output_make_a_script() {
         assert_eq!(repeated(&line, TIMEOUT), expected, "{line}");
     }
 }
+
+#[test]
+fn posted_sql_reads_only_if_every_statement_does() {
+    for (sql, expected) in [("SELECT 1; COPY orders FROM stdin", 1), ("SELECT 1; SELECT 2;", 0)] {
+        let line = format!("curl https://db.test/query -d '{}'", json!({"sql": sql}));
+        assert_eq!(repeated(&line, TIMEOUT), expected, "{line}");
+    }
+}
