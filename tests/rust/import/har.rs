@@ -121,3 +121,15 @@ fn the_time_to_send_is_not_the_time_to_a_failure() {
     let text = text(har(&[entry]));
     assert!(text.contains("no result for 1 call") && !text.contains("was reset"), "{text}");
 }
+
+#[test]
+fn a_new_multipart_boundary_does_not_hide_a_retry() {
+    for preamble in ["", "\r\n", "A multipart message.\r\n"] {
+        let mut entries = [failed(""), created(6, "a")];
+        for (entry, boundary) in entries.iter_mut().zip(["a1", "b2"]) {
+            let text = format!("{preamble}--{boundary}\r\n\r\ntea\r\n--{boundary}--");
+            entry["request"]["postData"] = json!({"mimeType": "multipart/form-data", "text": text});
+        }
+        assert_eq!(verdicts(&har(&entries)), "1 possible", "{preamble:?}");
+    }
+}

@@ -105,7 +105,8 @@ fn body(mut post_data: Item) -> Result<Option<Map<String, Value>>, Error> {
     }
     if mime_type.starts_with("multipart/") {
         // The boundary between the parts changes with each attempt, and would make a retry look like a new request.
-        let boundary = text.lines().next().unwrap_or("--");
+        // A preamble may come before the first boundary.
+        let boundary = text.lines().find(|line| line.starts_with("--")).unwrap_or("--");
         return Ok(Some(single_field(text.replace(boundary, "--").into())));
     }
     let looks_like_form = text.split('&').all(|pair| pair.contains('=')) && !text.contains('\n');
