@@ -252,7 +252,13 @@ pub fn object_id(body: &Value) -> Option<String> {
 pub(super) fn is_object_id_field(name: &str) -> bool {
     let other_subjects = ["request", "trace", "correlation", "span", "user", "customer", "account", "tenant"];
     let is_id = name == "id" || ["Id", "ID", "_id", "uid"].iter().any(|ending| name.ends_with(ending));
-    is_id && !other_subjects.iter().any(|prefix| name.to_lowercase().starts_with(prefix))
+    if !is_id {
+        return false;
+    }
+
+    let name = name.to_lowercase();
+    let is_ordinary_word = ["fluid", "liquid", "squid", "druid"].iter().any(|word| name.ends_with(word));
+    !is_ordinary_word && !other_subjects.iter().any(|prefix| name.starts_with(prefix))
 }
 
 /// Whether a body, or any item of a batch, reports an error, as GraphQL and JSON-RPC do under status 200.

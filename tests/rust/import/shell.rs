@@ -303,3 +303,11 @@ fn posted_sql_reads_only_if_every_statement_does() {
         assert_eq!(repeated(&line, TIMEOUT), expected, "{line}");
     }
 }
+
+#[test]
+fn a_word_that_ends_in_uid_is_no_id_of_a_created_object() {
+    for (field, expected) in [("liquid", 1), ("brakeFluid", 1), ("uid", 0), ("orderUuid", 0)] {
+        let result = json!({field: "a1", "message": "Request timed out"}).to_string();
+        assert_eq!(repeated(POST, &result), expected, "{field}");
+    }
+}
