@@ -311,3 +311,11 @@ fn a_word_that_ends_in_uid_is_no_id_of_a_created_object() {
         assert_eq!(repeated(POST, &result), expected, "{field}");
     }
 }
+
+#[test]
+fn csharp_is_code_and_not_a_shell() {
+    for (language, code) in [("csharp", "client.post(url)"), ("F-Sharp", "client.post(url)"), ("PowerShell", POST)] {
+        let input = json!({"language": language, "code": code});
+        assert_eq!(findings(&[call("run_code", &input, TIMEOUT), call("run_code", &input, "done")]), 1, "{language}");
+    }
+}

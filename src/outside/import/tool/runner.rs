@@ -74,7 +74,9 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
     }
 
     let is_shell = if let Some(language) = first_text(input, &["language", "lang"]) {
-        language.to_lowercase().contains("sh")
+        // `bash`, `pwsh` and `shellscript` are shells, but `csharp` and `f-sharp` are not.
+        let language = language.to_lowercase();
+        language.contains("sh") && !language.contains("sharp")
     } else {
         // `exec` alone names no language, as in `exec_code`.
         let names_shell =
