@@ -50,7 +50,10 @@ pub(super) struct Write {
     pub access: Access,
     /// The arguments by which a retry is recognised. They omit the idempotency key and options such as `--timeout`.
     pub identity: Value,
+    /// The idempotency key, if it has a usual name such as `Idempotency-Key`.
     pub key: Option<String>,
+    /// The header or option that held the key.
+    pub key_name: Option<String>,
     /// The place of the write in its line, which decides whether an error of the line belongs to this write.
     pub place_in_command: PlaceInCommand,
 }
@@ -99,7 +102,7 @@ impl Source {
     /// Describes the whole source as one command. This is the fallback if no write is recognised, as in `cargo test`.
     pub(super) fn as_one_write(&self) -> Write {
         let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
-        let Identity { fields, key } = Identity::of_arguments(&words);
+        let Identity { fields, key, key_name } = Identity::of_arguments(&words);
 
         // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
         let mut parser = Parser::new(self.text()); // The text only sets the size limits here.
@@ -116,6 +119,7 @@ impl Source {
             access: Access::MayWrite,
             identity: fields.into(),
             key,
+            key_name,
             place_in_command: PlaceInCommand::new(ProgramKind::Client),
         }
     }

@@ -105,16 +105,14 @@ impl ToolUse {
         self.place_in_command.is_some()
     }
 
-    fn in_source(tool: &str, write: shell::Write, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
-        let arguments = Arguments::from_payload(input.clone()).identified_by(&write.operation, &write.identity);
-        // `write.key` comes from a usual name such as `Idempotency-Key`. With `--key-attribute`, those do not count.
-        let found_key = if options.has_key_option() { None } else { write.key };
-        let key = match found_key {
+    fn in_source(tool: &str, mut write: shell::Write, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
+        let key = match take_key(&mut write, options) {
             // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
             Some(key) if key.contains(['$', '`']) => Key::Unknown,
             Some(key) => Key::new(&key),
             None => Key::Absent,
         };
+        let arguments = Arguments::from_payload(input.clone()).identified_by(&write.operation, &write.identity);
         Self {
             operation: format!("{tool}: {}", write.program),
             kind: write.tool_kind,
@@ -206,6 +204,20 @@ impl Payload {
             task_name: task_name.map(|name| Fingerprint::of(spelling::unified(&name))),
         }
     }
+}
+
+/// Takes the idempotency key out of a command. With `--key-attribute`, only the place with that name counts.
+fn take_key(write: &mut shell::Write, options: &TrackedOptions) -> Option<String> {
+    let Some(name) = &options.given.selection.key else { return write.key.take() };
+    let names_usual_key = write.key_name.as_ref().is_some_and(|usual| usual.eq_ignore_ascii_case(name));
+    let key = if names_usual_key { write.key.take()? } else { payload::find_field(&write.identity, name)? };
+    options.matched.add(OptionValue::KeyAttribute);
+
+    // A retry with a new key must keep its identity.
+    if let Value::Object(fields) = &mut write.identity {
+        remove_field(fields, name);
+    }
+    Some(key)
 }
 
 /// Removes a field at any depth. `name` may be a dotted path.

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use crate::import::harness::{analyze, verdicts};
+use crate::import::harness::{analyze, analyze_with, verdicts};
 use crate::support::effort;
 
 const TIMEOUT: &str = "Command timed out after 2m 0.0s";
@@ -317,5 +317,22 @@ fn csharp_is_code_and_not_a_shell() {
     for (language, code) in [("csharp", "client.post(url)"), ("F-Sharp", "client.post(url)"), ("PowerShell", POST)] {
         let input = json!({"language": language, "code": code});
         assert_eq!(findings(&[call("run_code", &input, TIMEOUT), call("run_code", &input, "done")]), 1, "{language}");
+    }
+}
+
+#[test]
+fn key_attribute_names_the_key_of_a_command() {
+    for (line, name) in [
+        ("curl -H 'Idempotency-Key: @' -d a=1 shop.test/orders", "Idempotency-Key"),
+        ("curl -H 'X-Op: @' -d a=1 shop.test/orders", "X-Op"),
+        ("curl -d 'a=1&op=@' shop.test/orders", "op"),
+        ("./charge.sh acme --op @", "op"),
+    ] {
+        for (name, retry_key, expected) in [(name, "1", 0), (name, "2", 1), ("none", "1", 1)] {
+            let steps = [bash(&line.replace('@', "1"), TIMEOUT), bash(&line.replace('@', retry_key), "done")];
+            let log = Value::from(steps.concat()).to_string();
+            let analysis = analyze_with(&log, |options| options.selection.key = Some(name.to_owned()));
+            assert_eq!(analysis.findings.len(), expected, "{line} {name} {retry_key}");
+        }
     }
 }

@@ -23,6 +23,8 @@ pub(super) struct Identity {
     pub fields: Map<String, Value>,
     /// The idempotency key. It is not among the fields, because a retry may change it.
     pub key: Option<String>,
+    /// The header or option that held the key. `None` for a key in a request's body, which keeps its field.
+    pub key_name: Option<String>,
 }
 
 impl Identity {
@@ -68,6 +70,7 @@ impl Identity {
     pub(super) fn add(&mut self, name: &str, value: Value) {
         if fields::is_key(name) {
             self.key = Some(retryscope_core::model::json::plain(&value));
+            self.key_name = Some(name.to_owned());
         } else if self.fields.contains_key(name) {
             self.fields.insert(format!("{name} {}", self.fields.len()), value);
         } else {

@@ -35,7 +35,8 @@ pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -
         return None;
     }
 
-    let mut identity = Identity { key: idempotency_key(code, literals), ..Identity::default() };
+    let key_name = literals.iter().find(|literal| fields::is_key(literal)).cloned();
+    let mut identity = Identity { key: idempotency_key(code, literals), key_name, ..Identity::default() };
     identity.add("code", without_timeouts(code).into());
     Some(ProgramWrite { kind: ProgramKind::Script, ..ProgramWrite::new(interpreter, Access::MayWrite, identity) })
 }

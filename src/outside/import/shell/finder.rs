@@ -187,7 +187,7 @@ impl Finder {
 
     fn add_write(&mut self, write: ProgramWrite, scope: &Scope) {
         let ProgramWrite { program, kind, tool_kind, subcommand, access, identity } = write;
-        let Identity { fields, key } = identity;
+        let Identity { fields, key, key_name } = identity;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
 
@@ -205,7 +205,16 @@ impl Finder {
                 preconditions: scope.preconditions.clone(),
                 ..PlaceInCommand::new(kind)
             };
-            self.writes.push(Write { program, operation, tool_kind, access, identity, key, place_in_command });
+            self.writes.push(Write {
+                program,
+                operation,
+                tool_kind,
+                access,
+                identity,
+                key,
+                key_name,
+                place_in_command,
+            });
         } else {
             self.limits.insert(Limit::Writes);
         }
