@@ -68,3 +68,14 @@ fn a_key_that_sticks_to_the_next_operation_is_named() {
     // Here the key is only that of a retry, and the second operation was never sent.
     assert!(cause("lost-ack", &[ping, ping]).contains("fewer effects than expected"));
 }
+
+#[test]
+fn every_value_of_a_repeated_form_field_tells_tasks_apart() {
+    for name in ["item", "line%20item", "line+item", "cart[item]", "cart%5Bitem%5D", "items[]"] {
+        let lab = open("none", |_| {});
+        for first in [1, 2] {
+            exchange(&lab, &request("POST", "/orders", "", &format!("{name}={first}&{name}=3"))).expect("a response");
+        }
+        assert_eq!(lab.engine.settle().result.verdict, Some(Verdict::ExactlyOnce), "{name}");
+    }
+}

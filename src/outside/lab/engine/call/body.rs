@@ -3,6 +3,8 @@
 //! The form `to=ann&n=1` becomes `{"to": "ann", "n": "1"}`. A body without readable fields, such as an image, becomes a
 //! *digest*: a string with its size and a hash. Two attempts with the same body have the same digest.
 
+use std::collections::BTreeMap;
+
 use hyper::body::Bytes;
 use hyper::header::HeaderMap;
 use retryscope_core::model::key::fingerprint;
@@ -40,7 +42,7 @@ pub(super) fn read_payload(body: &Bytes, headers: &HeaderMap, key_name: Option<&
 }
 
 fn read_form(text: &str) -> Option<Value> {
-    let mut form = form::read(text).ok()?;
+    let form = form::read(text).ok()?;
     // Base64 such as `YQ==` parses as a form whose only value is its padding.
     if form.values().all(|value| *value == "" || *value == "=") {
         return None;
@@ -48,14 +50,21 @@ fn read_form(text: &str) -> Option<Value> {
 
     // `form::read` keeps only the last value of a repeated name, so `item=a&item=c` would equal `item=b&item=c`.
     // Put all the values back, as a list.
-    let pairs: Vec<(&str, &str)> = text.split('&').filter_map(|pair| pair.split_once('=')).collect();
-    for (name, field) in &mut form {
-        let values: Vec<&str> = pairs.iter().filter(|(other, _)| other == name).map(|(_, value)| *value).collect();
-        if values.len() > 1 {
+    let mut values_by_name: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for (name, value) in form_urlencoded::parse(text.as_bytes()).into_owned() {
+        values_by_name.entry(name).or_default().push(value);
+    }
+    let mut form = Value::Object(form);
+    for (name, values) in values_by_name {
+        // `cart[item]` is the field `item` of `cart`.
+        let mut path = name.split('[').map(|step| step.trim_end_matches(']'));
+        if values.len() > 1
+            && let Some(field) = path.try_fold(&mut form, |parent, step| parent.get_mut(step))
+        {
             *field = values.into();
         }
     }
-    Some(form.into())
+    Some(form)
 }
 
 /// The parts of a multipart body by name. The boundary is left out, because each attempt may have a new one.
