@@ -21,6 +21,7 @@ pub(crate) use self::declared::DeclaredSecrets;
 use self::echoes::KnownSecrets;
 pub(crate) use self::names::is_secret;
 pub(crate) use self::pass::Pass;
+pub(crate) use self::shapes::is_token;
 use super::Fingerprint;
 
 const MASK_START: &str = "[secret-";

@@ -16,7 +16,7 @@ pub(super) fn looks_random(word: &str) -> bool {
 }
 
 /// Whether a whole value looks generated, and is no name, path or sentence.
-pub(super) fn is_token(value: &str) -> bool {
+pub(crate) fn is_token(value: &str) -> bool {
     let is_alphanumeric_or =
         |marks: &str| value.chars().all(|letter| letter.is_ascii_alphanumeric() || marks.contains(letter));
     let is_base64 = value.len() >= BASE64_BYTES_MIN && is_alphanumeric_or("+/=") && value.contains(char::is_uppercase);

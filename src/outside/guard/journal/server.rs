@@ -12,7 +12,7 @@
 use std::ffi::OsString;
 use std::path::{self, Path};
 
-use crate::evidence::words;
+use crate::evidence::{secrets, words};
 use crate::guard::record::DirectoryId;
 use crate::guard::request::digest;
 
@@ -41,7 +41,7 @@ impl Server {
         if runs_current_project(&words) {
             hashed_words.push(absolute("."));
         }
-        Self { digest: digest(&hashed_words.join("\0")), name: display_name(command) }
+        Self { digest: digest(&hashed_words.join("\0")), name: display_name(&words) }
     }
 }
 
@@ -111,11 +111,11 @@ fn names_location(argument: &str) -> bool {
 }
 
 /// The program and its script or package, such as "npx mail". The rest of a command line may hold credentials.
-fn display_name(command: &[OsString]) -> String {
+fn display_name(command: &[String]) -> String {
     // In `npx -y server`, the package follows `-y`.
-    let mut words = command.iter().filter_map(|word| word.to_str()).filter(|word| *word != "-y");
+    let mut words = command.iter().map(String::as_str).filter(|word| *word != "-y");
     let program = words.next();
-    let script = words.next().filter(|word| is_safe_to_show(word));
+    let script = words.next().filter(|word| is_safe_to_show(word) && !looks_like_credential(word, command));
     let names = program.into_iter().chain(script).filter_map(|word| word.rsplit(['/', '\\']).next());
     names.collect::<Vec<_>>().join(" ")
 }
@@ -123,6 +123,13 @@ fn display_name(command: &[OsString]) -> String {
 /// Accepts a path or a package name, but not an option or a URL such as `postgres://me:s3cret@db`.
 fn is_safe_to_show(word: &str) -> bool {
     !word.starts_with('-') && word.chars().all(|c| c.is_alphanumeric() || "@/\\._- ".contains(c))
+}
+
+/// Whether a command's first operand is a well-known kind of token, or looks generated.
+fn looks_like_credential(operand: &str, command: &[String]) -> bool {
+    // The package `mcp-neo4j-cypher` and the file `text2sql_server.py` only seem generated.
+    let is_package_or_file = words::list_contains(PACKAGE_RUNNERS, program(command)) || Path::new(operand).exists();
+    secrets::mask_text(operand) != operand || (secrets::is_token(operand) && !is_package_or_file)
 }
 
 #[cfg(test)]
@@ -139,6 +146,10 @@ mod tests {
             ("npx -y @acme/mail --token s3cret", "npx mail"),
             ("/usr/bin/db-server postgres://me:s3cret@db/app", "db-server"),
             ("mail --token s3cret", "mail"),
+            ("mail sk_live_4eC39HqLyjWDarjt", "mail"),
+            ("mail 9f86d081884c7d659a2f", "mail"),
+            ("uvx mcp-neo4j-cypher", "uvx mcp-neo4j-cypher"),
+            ("node server.js", "node server.js"),
         ] {
             assert_eq!(server(line).name, name);
         }
