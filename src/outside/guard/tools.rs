@@ -187,11 +187,15 @@ pub(super) struct KeyArgument {
 impl KeyArgument {
     fn new(name: &str, schema: &Value) -> Self {
         // An optional argument is often written as a choice between its type and null.
-        let mut choices = schema["anyOf"].as_array().into_iter().flatten();
+        let mut choices = ["anyOf", "oneOf"].into_iter().filter_map(|keyword| schema[keyword].as_array()).flatten();
         let schema = choices.find(|choice| choice["type"] != "null").unwrap_or(schema);
+        let allows = |wanted: &str| match &schema["type"] {
+            Value::Array(types) => types.iter().any(|listed| listed == wanted),
+            only => only == wanted,
+        };
         Self {
             name: name.to_owned(),
-            is_integer: schema["type"] == "integer" || schema["type"] == "number",
+            is_integer: (allows("integer") || allows("number")) && !allows("string"),
             length_max: schema["maxLength"].as_u64().and_then(|length| length.try_into().ok()),
         }
     }

@@ -143,3 +143,21 @@ fn calls_with_different_request_ids_never_share_a_result() {
         assert_eq!(request["params"]["arguments"], json!({ "requestId": id }));
     }
 }
+
+#[test]
+fn an_added_key_has_the_type_of_its_optional_argument() {
+    for (schema, is_integer) in [
+        (json!({ "type": ["integer", "null"] }), true),
+        (json!({ "oneOf": [{ "type": "null" }, { "type": "number" }] }), true),
+        (json!({ "type": ["integer", "string"] }), false),
+    ] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        let tool = json!({ "name": "bill", "inputSchema": { "properties": { "idempotencyKey": schema } } });
+        guard.exchange("tools/list", &json!({}), &json!({ "tools": [tool] }));
+
+        guard.call("bill", &json!({}));
+        let call = guard.server_receives();
+        assert_eq!(call["params"]["arguments"]["idempotencyKey"].is_u64(), is_integer, "{call}");
+    }
+}
