@@ -192,3 +192,18 @@ fn text_that_is_not_valid_unicode_blocks_nothing() {
         assert_eq!(setup.unresolved().len(), 0);
     }
 }
+
+#[test]
+fn a_response_to_an_earlier_request_does_not_end_a_listing() {
+    let setup = Setup::new();
+    let mut guard = Guard::spawn(setup.program(), &[], "server");
+    guard.call("pay", &json!({}));
+    let first_page = guard.server_receives();
+    guard.respond(&first_page, &json!({ "tools": [], "nextCursor": "2" }));
+    let second_page = guard.server_receives();
+
+    guard.respond(&first_page, &json!({ "tools": [] }));
+    guard.respond(&second_page, &tools());
+    let call = guard.server_receives();
+    assert!(call["params"]["arguments"]["idempotency_key"].is_string(), "{call}");
+}

@@ -22,6 +22,8 @@ pub(super) enum Discovery {
     NotStarted,
     Listing {
         started: Instant,
+        /// The id of the request for the current page.
+        request_id: Value,
         /// Makes the guard's requests look like the client's, because both use one connection.
         session: Box<Session>,
         /// The calls that wait for the list, with their arrival times.
@@ -53,9 +55,10 @@ impl Proxy<'_> {
                     return Some(call);
                 }
                 let session = Box::new(Session::with_meta_of(&call));
-                self.request_list(&session, None);
+                let request_id = self.new_guard_id();
+                self.transport.send_to_server(session.list_tools(request_id.clone(), None).text);
                 self.discovery =
-                    Discovery::Listing { started: Instant::now(), session, held: vec![(call, arrived_at)] };
+                    Discovery::Listing { started: Instant::now(), request_id, session, held: vec![(call, arrived_at)] };
                 None
             }
             Discovery::Listing { held, .. } if held.len() < OPEN_CALLS_MAX => {
@@ -71,11 +74,13 @@ impl Proxy<'_> {
         }
     }
 
-    /// Takes the response to the guard's own `tools/list`.
+    /// Takes the response to the guard's own `tools/list`. A late response to an earlier request is ignored.
     pub(super) fn continue_discovery(&mut self, response: &Message) {
-        let Discovery::Listing { session, .. } = &self.discovery else { return };
+        if !matches!(&self.discovery, Discovery::Listing { request_id, .. } if request_id == response.id()) {
+            return;
+        }
         if let Some(cursor) = next_cursor(response) {
-            self.request_list(&session.clone(), Some(cursor));
+            self.request_next_page(cursor);
         } else {
             self.end_discovery();
         }
@@ -95,9 +100,12 @@ impl Proxy<'_> {
         }
     }
 
-    fn request_list(&mut self, session: &Session, cursor: Option<&str>) {
-        let request = session.list_tools(self.new_guard_id(), cursor);
-        self.transport.send_to_server(request.text);
+    fn request_next_page(&mut self, cursor: &str) {
+        let id = self.new_guard_id();
+        if let Discovery::Listing { request_id, session, .. } = &mut self.discovery {
+            self.transport.send_to_server(session.list_tools(id.clone(), Some(cursor)).text);
+            *request_id = id;
+        }
     }
 
     fn end_discovery(&mut self) {
