@@ -44,6 +44,11 @@ pub(crate) fn split(reference: &str) -> UrlParts<'_> {
     UrlParts { scheme, authority, path_and_query }
 }
 
+/// Whether a path is `scope` or below it. `/api/orders` is within `/api`, but `/apiary` is not.
+pub(crate) fn is_within(path: &str, scope: &str) -> bool {
+    path.strip_prefix(scope).is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || scope.ends_with('/'))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

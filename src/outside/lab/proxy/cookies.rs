@@ -2,6 +2,8 @@
 
 use hyper::header::{COOKIE, HeaderMap, HeaderValue};
 
+use crate::http::reference::is_within;
+
 /// Updates the `Cookie` header of a request for `path` with the values of `Set-Cookie` headers.
 pub(super) fn add_to_request(request: &mut HeaderMap, set_cookies: &[HeaderValue], path: &str) {
     if set_cookies.is_empty() {
@@ -36,9 +38,4 @@ fn name(pair: &str) -> &str {
 fn attribute<'a>(cookie: &'a str, wanted: &str) -> Option<&'a str> {
     let mut attributes = cookie.split(';').skip(1).filter_map(|attribute| attribute.split_once('='));
     attributes.find(|(name, _)| name.trim().eq_ignore_ascii_case(wanted)).map(|(_, value)| value.trim())
-}
-
-/// Whether a cookie with `Path=scope` applies. `/api/orders` is within `/api`, but `/apiary` is not.
-fn is_within(path: &str, scope: &str) -> bool {
-    path.strip_prefix(scope).is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || scope.ends_with('/'))
 }

@@ -85,8 +85,7 @@ impl Forwarder {
                 }
                 Some(target) if redirects < REDIRECTS_MAX => {
                     redirects += 1;
-                    let path = format!("{}{}", headers::base_path(self.client.url()), target.path());
-                    cookies::add_to_request(&mut head.headers, &cookies, &path);
+                    cookies::add_to_request(&mut head.headers, &cookies, target.path());
                     head.uri = target;
                     continue;
                 }

@@ -8,6 +8,7 @@
 //! | Request | `Origin: http://localhost:4242` | `Origin: https://shop.test` |
 //! | Response | `Location: https://shop.test/api/orders/7` | `Location: /orders/7` |
 //! | Response | `Set-Cookie: id=1; Domain=shop.test; Secure` | `Set-Cookie: id=1` |
+//! | Response | `Set-Cookie: id=1; Path=/api/orders` | `Set-Cookie: id=1; Path=/orders` |
 
 use hyper::header::{
     CONNECTION, Entry, HOST, HeaderMap, HeaderValue, LOCATION, ORIGIN, REFERER, SET_COOKIE, TE, TRAILER,
@@ -148,17 +149,31 @@ fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String>
     }
 }
 
-/// Drops the attributes that would keep a client from returning a cookie to the lab's plain HTTP address.
+/// Drops or adapts the attributes that would keep a client from returning a cookie to the lab's plain HTTP address.
 fn lab_cookie(cookie: &str, upstream: &Uri) -> String {
     // Browsers require `Secure` on `__Host-` and `__Secure-` cookies, and accept it on loopback.
     let drops_secure = upstream.scheme_str() == Some("https") && !cookie.starts_with("__");
     let mut parts = cookie.split(';');
-    let name_and_value = parts.next();
+    let name_and_value = parts.next().map(str::to_owned);
     let attributes = parts.filter(|attribute| {
         let attribute = attribute.trim().to_ascii_lowercase();
         !(attribute.starts_with("domain=") || (drops_secure && attribute == "secure"))
     });
+    let attributes = attributes.map(|attribute| match attribute.split_once('=') {
+        Some((name, path)) if name.trim().eq_ignore_ascii_case("path") => {
+            format!("{name}={}", lab_cookie_path(path.trim(), base_path(upstream)))
+        }
+        _ => attribute.to_owned(),
+    });
     name_and_value.into_iter().chain(attributes).collect::<Vec<_>>().join(";")
+}
+
+/// A cookie's `Path` on the lab. Under the base path `/api/v1`, `/api` becomes `/`, and `/api/v1/cart` becomes `/cart`.
+fn lab_cookie_path<'a>(path: &'a str, base: &str) -> &'a str {
+    if path.starts_with('/') && reference::is_within(base, path) {
+        return "/";
+    }
+    path.strip_prefix(base).filter(|rest| rest.starts_with('/')).unwrap_or(path)
 }
 
 /// Whether a request has a signature, which may cover its `Host` header or its URL.

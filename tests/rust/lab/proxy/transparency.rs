@@ -180,3 +180,19 @@ fn a_half_closed_client_gets_its_response() {
         assert!(response.ends_with(r#"{"id":1}"#), "{method}: {response}");
     }
 }
+
+#[test]
+fn a_cookies_path_loses_the_base_path() {
+    for (path, on_lab) in [("/", "/"), ("/api", "/"), ("/api/v1", "/"), ("/api/v1/", "/"), ("/api/v1/cart", "/cart")] {
+        let server = serve(move |request, stream| match request.line.as_str() {
+            "POST /api/v1/orders" => {
+                respond(stream, 307, &format!("location: cart\r\nset-cookie: s=1; Path={path}\r\n"), "")
+            }
+            _ => respond(stream, 201, "", &request.headers["cookie"]),
+        });
+        let lab = open_proxy(&format!("{}/api/v1", server.url()), None, setup("none"), Options::default());
+        let response = exchange(&lab, &request("POST", "/orders", "", ORDER)).expect("a response");
+        let received = response.head.lines().find_map(|line| line.strip_prefix("set-cookie: s=1; path="));
+        assert_eq!((response.text.as_str(), received), ("s=1", Some(on_lab)), "{path}");
+    }
+}
