@@ -1,5 +1,8 @@
 //! Sends a redirect's cookies with the next request, as a client with a cookie jar would (RFC 6265, section 5).
 
+use std::time::SystemTime;
+
+use chrono::NaiveDateTime;
 use hyper::header::{COOKIE, HeaderMap, HeaderValue};
 
 use crate::http::reference::is_within;
@@ -18,9 +21,7 @@ pub(super) fn add_to_request(request: &mut HeaderMap, set_cookies: &[HeaderValue
         }
         let pair = cookie.split(';').next().unwrap_or_default().trim();
         pairs.retain(|other| name(other) != name(pair));
-        let is_deleted =
-            attribute(cookie, "max-age").and_then(|age| age.parse::<i64>().ok()).is_some_and(|age| age <= 0);
-        if !is_deleted {
+        if !has_expired(cookie) {
             pairs.push(pair);
         }
     }
@@ -29,6 +30,24 @@ pub(super) fn add_to_request(request: &mut HeaderMap, set_cookies: &[HeaderValue
         Ok(value) if !value.is_empty() => request.insert(COOKIE, value),
         _ => request.remove(COOKIE),
     };
+}
+
+/// A service deletes a cookie by sending it expired. `Max-Age` takes precedence over `Expires`.
+fn has_expired(cookie: &str) -> bool {
+    if let Some(age) = attribute(cookie, "max-age").and_then(|age| age.parse::<i64>().ok()) {
+        return age <= 0;
+    }
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs().cast_signed();
+    attribute(cookie, "expires").and_then(unix_seconds).is_some_and(|expiry| expiry <= now)
+}
+
+/// Parses `Thursday, 01-Jan-70 00:00:00 GMT`, `Thu, 01 Jan 1970 00:00:00 GMT` or `Thu Jan  1 00:00:00 1970`.
+fn unix_seconds(date: &str) -> Option<i64> {
+    const FORMATS: [&str; 3] = ["%d %b %y %T", "%d %b %Y %T", "%b %e %T %Y"];
+    let (_weekday, date) = date.split_once(' ')?;
+    let date = date.replace('-', " ");
+    let (time, _zone) = FORMATS.iter().find_map(|format| NaiveDateTime::parse_and_remainder(&date, format).ok())?;
+    Some(time.and_utc().timestamp())
 }
 
 fn name(pair: &str) -> &str {

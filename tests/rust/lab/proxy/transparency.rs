@@ -196,3 +196,23 @@ fn a_cookies_path_loses_the_base_path() {
         assert_eq!((response.text.as_str(), received), ("s=1", Some(on_lab)), "{path}");
     }
 }
+
+#[test]
+fn a_redirect_deletes_a_cookie_with_a_past_date() {
+    for (expires, expected) in [
+        ("Thu, 01 Jan 1970 00:00:00 GMT", "a=1"),
+        ("Thursday, 01-Jan-70 00:00:01 GMT", "a=1"),
+        ("Thu Jan  1 00:00:00 1970", "a=1"),
+        ("Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=60", "a=1; s=2"),
+        ("Fri, 01-Jan-2100 00:00:00 GMT", "a=1; s=2"),
+        ("never", "a=1; s=2"),
+    ] {
+        let headers = format!("location: /next\r\nset-cookie: s=2; Expires={expires}\r\n");
+        let server = serve(move |request, stream| match request.line.as_str() {
+            "POST /orders" => respond(stream, 307, &headers, ""),
+            _ => respond(stream, 201, "", &request.headers["cookie"]),
+        });
+        let response = exchange(&proxy_for(&server), &request("POST", "/orders", "cookie: a=1; s=1\r\n", ORDER));
+        assert_eq!(response.expect("a response").text, expected, "{expires}");
+    }
+}
