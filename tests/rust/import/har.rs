@@ -133,3 +133,12 @@ fn a_new_multipart_boundary_does_not_hide_a_retry() {
         assert_eq!(verdicts(&har(&entries)), "1 possible", "{preamble:?}");
     }
 }
+
+#[test]
+fn a_get_writes_only_if_its_own_pattern_has_the_method() {
+    let log = har(&[failed(""), created(6, "a")]).replace("POST", "GET");
+    for (pattern, is_write) in [("GET /orders", true), ("PUT /x", false), ("GET /send", false)] {
+        let output = retryscope(&["import", "-", "--check", "--match", "*", "--match", pattern], &log);
+        assert_eq!(output.status == 1, is_write, "{pattern}: {}", output.stdout);
+    }
+}

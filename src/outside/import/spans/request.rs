@@ -274,11 +274,11 @@ fn matched_access(guess: Access, record: &SpanRecord, options: &TrackedOptions) 
     }
 
     // A pattern such as `*orders*` also matches `GET /orders`, which must stay a read. So a `GET` may write only if
-    // some pattern has a method other than `POST`, as in `GET /send`.
+    // a pattern names it with its method, as in `GET /send`.
     let patterns = &options.given.selection.calls;
-    let has_non_post_pattern =
-        patterns.iter().any(|pattern| matches!(pattern, Pattern::Http(method, _) if method != "POST"));
-    if has_non_post_pattern { Access::MayWrite } else { Access::Read }
+    let is_named_with_method =
+        patterns.iter().any(|pattern| matches!(pattern, Pattern::Http(..)) && pattern.matches_span(record));
+    if is_named_with_method { Access::MayWrite } else { Access::Read }
 }
 
 fn protocol(record: &SpanRecord) -> Protocol {
