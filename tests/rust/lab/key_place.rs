@@ -184,3 +184,17 @@ fn a_credential_a_digest_or_a_changing_id_is_not_suggested_as_the_key() {
     let summary = json!(lab.engine.settle());
     assert_eq!((&summary["retryBody"], &summary["repeatedIds"]), (&json!("same"), &json!([])));
 }
+
+#[test]
+fn the_stripe_mock_names_the_place_of_the_key_that_it_used() {
+    for (contract, headers, field, place) in [
+        ("square", "", "&idempotency_key=k", "the idempotency_key field of the body"),
+        ("paypal", "paypal-request-id: k\r\n", "", "the PayPal-Request-Id header"),
+        ("paypal", "idempotency-key: k\r\n", "", "the Idempotency-Key header"),
+    ] {
+        let lab = open(setup_as(contract, "none"));
+        let form = format!("amount=4900&currency=usd&customer=cus_1{field}");
+        assert_eq!(exchange(&lab, &request("POST", "/v1/charges", headers, &form)).unwrap().status, 200);
+        assert_eq!(json!(lab.engine.settle())["keyPlaces"], json!([place]));
+    }
+}

@@ -29,6 +29,7 @@ use super::key::{idempotency_key, take_key};
 use crate::http::key::KEY;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form};
 use crate::lab::engine::Engine;
+use crate::lab::engine::key::{KeyPlace, STANDARD_HEADER};
 use crate::lab::error_format::mark_replayed;
 
 #[derive(Debug)]
@@ -100,12 +101,16 @@ impl Stripe {
         let caller = Caller::from_headers(headers)?;
 
         // Take the key from the place that the contract names, or else from the header that Stripe's SDKs send.
-        let found_key = take_key(contract, request, &mut params.fields)?;
-        let contract_key = found_key.and_then(|key| key.value_unless_misplaced().map(str::to_owned));
+        let contract_key =
+            take_key(contract, request, &mut params.fields)?.filter(|key| key.value_unless_misplaced().is_some());
         let header_key = idempotency_key(headers)?;
+        let (key, key_place) = match contract_key {
+            Some(found) => (Some(found.value), found.place),
+            None => (header_key, KeyPlace::Header(STANDARD_HEADER.to_owned())),
+        };
 
         // Stripe keeps its users apart, so the caller becomes a part of both the key and the parameters.
-        let key = contract_key.or(header_key).map(|key| caller.scoped_key(key));
+        let key = key.map(|key| caller.scoped_key(key));
         caller.add_account_to(&mut params);
 
         // If the contract stores no keys, the account treats the request as having none.
@@ -138,6 +143,10 @@ impl Stripe {
                 }
             }
         };
+
+        if key.is_some() {
+            self.engine.record_key_place(key_place);
+        }
         self.pay(payment, key, headers, &params).await
     }
 

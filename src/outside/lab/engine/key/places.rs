@@ -96,7 +96,7 @@ impl Engine {
         self.lock().current.key_places.add(key);
     }
 
-    /// The same for a format that reads its key from one place only.
+    /// The same for a key that is known to count.
     pub(crate) fn record_key_place(&self, place: KeyPlace) {
         self.lock().current.key_places.add_place(place);
     }

@@ -16,7 +16,6 @@ use super::params::Params;
 use super::settlement::Settlement;
 use super::{Stripe, cards, objects};
 use crate::http::{ApiError, BufferedResponse};
-use crate::lab::engine::key::{KeyPlace, STANDARD_HEADER};
 use crate::lab::engine::{CallEnd, CallHooks};
 use crate::lab::error_format::mark_replayed;
 use crate::lab::mock::api::{self, ApiResponse};
@@ -122,9 +121,6 @@ impl Stripe {
         params: &Params,
     ) -> Result<BufferedResponse, StripeError> {
         let has_key = key.is_some();
-        if has_key {
-            self.engine.record_key_place(KeyPlace::Header(STANDARD_HEADER.to_owned()));
-        }
         let call = charge_call(&self.engine, headers, &payment.payer, key, payment.args);
         let CallEnd::Responded { response: result, charge } = self.engine.submit(call, CallHooks::default()).await?
         else {
