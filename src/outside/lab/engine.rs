@@ -400,6 +400,11 @@ impl<F: Fn(&mut State)> Drop for DisconnectGuard<'_, F> {
     }
 }
 
+/// Parses `ch_12`, but not the id of a payment intent.
+pub(crate) fn strict_charge_id(text: &str) -> Option<ChargeId> {
+    if text.starts_with("ch_") { charge_id(text) } else { None }
+}
+
 /// Parses `ch_12`, or `pi_12` for a payment intent.
 pub fn charge_id(text: &str) -> Option<ChargeId> {
     let digits = text.strip_prefix("ch_").or_else(|| text.strip_prefix("pi_"))?;

@@ -417,3 +417,15 @@ fn a_charge_can_be_a_form() {
     }
     assert_eq!(charges(&lab), 2);
 }
+
+#[test]
+fn the_id_of_an_intent_names_no_charge() {
+    let lab = open(setup("none"));
+    assert_eq!(pay_stripe(&lab, "a", "/v1/charges", "amount=4900&currency=usd&customer=cus_1").status, 200);
+    for (id, status) in [("pi_1", 404), ("ch_1", 200)] {
+        for path in [format!("/charges/{id}"), format!("/v1/charges/{id}")] {
+            assert_eq!(exchange(&lab, &request("GET", &path, "", "")).unwrap().status, status, "{path}");
+        }
+        assert_eq!(pay_stripe(&lab, id, "/v1/refunds", &format!("charge={id}")).status, status, "{id}");
+    }
+}
