@@ -1296,3 +1296,12 @@ fn a_generated_lesson_has_the_words_of_model_rewords() {
     let (status, _, error) = generate(json!({ "again": {} }));
     assert!(status == 2 && error.contains("whatIf[1].model-rewords") && error.contains("line 1"), "{error}");
 }
+
+#[test]
+fn summary_aligns_a_name_with_wide_characters() {
+    let scenario = r#"{"strategy": {"name": "再試行", "key": "none", "verify": "none"}, "fault": "none"}"#;
+    let file = concat!(env!("CARGO_TARGET_TMPDIR"), "/wide-name.json");
+    fs::write(file, scenario).unwrap();
+    let table = stdout_of(["summary", file]);
+    assert!(table.contains(&format!("  再試行{} charges=1", " ".repeat(14))), "{table}");
+}

@@ -42,11 +42,12 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
         writeln!(out, "{}: {}", shown(&fault.name), stable_wording::fault(&fault.plan))?;
         for run in group {
             let title = title(run);
+            let padding = " ".repeat(title_width - width(&title));
             let verdict = run.verdict().word();
             let charges = run.charged();
             let report = run.said();
             let outcome = notable_outcome(run).map_or_else(String::new, |kind| format!("  ({kind})"));
-            writeln!(out, "  {title:<title_width$} charges={charges}  {verdict:<9}  agent said: {report}{outcome}")?;
+            writeln!(out, "  {title}{padding} charges={charges}  {verdict:<9}  agent said: {report}{outcome}")?;
         }
         writeln!(out)?;
     }
