@@ -225,7 +225,8 @@ fn no_writes_error(args: &ImportArgs, summary: &Summary) -> Option<String> {
     } else {
         "found no call".to_owned()
     };
-    Some(if summary.files == 1 { format!("{}: {problem}", super::input::shown(&args.files[0])) } else { problem })
+    let is_only_file = args.files.len() == 1 && summary.files == 1;
+    Some(if is_only_file { format!("{}: {problem}", super::input::shown(&args.files[0])) } else { problem })
 }
 
 /// Writes the run to `--out`, and its inferred scenario to `--scenario-out`.

@@ -86,3 +86,10 @@ fn a_file_whose_format_a_filter_cannot_select_is_named_as_skipped() {
         assert_contains(&by_route, &["in 1 task", "--match skipped 1 file"]);
     }
 }
+
+#[test]
+fn an_unreadable_file_is_not_blamed_for_an_empty_selection() {
+    let output = retryscope(&["import", "missing.json", "-", "--match", "nothing"], fixture("otlp.json"));
+    assert_refused(&output, "found no call");
+    assert!(!output.stderr.contains("missing.json: found no call"), "{}", output.stderr);
+}
