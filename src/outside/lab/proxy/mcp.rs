@@ -33,7 +33,7 @@ use super::meter::Meter;
 use crate::evidence::{self, Fingerprint, Outcome, payload};
 use crate::http::ApiError;
 use crate::http::key::truncate_key;
-use crate::lab::engine::call::Call;
+use crate::lab::engine::call::{Call, KeyKind};
 use crate::lab::engine::{CallEnd, CallHooks, Engine, Ticket};
 use crate::lab::error_format::mcp::failed_call_response;
 use crate::mcp::message::Message;
@@ -270,6 +270,9 @@ fn apply_meta_key(request: &Message, call: &mut Call, key_name: Option<&str>) {
     let task_name = key_name.and_then(|name| payload::find_field(request.meta(), name));
     call.identity = call.identity.with_key(meta_key.as_deref()).with_name(task_name.as_deref());
 
+    if meta_key.is_some() {
+        call.key_kind = KeyKind::Idempotency;
+    }
     let argument_or_header_key = call.key.take();
     call.key = meta_key.or(argument_or_header_key).or(task_name).as_deref().map(truncate_key);
 }

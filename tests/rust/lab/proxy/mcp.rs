@@ -103,3 +103,18 @@ fn the_fix_for_a_duplicate_tool_call_names_the_guard() {
     let text = finish(&lab).text(None);
     assert!(text.contains("(duplicate)") && text.contains("`retryscope guard`"), "{text}");
 }
+
+#[test]
+fn a_key_in_meta_is_shown_although_the_task_name_is_secret() {
+    let server = polling_server();
+    let mut options = Options::default();
+    options.key = Some("Authorization".to_owned());
+    let lab = open_proxy(&server.url(), None, setup("none"), options);
+    let params = json!({ "name": "create_order", "_meta": { "idempotency_key": "order-7" } });
+    let message = json!({ "jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params });
+    let headers = format!("{SESSION}authorization: Bearer made-up-value\r\n");
+    exchange(&lab, &request("POST", "/mcp", &headers, &message.to_string())).expect("a response");
+
+    let story = lab.engine.inspect(|live, _| retryscope::report::story::text(live.trace()));
+    assert!(story.contains("order-7") && !story.contains("made-up-value"), "{story}");
+}
