@@ -143,6 +143,12 @@ impl Problem {
                      resends requests.",
                 ]),
             ),
+            Self::CopiedToKeylessApi => (
+                "The network copied the request, and this API has no idempotency keys by which to recognise a copy.",
+                Fix::other(&[
+                    "No client can prevent this, so check that no proxy or queue on the way resends requests.",
+                ]),
+            ),
             Self::KeylessApi => (
                 "This API has no idempotency keys, so every retry may repeat the write.",
                 Fix::client(&[NEVER_RESEND, REPORT_UNKNOWN, &context.at_most_once_hint()]),

@@ -37,6 +37,8 @@ pub(super) enum Problem {
     CopiedWithoutKey,
     /// The mock's contract takes no keys.
     KeylessApi,
+    /// The network copied a request, and the mock's contract ignores its key.
+    CopiedToKeylessApi,
     /// The client resent under its key, which the mock ignored only because of `--at-most-once`.
     KeysTurnedOff,
     /// The requests have no idempotency key, and the same *task name*: the `--key` field, such as an order number.
@@ -272,7 +274,7 @@ impl Problem {
             Some(effects) => Self::of_repeated_effect(effects, judgement, live, options),
             None => Self::of_unattributed_duplicate(judgement, live),
         };
-        let could_key_help = !matches!(problem, Self::KeylessApi | Self::ExtraEffects);
+        let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::ExtraEffects);
         let is_key_misplaced = judgement.key_places.misplacement(judgement.protocol).is_some();
         if could_key_help && is_key_misplaced { Self::MisplacedKey } else { problem }
     }
@@ -307,6 +309,9 @@ impl Problem {
             }
             if !are_copies {
                 return Self::KeylessApi;
+            }
+            if have_same_key {
+                return Self::CopiedToKeylessApi;
             }
         }
 
