@@ -207,3 +207,13 @@ fn a_response_to_an_earlier_request_does_not_end_a_listing() {
     let call = guard.server_receives();
     assert!(call["params"]["arguments"]["idempotency_key"].is_string(), "{call}");
 }
+
+#[test]
+fn white_space_does_not_cut_a_quoted_response_short() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    let id = guard.call("send", &mail("a"));
+    guard.respond(&guard.server_receives(), &failure(&format!("timed out{}id 7", " ".repeat(5_000))));
+    guard.result_of(id);
+    assert_error(&guard.intercepted("send", &mail("a")), &["timed out id 7"]);
+}

@@ -256,8 +256,8 @@ fn quote_response(response: &str, columns: usize) -> String {
 
 /// A JSON string on one line, so that a tool's output cannot pose as the guard's own words.
 fn quote(text: &str, columns: usize) -> String {
-    // The text may be huge, so only its start is read, with a margin for the white space that is collapsed.
-    let start: String = text.chars().take(2 * columns).collect();
-    let one_line = start.split_whitespace().collect::<Vec<_>>().join(" ");
-    Value::from(excerpt(&one_line, columns)).to_string()
+    // The text may be huge, so only its start is copied, with a margin so that `excerpt` marks the cut.
+    let one_line = text.split_whitespace().flat_map(|word| word.chars().chain([' ']));
+    let start: String = one_line.take(2 * columns).collect();
+    Value::from(excerpt(start.trim_end(), columns)).to_string()
 }
