@@ -171,11 +171,16 @@ fn endpoint(route: &str, payload: &Value) -> Fingerprint {
 /// The first field of a GraphQL mutation: `pay` in `mutation { alias: pay(id: 1) }`. All queries share the empty name.
 /// `None` if the text is neither.
 fn graphql_mutation_name(document: &str) -> Option<&str> {
-    let Some((_, mutation)) = document.split_once("mutation") else {
+    // The keyword must be a whole name, unlike in `{ permutations { id } }`.
+    let is_name_letter = |letter: char| letter.is_alphanumeric() || letter == '_';
+    let keyword = document.match_indices("mutation").find(|(start, word)| {
+        !document[..*start].ends_with(is_name_letter) && !document[start + word.len()..].starts_with(is_name_letter)
+    });
+    let Some((start, _)) = keyword else {
         let is_query = document.contains('{');
         return is_query.then_some("");
     };
-    let (_, selection) = mutation.split_once('{')?;
+    let (_, selection) = document[start..].split_once('{')?;
     let alias_and_name = selection.split(['(', '{', '}']).next()?;
     alias_and_name.rsplit(':').next().map(str::trim)
 }

@@ -11,13 +11,14 @@ use super::*;
 type Step = (&'static str, &'static str, &'static str);
 
 /// Pairs of a request that writes nothing and a write. Only writes mention a book.
-const PAIRS: [[Step; 2]; 6] = [
+const PAIRS: [[Step; 2]; 7] = [
     [("/oauth/token", "", "grant_type=client_credentials"), ("/orders", "", r#"{"item":"book"}"#)],
     [("/", "x-amz-target: Shop.Get\r\n", r#"{"Key":"pen"}"#), ("/", "x-amz-target: Shop.Put\r\n", r#"{"Key":"book"}"#)],
     [("/", "", "Action=Get&Version=1&Key=pen"), ("/", "", "Action=Put&Version=1&Key=book")],
     [("/soap", "soapaction: get\r\n", "<pen/>"), ("/soap", "soapaction: put\r\n", "<book/>")],
     [("/graphql", "", r#"{"query":"mutation { login }"}"#), ("/graphql", "", r#"{"query":"mutation { book }"}"#)],
     [("/orders", "", r#"{"search":"pen"}"#), ("/orders", "", r#"{"item":"book"}"#)],
+    [("/", "", r#"{"query":"{ permutations { order } }"}"#), ("/", "", r#"{"query":"mutation { order(a: book) }"}"#)],
 ];
 const SAME_KIND: [Step; 2] = [("/sql", "", r#"{"q":"select pen"}"#), ("/sql", "", r#"{"q":"insert book"}"#)];
 
