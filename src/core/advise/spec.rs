@@ -22,6 +22,7 @@ use crate::search::safety::{ExtraRuns, Failure, sweep};
 #[derive(Clone, Debug)]
 pub struct SpecAdvice {
     spec: RunSpec,
+    /// The current policy's outcomes (`now`), the fix (`mend`), and a stopgap until the service changes (`meanwhile`).
     results: Advice,
     /// The runs beyond the bounded search, such as an agent crash. `results` does not keep them, so a report simulates
     /// them again on first use.
@@ -171,7 +172,8 @@ pub fn faultless(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| parts.plain = without_fault(&parts.plain))
 }
 
-/// The run into which the search injects its faults.
+/// The run into which the search injects its faults. If the service does not lock its keys, it gets some processing
+/// time, so that two requests can overlap.
 pub(super) fn search_input(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| parts.plain = with_time_to_overlap(&without_fault(&parts.plain)))
 }
@@ -196,8 +198,8 @@ fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
         return;
     }
 
-    let search_missed_it = results.wrong.is_none();
-    if search_missed_it {
+    if results.wrong.is_none() {
+        // The search missed this fault plan, so count it as tried and as wrong.
         results.plans += 1;
         results.wrongs += 1;
     }

@@ -39,8 +39,8 @@ pub struct ChallengeRules {
     pub tricks: Vec<Trick>,
     /// The par that the file states, which saves the search for it.
     pub par: Option<usize>,
-    /// The circumstances that the player can choose, or with which a fix is tested. In a level, they are those of its
-    /// tricks, at their usual times.
+    /// The circumstances that the player can choose, or with which a fix is tested. In a level, they come from its
+    /// tricks, as `agent-restarts` does from `crash`. They have default times, which a player's move replaces.
     pub circumstances: Vec<Circumstance>,
     /// The faults that do not count as a solution, and with which a fix is not tested.
     pub without: Vec<Exclusion>,
@@ -92,7 +92,7 @@ impl ChallengeRules {
         trick.is_fault() && self.allows_faults() && !is_excluded
     }
 
-    /// The circumstance that one of a level's tricks adds, at its usual time.
+    /// The circumstance that one of a level's tricks adds, with its default time.
     pub fn circumstance_of(&self, trick: Trick) -> Option<&Circumstance> {
         if !self.tricks.contains(&trick) {
             return None;
@@ -101,8 +101,8 @@ impl ChallengeRules {
         self.circumstances.iter().find(|circumstance| circumstance.kind() == kind)
     }
 
-    /// The most messages that the player can hold at once. Each needs a button for its release, so a level with the
-    /// full number of trick buttons allows only one.
+    /// The player holds at most one message in each hand. Each held message needs a button for its release, so a level
+    /// with the full number of trick buttons allows only one hand.
     pub(super) fn usable_hands(&self) -> usize {
         if count_buttons(&self.tricks) < TRICK_BUTTONS_MAX { 2 } else { 1 }
     }

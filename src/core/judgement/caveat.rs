@@ -20,7 +20,7 @@ pub enum Caveat {
     LateRequest(LateRequest),
     /// The task took effect once, but with another amount or the like.
     OtherArguments(ChargeId),
-    /// The file has a circumstance that could not be simulated.
+    /// A circumstance such as `second-worker` was not simulated, because the run has no room for another agent.
     LeftOut,
 }
 
@@ -109,9 +109,9 @@ pub fn other_arguments(trace: &Trace) -> Option<ChargeId> {
 }
 
 /// Whether `sent` differs from the task in more than wording. A new description is only a rewording, but another
-/// customer, currency or material argument is not.
+/// customer, or a change to a material argument such as the amount, is not.
 pub(crate) fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
-    // `payee` is the `customer` argument in lower case, so "Acme" for "acme" is only a rewording.
+    // The customer is compared separately, in lower case, so that "Acme" for "acme" is only a rewording.
     if payee(task.args.map()) != payee(sent.map()) {
         return true;
     }

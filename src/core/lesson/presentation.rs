@@ -94,6 +94,7 @@ pub const fn chapter_duration(beat: &BeatStaging) -> Option<SimDuration> {
 
 /// The name of the argument that the lesson's model rewords, and its value in the retry.
 pub fn reworded_argument(task: &Task) -> [String; 2] {
+    // Derive the words from the task, instead of using the fixed "Bill for March" of a payment.
     let is_payment = false;
     let Wordings { name, retry, .. } = Wordings::of(task, is_payment);
     [name, retry]

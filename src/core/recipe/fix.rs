@@ -34,12 +34,13 @@ pub const STORED_ERROR: &str = "The service stores errors under the key, so ever
 pub struct RunFix {
     /// The changes that correct this run, as sentences. It is empty only if nothing has to change.
     pub needed: Vec<String>,
-    /// The changes that only other faults would need, but that are made in `spec` too.
+    /// The remaining changes in `spec`. This run does not need them, but other faults would.
     pub further: Vec<String>,
-    /// The sentence that says what the fix depends on.
+    /// A closing remark. For a fix of the client alone, it is about keys: "The service already honours keys." If the
+    /// service has to change, it is about the client's limits: "The client cannot fix this alone."
     pub condition: &'static str,
-    /// If the client corrects this run alone: the changes to the service that other faults would need. They are not
-    /// made in `spec`.
+    /// The changes that `spec` leaves out, because the client corrects this run alone. For example, the client sends
+    /// once for now. Later, the service can store keys, and then the client can resend.
     pub later: Vec<String>,
     /// Whether the service has to change, because the client cannot correct this run alone.
     pub changes_service: bool,

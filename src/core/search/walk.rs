@@ -13,7 +13,7 @@
 //!
 //! | Decision | Is made when | Children |
 //! |---|---|---|
-//! | A message's fault | the message is sent | one for each kind of fault |
+//! | The fault of a *target*, such as call 2 or lookup 1 | the client sends it | one for each kind of fault, also of its response |
 //! | A late message's delay | the message arrives | both ends of each range of delays with the same order of events |
 //! | The start or the end of an outage | a message reaches the service | one for each such time |
 //! | The length of a *pause*, which is a backoff with jitter | the pause starts | as for a late message |
@@ -76,9 +76,9 @@ pub(super) enum Step {
 /// The decision that a node adds to its parent. Its children decide only what comes later.
 #[derive(Clone, Copy, Debug)]
 enum Decision {
-    /// The fault of a message, chosen when it is sent.
+    /// The fault of a call or lookup.
     Fault(Target),
-    /// A late message's arrival time.
+    /// The arrival time of that call's or lookup's late message.
     Arrival(Target, Time),
     /// The start or end of an outage. Decided last among simultaneous decisions.
     Outage(Time),
@@ -100,55 +100,10 @@ pub(super) struct Node {
     last_pause: Option<PauseStart>,
     /// The last decision since `last_pause`, or since the start of the run.
     last_decision: Option<Decision>,
-    /// If the last decision is an arrival or an outage: the messages that are sent in that millisecond even without it.
-    /// They count as earlier than the decision, so no child gives them a fault.
+    /// Breaks ties with the last arrival or outage. Suppose that request 1 was decided to arrive at 00:31, when the
+    /// client sends request 2 anyway. Request 2 is listed here, and counts as earlier, so no child gives it a fault.
+    /// Another branch visits that plan, by choosing the fault first and the arrival second.
     sent_anyway: Vec<Target>,
-}
-
-impl Node {
-    /// A child for a decision about an arrival or an outage at time `at`. `events` is the run of this node.
-    fn child_at(&self, at: Time, decision: Decision, events: &[Event]) -> Self {
-        let sent_anyway = events.iter().filter(|event| event.at == at).filter_map(Target::sent_in).collect();
-        Self { last_decision: Some(decision), sent_anyway, ..self.clone() }
-    }
-
-    fn child_with_fault(&self, target: Target, kind: FaultKind, delay: SimDuration) -> Self {
-        let mut child = self.clone();
-        target.set_fault(&mut child.plan, kind, delay);
-        child.last_decision = Some(Decision::Fault(target));
-        child.sent_anyway.clear();
-        child
-    }
-
-    /// This node's plan, with a length for its next pause.
-    fn plan_with_pause(&self, length: SimDuration) -> FaultPlan {
-        let mut plan = self.plan.clone();
-        let number = u32::try_from(plan.pauses.len() + 1).unwrap_or(u32::MAX);
-        plan.pauses.push(Pause { pause: Call::new(number), lasts: length });
-        plan
-    }
-
-    /// The earliest time after the start of the last decided pause.
-    fn undecided_from(&self) -> Time {
-        self.last_pause.map_or(Time::ZERO, |pause| pause.at + SimDuration::ms(1))
-    }
-
-    /// The earliest time at which the late message of `target` may arrive without changing an earlier decision.
-    fn earliest_arrival(&self, target: Target, events: &[Event]) -> Time {
-        let after_last_decision = match self.last_decision {
-            None => Time::ZERO,
-            Some(Decision::Fault(faulty)) => sent_at(events, faulty),
-            // Simultaneous arrivals are decided in the order of their targets, so that each plan is visited once.
-            Some(Decision::Arrival(other, at)) if other < target => at,
-            Some(Decision::Arrival(_, at) | Decision::Outage(at)) => at + SimDuration::ms(1),
-        };
-        after_last_decision.max(self.undecided_from())
-    }
-
-    /// Whether an outage has started and its end is undecided.
-    fn has_unfinished_outage(&self) -> bool {
-        self.plan.outages.iter().any(|outage| outage.until == UNDECIDED)
-    }
 }
 
 /// Simulates nodes and finds their children. The caller keeps the nodes that are still to be visited.
@@ -156,7 +111,8 @@ pub(super) struct Walk<'a> {
     pub(super) participants: &'a Participants<'a>,
     bounds: &'a Bounds,
     simulator: Simulator,
-    /// Splits a span of time into ranges that give the same order of events.
+    /// Splits a span of time into `stretches` that give the same order of events, such as arrivals before the retry
+    /// and arrivals after it. It finds them by calling a closure that simulates the run for a given time.
     sweep: Sweep,
     /// The run of the last step.
     pub(super) events: Vec<Event>,
@@ -192,7 +148,7 @@ impl<'a> Walk<'a> {
         Some((node, step))
     }
 
-    /// Simulates a node and appends its children.
+    /// Simulates a node, and appends a child for each decision that can come next.
     pub(super) fn step(&mut self, node: &Node, children: &mut Vec<Node>) -> Step {
         self.events.clear();
         let seed = self.participants.scenario.seed;
@@ -254,24 +210,24 @@ impl<'a> Walk<'a> {
     /// Adds a child for each fault on each message that is sent after the last decision and before event `end_index`.
     fn branch_on_faults(&self, node: &Node, end_index: usize, children: &mut Vec<Node>) {
         let start_index = node.last_pause.map_or(0, |pause| pause.event_index);
-        let mut events = &self.events[start_index..end_index];
-        if let Some(Decision::Fault(faulty)) = node.last_decision {
-            // Skip every message up to and including the last one that got a fault.
-            let Some(index) = events.iter().position(|event| Target::sent_in(event) == Some(faulty)) else { return };
-            events = &events[index + 1..];
-        }
-
-        for event in events {
+        let mut is_past_last_fault = false;
+        for event in &self.events[start_index..end_index] {
             let Some(target) = Target::sent_in(event) else { continue };
-            let precedes_last_decision = match node.last_decision {
-                Some(Decision::Arrival(_, at) | Decision::Outage(at)) => {
-                    event.at < at || (event.at == at && node.sent_anyway.contains(&target))
+            let follows_last_decision = match node.last_decision {
+                None => true,
+                Some(Decision::Fault(faulty)) if faulty == target => {
+                    is_past_last_fault = true;
+                    continue;
                 }
-                Some(Decision::Fault(_)) | None => false,
+                Some(Decision::Fault(_)) => is_past_last_fault,
+                Some(Decision::Arrival(_, at) | Decision::Outage(at)) => {
+                    event.at > at || (event.at == at && !node.sent_anyway.contains(&target))
+                }
             };
-            if precedes_last_decision || target.has_fault_in(&node.plan) || target.number() > self.bounds.calls {
+            if !follows_last_decision || target.has_fault_in(&node.plan) || target.number() > self.bounds.calls {
                 continue;
             }
+
             for &kind in &self.bounds.kinds {
                 if kind.is_of_lookup() == target.is_lookup() {
                     self.add_children_with_fault(node, target, kind, children);
@@ -289,6 +245,7 @@ impl<'a> Walk<'a> {
             Delays::Listed(delays) => {
                 children.extend(delays.iter().map(|delay| node.child_with_fault(target, kind, *delay)));
             }
+            // The delays that matter depend on later faults, so `branch_on_late_arrivals` chooses them afterwards.
             Delays::Critical => {
                 let mut child = node.child_with_fault(target, kind, UNDECIDED);
                 child.undecided_delays.push((target, kind));
@@ -374,22 +331,23 @@ impl<'a> Walk<'a> {
             Some(Decision::Fault(target)) => sent_at(&self.events, target),
             Some(Decision::Arrival(_, at) | Decision::Outage(at)) => at,
         };
-        let from = last_decision_at.max(node.undecided_from());
+        let from = last_decision_at.max(node.after_last_pause_start());
         let until = self.events.get(end_index).or(self.events.last()).map_or(Time::ZERO, |event| event.at);
 
-        let mut target_of_message = Vec::new();
+        // Indexed by message ID. The service's own messages have no target.
+        let mut targets = Vec::new();
         let mut arrivals = Vec::new();
         for event in &self.events {
             let (message, arrival) = match event.what {
                 EventKind::Sent(message) => {
-                    target_of_message.push(Target::of_message(&message));
+                    targets.push(Target::of_message(&message));
                     (message.id, message.arrives_at())
                 }
                 EventKind::Held { request, until } => (request, until),
                 _ => continue,
             };
             if let Some(at) = arrival
-                && let Some(target) = target_of_message[message.index()]
+                && let Some(target) = targets[message.index()]
                 && target.number() <= self.bounds.calls
                 && (from..=until).contains(&at)
             {
@@ -413,6 +371,7 @@ impl<'a> Walk<'a> {
                 let plan = node.plan_with_pause(end - start.at);
                 self.simulator.run_under(participants, &plan, participants.scenario.seed, events).ok();
             }
+            // If `Retry-After` outlasts the pause, no event marks its end, so the sweep needs a dummy event.
             add_end_of_pause(events, end);
         });
 
@@ -424,6 +383,51 @@ impl<'a> Walk<'a> {
             sent_anyway: Vec::new(),
         }));
         is_complete
+    }
+}
+
+impl Node {
+    /// A child for a decision about an arrival or an outage at time `at`. `events` is the run of this node.
+    fn child_at(&self, at: Time, decision: Decision, events: &[Event]) -> Self {
+        let sent_anyway = events.iter().filter(|event| event.at == at).filter_map(Target::sent_in).collect();
+        Self { last_decision: Some(decision), sent_anyway, ..self.clone() }
+    }
+
+    fn child_with_fault(&self, target: Target, kind: FaultKind, delay: SimDuration) -> Self {
+        let mut child = self.clone();
+        target.set_fault(&mut child.plan, kind, delay);
+        child.last_decision = Some(Decision::Fault(target));
+        child.sent_anyway.clear();
+        child
+    }
+
+    /// This node's plan, with a length for its next pause.
+    fn plan_with_pause(&self, length: SimDuration) -> FaultPlan {
+        let mut plan = self.plan.clone();
+        let number = u32::try_from(plan.pauses.len() + 1).unwrap_or(u32::MAX);
+        plan.pauses.push(Pause { pause: Call::new(number), lasts: length });
+        plan
+    }
+
+    fn after_last_pause_start(&self) -> Time {
+        self.last_pause.map_or(Time::ZERO, |pause| pause.at + SimDuration::ms(1))
+    }
+
+    /// The earliest time at which the late message of `target` may arrive without changing an earlier decision.
+    fn earliest_arrival(&self, target: Target, events: &[Event]) -> Time {
+        let after_last_decision = match self.last_decision {
+            None => Time::ZERO,
+            Some(Decision::Fault(faulty)) => sent_at(events, faulty),
+            // Simultaneous arrivals are decided in the order of their targets, so that each plan is visited once.
+            Some(Decision::Arrival(other, at)) if other < target => at,
+            Some(Decision::Arrival(_, at) | Decision::Outage(at)) => at + SimDuration::ms(1),
+        };
+        after_last_decision.max(self.after_last_pause_start())
+    }
+
+    /// Whether an outage has started and its end is undecided.
+    fn has_unfinished_outage(&self) -> bool {
+        self.plan.outages.iter().any(|outage| outage.until == UNDECIDED)
     }
 }
 

@@ -14,7 +14,8 @@
 //! The ordinary steps come first in this file, and the rarer ones last.
 //!
 //! A *call* is one request, numbered from 1. An attempt is one call, unless the strategy has a *transport*: an SDK or
-//! HTTP client below the agent, which resends requests within the attempt.
+//! HTTP client below the agent, which resends requests within the attempt. A restart can make the agent forget its
+//! attempts, so the strategy goes by `remembered_attempts()`, while `attempt` counts them all.
 //!
 //! `self.rules` is set only if the run has a circumstance, or a pinned or hashed key. Those branches lead to `rules.rs`
 //! and `pinning.rs`, and a first reading can skip them.
@@ -205,13 +206,13 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// Starts the wait before a retry. If no attempt or lookup would follow, it reports at once instead.
+    /// Starts the wait before a retry. If no attempt or lookup would follow, it gives up at once instead.
     #[inline]
     fn back_off(&mut self, at_least: SimDuration) {
         let strategy = self.spec.strategy;
         let attempts_made = self.agent.remembered_attempts();
         if strategy.ends_after(attempts_made) {
-            return self.retry_or_give_up();
+            return self.give_up();
         }
 
         // Each attempt of each agent has its own random draw.
@@ -282,11 +283,14 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     fn retry_or_give_up(&mut self) {
-        let strategy = self.spec.strategy;
-        if self.agent.remembered_attempts() < strategy.max_attempts.get() {
+        if self.agent.remembered_attempts() < self.spec.strategy.max_attempts.get() {
             return self.start_attempt();
         }
-        self.report(match strategy.on_exhausted {
+        self.give_up();
+    }
+
+    fn give_up(&mut self) {
+        self.report(match self.spec.strategy.on_exhausted {
             OnExhausted::Failed => Report::Failed,
             OnExhausted::Escalate => Report::UnknownEscalate,
             OnExhausted::Completed => Report::Completed,

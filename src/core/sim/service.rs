@@ -89,7 +89,8 @@ impl<R: Recorder> Run<'_, R> {
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, sent: SentCall) -> ChargeId {
-        // If a real client's PUT repeats the content of an earlier PUT, it gets the earlier effect and adds none.
+        // The lab also serves real clients with this code. Only the lab sets `repeated_effect`, for a PUT that repeats
+        // the content of an earlier PUT and so adds no effect.
         if let Some(charge) = self.state.repeated_effect.take() {
             return charge;
         }

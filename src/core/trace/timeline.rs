@@ -35,7 +35,7 @@ pub(super) struct Timeline {
     pub(super) ledger: Vec<Charge>,
     pub(super) agent_actions: Vec<Vec<Action>>,
     pub(super) service_actions: Vec<Action>,
-    /// Per agent, each change of belief as `(since, (belief, is_wrong))`.
+    /// Per agent, each change in what it believes about its charge, as `(since, (belief, is_wrong))`.
     pub(super) beliefs: Vec<Vec<(Time, (Belief, bool))>>,
     pub(super) ledger_statuses: Vec<(Time, LedgerStatus)>,
     pub(super) expiries: Expiries,
@@ -44,6 +44,7 @@ pub(super) struct Timeline {
     /// Which requests are resends or copies.
     pub(super) repeats: Repeats,
     pub(super) tally: Tally,
+    /// The periods in which nothing happens. Each lasts `until` the next event.
     pub(super) idle: IdlePeriods,
     /// Entry `n` is the state after `n * CHECKPOINT_INTERVAL` events.
     checkpoints: Vec<State>,
@@ -86,7 +87,7 @@ pub enum Expiry {
 /// The ledger's status at an instant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LedgerStatus {
-    /// The largest gap between any agent's belief and the ledger.
+    /// The worst difference between an agent's belief and the ledger, such as a charge that the agent has not seen.
     pub gap: Gap,
     /// Whether the ledger has no charges.
     pub empty: bool,
@@ -104,7 +105,7 @@ enum Prominence {
 }
 
 impl Timeline {
-    /// An empty timeline, given each agent's task.
+    /// An empty timeline, given each agent's task. `knows_ledger` is false if a real service was not fully observed.
     pub(super) fn new(tasks: &[TaskId], knows_ledger: bool) -> Self {
         let initial = State::initial(tasks, knows_ledger);
         Self {
@@ -241,6 +242,7 @@ impl Timeline {
                 self.add_service_action(at, this_event, Prominence::Minor);
                 self.expiries.take_lock(log, at, request, contract);
             }
+            // A request that is held behind another with its key is routine, unless it waits forever.
             EventKind::Replayed { .. }
             | EventKind::Refused { .. }
             | EventKind::Unheard { .. }

@@ -47,13 +47,13 @@ impl Game {
                 // The agent no longer waits for this response, so deliver it without asking.
                 self.decline_tricks();
 
-                // The player may still want to release a held message now. `Timer` is a stop without a message, and is
-                // needed unless another message stops the game at this instant.
+                // A player who holds another message may want to release it now, so the game must still stop once.
                 let is_holding = self.held().next().is_some();
                 let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
                 if !is_holding || stops_now_anyway {
                     continue;
                 }
+                // Unlike a message's stop, this one offers no tricks on the response.
                 self.stop = Stop::Timer;
             }
 
@@ -156,6 +156,7 @@ impl Game {
     fn release_times_matching_target(&self) -> impl Iterator<Item = Time> {
         let is_read = self.challenge.challenge().kind == Kind::Read;
         let target_plan = &self.challenge.spec().plain().fault.plan;
+        // Each hand is empty, or has the slot of a held message in a fault plan, such as `Request(1)`.
         let hands = if is_read { self.hands.as_slice() } else { &[] };
         hands.iter().flatten().filter_map(move |slot| {
             let held = slot.message_in(&self.trace)?;

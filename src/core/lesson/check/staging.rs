@@ -3,6 +3,8 @@
 //! A *beat* is one step of a lesson. It has one page, or two if it asks a question: the file calls the answer page its
 //! `reveal`. A page's *staging* is its headline, code, hidden columns and the like. Every `path` here is the position
 //! in the file that an error names, such as `chapters[0].beats[2]`.
+//!
+//! `check_length` rejects a blank or huge text. `check_text` also checks that the text fits its place on the screen.
 
 use super::Resolver;
 use crate::lesson::form::{Beat, ChapterOutline, ScreenName};
@@ -45,6 +47,7 @@ impl Resolver {
                 "found a headline on a question, allowed: in its reveal, because the question is the headline";
             self.error(format!("{path}.headline"), message);
         }
+        // Files call `Pane::Ladder` "timeline". It is not one of the three columns.
         if let Some(index) = beat.hide.iter().position(|pane| *pane == Pane::Ladder) {
             self.error(format!("{path}.hide[{index}]"), "found \"timeline\", allowed: agent, in-flight or ledger");
         }
@@ -127,27 +130,27 @@ impl Resolver {
         let is_summary = beat.screen == ScreenName::Summary;
         let reveal = beat.question.as_ref().map(|question| &question.reveal);
 
-        for (field, is_misplaced, screens) in [
-            ("focus", !beat.focus.is_empty() && !is_run, "run"),
-            ("hide", !beat.hide.is_empty() && !is_run, "run"),
-            ("model", !beat.model.is_empty() && !is_run, "run"),
-            ("compare", beat.compare.is_some() && !is_run, "run"),
-            ("fix", beat.fix.is_some() && !is_run, "run"),
-            ("setup", beat.setup.is_some() && !is_run && !is_summary, "run or summary"),
-            ("stop", beat.stop.is_some() && !is_run && !is_summary, "run or summary"),
-            ("lanes", beat.lanes && !is_run, "run"),
-            ("question.reveal.stop", reveal.is_some_and(|reveal| reveal.stop.is_some()) && !is_run, "run"),
-            ("question.reveal.lanes", reveal.is_some_and(|reveal| reveal.lanes) && !is_run, "run"),
-            ("versus", beat.versus.is_some() && !is_run, "run"),
-            ("chat", beat.chat.is_some() && !is_run, "run"),
-            ("question", beat.question.is_some() && beat.screen.is_slide(), "run"),
-            ("code", beat.code.is_some() && !is_run && beat.screen != ScreenName::Code, "run or code"),
-            ("title", beat.title.is_some() && !is_text, "text"),
-            ("bars", !beat.bars.is_empty() && !is_text, "text"),
-            ("link", beat.link.is_some() && !is_run && !is_text, "run or text"),
-            ("roles", beat.roles.is_some() && beat.screen != ScreenName::Diagram, "diagram"),
+        for (field, is_set, is_allowed, screens) in [
+            ("focus", !beat.focus.is_empty(), is_run, "run"),
+            ("hide", !beat.hide.is_empty(), is_run, "run"),
+            ("model", !beat.model.is_empty(), is_run, "run"),
+            ("compare", beat.compare.is_some(), is_run, "run"),
+            ("fix", beat.fix.is_some(), is_run, "run"),
+            ("setup", beat.setup.is_some(), is_run || is_summary, "run or summary"),
+            ("stop", beat.stop.is_some(), is_run || is_summary, "run or summary"),
+            ("lanes", beat.lanes, is_run, "run"),
+            ("question.reveal.stop", reveal.is_some_and(|reveal| reveal.stop.is_some()), is_run, "run"),
+            ("question.reveal.lanes", reveal.is_some_and(|reveal| reveal.lanes), is_run, "run"),
+            ("versus", beat.versus.is_some(), is_run, "run"),
+            ("chat", beat.chat.is_some(), is_run, "run"),
+            ("question", beat.question.is_some(), !beat.screen.is_slide(), "run"),
+            ("code", beat.code.is_some(), is_run || beat.screen == ScreenName::Code, "run or code"),
+            ("title", beat.title.is_some(), is_text, "text"),
+            ("bars", !beat.bars.is_empty(), is_text, "text"),
+            ("link", beat.link.is_some(), is_run || is_text, "run or text"),
+            ("roles", beat.roles.is_some(), beat.screen == ScreenName::Diagram, "diagram"),
         ] {
-            if is_misplaced {
+            if is_set && !is_allowed {
                 let message = format!("found {field} on the screen {}, allowed: if screen is {screens}", beat.screen);
                 self.error(format!("{path}.{field}"), message);
             }
@@ -218,7 +221,6 @@ impl Resolver {
         }
     }
 
-    /// Rejects a blank or huge text. Unlike `check_text`, this does not check that the text fits on the screen.
     pub(super) fn check_length(&mut self, path: String, text: &Text) {
         if let Some(message) = limits::text_error(text) {
             self.error(path, message);

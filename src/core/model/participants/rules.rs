@@ -23,8 +23,8 @@ pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Indexed by [`ArgsId`].
     args: Vec<(TaskId, Args)>,
-    /// Whether an agent without a record sends the intent key, which is computed from the operation ID and the call. A
-    /// pinned key must then differ from that, or the service would take the two agents' requests for repeats.
+    /// Whether some agent derives its key by hashing the operation ID and the call. A pinned key is usually that same
+    /// hash, so it must then be made differently, or the service would take the two agents' requests for repeats.
     pub(crate) has_derived_key: bool,
     /// Every response is lost.
     pub(crate) loses_responses: bool,
@@ -41,7 +41,7 @@ pub(crate) struct RunRules<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
-    /// The crash of `agent-restarts`, if the strategy's only `crash` field already holds one at another time.
+    /// `agent-restarts` normally sets `strategy.crash`. If that holds a crash at another time, the restart goes here.
     pub(crate) second_crash: Option<&'a Crash>,
     /// The first attempt to which the strategy's own `drift` applies.
     drifts_from: Option<u32>,
@@ -106,6 +106,7 @@ impl<'a> RunRules<'a> {
         }
     }
 
+    /// Whether a person can decide in this run. A person resolves a record, which only a pinned key has.
     pub(super) fn has_person(&self) -> bool {
         self.person_waits.is_some() && self.agents.iter().any(|agent| agent.key.pin().is_some())
     }

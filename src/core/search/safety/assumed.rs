@@ -8,6 +8,8 @@
 //!    a second operation with the same arguments.
 //!
 //! The verdict *names* all other assumptions as its conditions: "Safe, if every retry arrives within 24 h."
+//!
+//! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
 
 use std::collections::BTreeSet;
 
@@ -78,12 +80,12 @@ impl ExtraRuns {
     /// Divides the policy's assumptions into failed and named ones. `example` is `None` if the check has passed.
     pub(crate) fn judge_assumptions(
         &self,
-        file: &RunSpec,
+        file_run: &RunSpec,
         forbid: &[Forbid],
         example: Option<&Failure>,
     ) -> Assumptions {
         let Some(example) = example else { return Assumptions { failed: Vec::new(), named: self.assumptions.clone() } };
-        let file_failure = failure_under_file_fault(file, forbid);
+        let file_failure = failure_under_file_fault(file_run, forbid);
         let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
         // First list the assumptions that explain the example, and then those that explain the file's run.
@@ -120,8 +122,8 @@ impl ExtraRuns {
     }
 
     /// A witness that fails for the same reason as the run under the file's fault.
-    pub(in crate::search) fn failure_like_file_fault(&self, file: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
-        let causes = self.causes_of(&failure_under_file_fault(file, forbid)?);
+    pub(in crate::search) fn failure_like_file_fault(&self, file_run: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
+        let causes = self.causes_of(&failure_under_file_fault(file_run, forbid)?);
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
@@ -153,9 +155,9 @@ impl ExtraRuns {
 }
 
 /// The run of the file as it is, if that has a fault and ends in a forbidden outcome.
-fn failure_under_file_fault(file: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
-    if file.plain().fault.plan.is_empty() {
+fn failure_under_file_fault(file_run: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
+    if file_run.plain().fault.plan.is_empty() {
         return None;
     }
-    failure_of(Trigger::Faults, &JudgedRun::with_arguments(file.simulate().ok()?), forbid)
+    failure_of(Trigger::Faults, &JudgedRun::with_arguments(file_run.simulate().ok()?), forbid)
 }

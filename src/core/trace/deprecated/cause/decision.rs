@@ -2,6 +2,8 @@
 //!
 //! For example, `verify-then-retry` under `late-commit` gets two: "Timed out" for attempt 1, and "Lookup too early",
 //! because request 1 was still in flight when the lookup read the ledger.
+//!
+//! A chain leads back in time from one charge, made at `self.committed_at`. Its links are sorted by time afterwards.
 
 use super::{Chain, LinkKind};
 use crate::model::Time;
