@@ -104,6 +104,10 @@ impl ImportArgs {
         options
     }
 
+    fn finding_index(&self) -> Option<usize> {
+        self.finding.map(|number| number.get() - 1)
+    }
+
     /// Whether the output describes one run and its policy, after the findings.
     fn describes_run(&self, analysis: &Analysis) -> bool {
         if self.show_run {
@@ -128,35 +132,9 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
         return Err(format!("{file_problems}\n{problem}").trim_start().to_owned().into());
     }
 
-    // Choose the run to explain. `--finding` counts from 1. There may be a run even if there is no finding.
-    if let Some(number) = args.finding
-        && number.get() > analysis.findings.len()
-    {
-        let findings = counted(analysis.findings.len(), "finding");
-        return Err(format!("--finding {number}: the import has {findings}").into());
-    }
-    let requested_index = args.finding.map(|number| number.get() - 1);
-    let index = requested_index.unwrap_or(0);
-    let kind = analysis.findings.get(index).map(|finding| finding.kind);
-    let explanation = analysis.run(index).map(|run| Explanation::new(run, kind));
+    let explanation = explain_chosen_run(args, &analysis)?;
     save(args, explanation.as_ref())?;
-
-    let described = if args.describes_run(&analysis) { explanation.as_ref() } else { None };
-    let policy = described.map(|run| run.describe_policy(args.scenario_out.as_deref())).unwrap_or_default();
-    let has_run_to_open = explanation.is_some() && (args.show_run || !analysis.findings.is_empty());
-    let opens_screen = args.format.is_none() && on_a_terminal() && !args.check && has_run_to_open;
-    let mut screen_status = EXIT_OK;
-    if opens_screen {
-        screen_status = screen::show(&analysis, requested_index, errors.len(), &args.display)?;
-        // The screen has shown the run, so only the findings and the policy are printed after it closes.
-        print(text_report(&analysis, &format!("\n{policy}")).trim_end_matches('\n'))?;
-        print("\n")?;
-    } else if args.format == Some(Format::Json) {
-        print(&json_report(&analysis, &errors, explanation.as_ref()))?;
-    } else {
-        let description = described.map(|run| format!("\n{}\n{policy}", run.describe_events())).unwrap_or_default();
-        print(&text_report(&analysis, &description))?;
-    }
+    let screen_status = present(args, &analysis, &errors, explanation.as_ref())?;
 
     let fails_check = args.check && analysis.has_duplicates();
     if !errors.is_empty() {
@@ -173,6 +151,48 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
         return Ok(Failure::from(problem.to_owned()).tell());
     }
     Ok(screen_status)
+}
+
+/// Explains the run of `--finding`, or else the first run. A log without findings may still have a run.
+fn explain_chosen_run(args: &ImportArgs, analysis: &Analysis) -> Result<Option<Explanation>, String> {
+    let index = args.finding_index().unwrap_or(0);
+    let finding = analysis.findings.get(index);
+    if let Some(number) = args.finding
+        && finding.is_none()
+    {
+        return Err(format!("--finding {number}: the import has {}", counted(analysis.findings.len(), "finding")));
+    }
+    Ok(analysis.run(index).map(|run| Explanation::new(run, finding.map(|finding| finding.kind))))
+}
+
+/// Shows the results as JSON, as text or in the TUI. Returns the TUI's exit status, or `EXIT_OK` if it did not open.
+fn present(
+    args: &ImportArgs,
+    analysis: &Analysis,
+    errors: &[FileError],
+    explanation: Option<&Explanation>,
+) -> Result<u8, Failure> {
+    if args.format == Some(Format::Json) {
+        print(&json_report(analysis, errors, explanation))?;
+        return Ok(EXIT_OK);
+    }
+
+    let run_to_describe = if args.describes_run(analysis) { explanation } else { None };
+    let policy = run_to_describe.map(|run| run.describe_policy(args.scenario_out.as_deref())).unwrap_or_default();
+
+    let is_interactive = args.format.is_none() && on_a_terminal() && !args.check;
+    let has_run_to_open = explanation.is_some() && (args.show_run || !analysis.findings.is_empty());
+    if is_interactive && has_run_to_open {
+        let status = screen::show(analysis, args.finding_index(), errors.len(), &args.display)?;
+        // The screen has shown the run's events, so only the findings and the policy are printed after it closes.
+        print(text_report(analysis, &format!("\n{policy}")).trim_end_matches('\n'))?;
+        print("\n")?;
+        return Ok(status);
+    }
+
+    let events_and_policy = run_to_describe.map(|run| format!("\n{}\n{policy}", run.describe_events()));
+    print(&text_report(analysis, &events_and_policy.unwrap_or_default()))?;
+    Ok(EXIT_OK)
 }
 
 /// The findings, followed by the description of a run. Both are wrapped to the terminal, or to the width in `COLUMNS`.

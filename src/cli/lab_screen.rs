@@ -40,13 +40,14 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     app.go_live(Box::new(feed));
     let screen_status = terminal::run(exporting(app), display)?;
 
-    // The user has quit. Note whether the run reached its own end, and then end it without further waiting.
+    // The user has quit. Poll once more to learn whether the run had finished by itself, and then end it at once.
     let mut session = session.borrow_mut();
     session.poll_ended();
-    let was_over = session.is_ending();
+    let had_finished = session.is_ending();
     session.engine.hurry();
     let mut summary = RunSummary::new(&lab.engine, session.end());
-    if screen_status == EXIT_OK && was_over {
+    if screen_status == EXIT_OK && had_finished {
+        // If the client gave up, this may run it again without a fault, to check that it works at all.
         fault_free::confirm_client_can_complete(options, lab, &Signals::capture(), slice::from_mut(&mut summary))?;
     }
     let expected = setup.scenario.expect.as_ref();
@@ -60,7 +61,7 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     }
     // If the user quit in the middle of the run, or gave no client command, the verdict sets the exit status only on
     // request, as with `--strict`.
-    let is_judged = (session.runs_client() && was_over) || lab.engine.options().demands_verdict();
+    let is_judged = (session.runs_client() && had_finished) || lab.engine.options().demands_verdict();
     Ok(if is_judged && summary.failure(expected).is_some() { EXIT_FAILED } else { EXIT_OK })
 }
 

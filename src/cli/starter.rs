@@ -40,17 +40,19 @@ struct StarterFile {
     text: &'static str,
 }
 
-/// Embeds a language's files. `embed!("python": "a.py", "b.py" from "c.py",)` takes the exercise's `a.py` from
-/// `assets/starter/python/a.py`, and its `b.py` from `assets/starter/python/c.py`.
+/// Embeds files from `assets/starter/LANGUAGE/`. The entry `"b.py" from "c.py"` gives `b.py` the text of `c.py`.
 macro_rules! embed {
-    (@text $language:literal $path:literal) => {
+    ($language:literal: $($path:literal $(from $source:literal)?,)*) => {
+        &[$(StarterFile { path: $path, text: asset_text!($language, $path $(from $source)?) }),*]
+    };
+}
+
+macro_rules! asset_text {
+    ($language:literal, $path:literal) => {
         include_str!(concat!("../../assets/starter/", $language, "/", $path))
     };
-    (@text $language:literal $path:literal $source:literal) => {
-        embed!(@text $language $source)
-    };
-    ($language:literal: $($path:literal $(from $source:literal)?,)*) => {
-        &[$(StarterFile { path: $path, text: embed!(@text $language $path $($source)?) }),*]
+    ($language:literal, $path:literal from $source:literal) => {
+        asset_text!($language, $source)
     };
 }
 
@@ -84,7 +86,7 @@ impl Language {
                 "recipes/stripe_payment.py", "recipes/support_agent.py",
                 "recipes/with_langgraph.py", "recipes/with_openai_agents.py",
             ),
-            // There is no package.json beside check.ts: its "type" would keep an old Node.js from printing a message.
+            // check.ts tells users of an old Node.js to upgrade. A package.json with "type" beside it would break that.
             Self::Typescript => embed!("typescript":
                 "README.md", "agent.ts", "service.ts", "check.ts", "order.json", "answer/agent.ts",
                 "checks/agent.ts", "checks/main.ts", "checks/package.json", "checks/pause.ts",

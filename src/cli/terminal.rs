@@ -27,17 +27,18 @@ pub(super) fn exporting(mut app: App) -> Runtime {
 
 /// Writes the file that the TUI asks for. Returns a sentence for the screen, which is empty if there is nothing to say.
 fn save(app: &App, request: SaveRequest) -> Result<String, String> {
+    let save_run_as_html = || quick_save::run(app.trace(), app.look.ascii);
     match request {
         SaveRequest::Progress => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
         SaveRequest::Quiz => quiz_results::save(app),
-        SaveRequest::Page => quick_save::run(app.trace(), app.look.ascii),
+        SaveRequest::Page => save_run_as_html(),
         SaveRequest::Advice => match screen::advice_to_save(app) {
             Some(advice) => quick_save::advice(&advice),
             None => Ok(String::new()),
         },
         SaveRequest::Scenario => match screen::scenario_to_save(app) {
             Some(spec) => quick_save::scenario(&spec),
-            None => quick_save::run(app.trace(), app.look.ascii),
+            None => save_run_as_html(),
         },
     }
 }
@@ -76,6 +77,7 @@ fn initial_theme() -> Theme {
     if no_color() {
         Theme::Mono
     } else if has_few_colours(&term().to_string_lossy()) {
+        // This theme uses the terminal's own palette.
         Theme::Default
     } else {
         Theme::Dark

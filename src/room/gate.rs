@@ -105,12 +105,13 @@ impl Signer {
         device == self.signed(random_half)
     }
 
-    /// Appends the first 8 bytes of SHA-256(key, `number`) to `number`. The input has a fixed length, so a length
-    /// extension cannot forge it, and no HMAC is needed.
-    fn signed(self, number: u128) -> DeviceId {
+    /// The ID that starts with these 64 bits. Its signature is the first 8 bytes of SHA-256(key, `random_half`). That
+    /// input has a fixed length, so a length extension cannot forge a signature, and no HMAC is needed.
+    fn signed(self, random_half: u128) -> DeviceId {
         let key = self.0.map(u64::to_be_bytes);
-        let digest = Sha256::new().chain_update(key.as_flattened()).chain_update(number.to_be_bytes()).finalize();
-        digest.iter().take(8).fold(number, |device, byte| device << 8 | u128::from(*byte))
+        let digest = Sha256::new().chain_update(key.as_flattened()).chain_update(random_half.to_be_bytes()).finalize();
+        let signature = u64::from_be_bytes(digest[..8].try_into().expect("the slice has 8 bytes"));
+        (random_half << 64) | u128::from(signature)
     }
 }
 

@@ -14,7 +14,7 @@ pub fn number_questions(room: &Room, lesson: &LessonState) {
 /// Finds the number of a question from the ID of a voting round. It is empty unless a quiz is open.
 #[derive(Debug, Default)]
 pub(super) struct QuizNumbering {
-    /// The IDs of the two voting rounds of each question, in the order of the quiz.
+    /// The IDs of each question's rounds, in the quiz's order. There are two, because the host may call a second vote.
     pub(super) rounds: Vec<[u32; 2]>,
 }
 

@@ -46,6 +46,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
         listing.add_argument(&input::expand_home(path));
     }
     let Listing { files, mut errors, non_json_count, tool_results, .. } = listing;
+    // An agent may save long tool results in files of their own. Those are skipped without being read.
     let mut not_logs: Vec<&Path> = tool_results.iter().map(PathBuf::as_path).collect();
 
     // `--trace` keeps only one trace of a file, so the file may have any size.
@@ -106,8 +107,8 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
     let file_error = |error: ImportError| FileError::new(path, error);
     let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
     let mut text = match import::decode(MeteredReader { reader: file, meter }) {
-        // A file in a directory has a format that cannot be decoded. The importer decides whether to skip it, or to
-        // report it because it may hold tool calls.
+        // An unsupported file in a directory is an error only if it may hold a log, which the importer decides.
+        // `decode` has consumed the reader, so the file is opened again.
         Err(ImportError::Unsupported { .. }) if !listed.is_argument => {
             let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
             return read_if_log(path, file, importer);

@@ -25,7 +25,7 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         queue.insert(0, setups[index].clone());
     }
 
-    // This is not a `for` loop, because the queue can grow.
+    // This is not a `for` loop, because an MCP client may get extra runs, which are queued below.
     let mut runs: Vec<RunSummary> = Vec::new();
     while let Some(setup) = queue.get(runs.len()) {
         _ = writeln!(stderr(), "{} of {}: {}", runs.len() + 1, queue.len(), setup.scenario.fault.name);
@@ -43,8 +43,8 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
             return Err(error.into());
         }
 
-        // Many MCP clients resend a call only if its connection broke before the response began. If responses were
-        // streamed, the resets came after the headers. So after the last planned run, add runs with an earlier reset.
+        // Some faults reset the connection. If the mock streams its response, that reset comes after the headers, when
+        // many MCP clients no longer resend. To provoke their retries, repeat those faults without streaming.
         let was_last_planned = runs.len() == setups.len();
         if was_last_planned && has_streamed_call(&lab.engine) {
             queue.extend(options.early_reset_runs(setups));

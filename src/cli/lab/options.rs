@@ -350,7 +350,8 @@ impl LabOptions {
             options.any_path_writes = parse_patterns(&self.patterns)?;
         }
 
-        // `Options` has no public fields for these settings.
+        // `Options` has no public fields for these settings. `has_match` and `contract` say what the user typed, so
+        // that the lab's hints do not suggest an option that was already given.
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
             error_body: self.error_body.as_deref().map(text_or_file).transpose()?,
@@ -361,6 +362,7 @@ impl LabOptions {
         Ok(options)
     }
 
+    /// `keyed` is the default, but naming it also lets `--any-path` deduplicate by a field such as `--key order_id`.
     fn contract_choice(&self) -> ContractChoice {
         match &self.contract {
             None if self.scenario.is_none() => ContractChoice::Omitted,

@@ -57,11 +57,13 @@ impl Piece {
         continues
     }
 
-    /// Absorbs a block of the same colour and width that lies directly above or below. Returns whether it did.
+    /// Absorbs a block directly above or below, with the same colour and width but any pen. Returns whether it did.
     pub(super) fn extend_up_or_down(&mut self, block: Self) -> bool {
-        let mut block = Self { pen: self.pen, ..block };
-        if block.extend_down(*self) {
-            *self = block;
+        let block = Self { pen: self.pen, ..block };
+        let is_above = block == Self { y: self.y - block.height, height: block.height, ..*self };
+        if is_above {
+            self.y = block.y;
+            self.height += block.height;
             return true;
         }
         self.extend_down(block)
@@ -85,13 +87,14 @@ impl Piece {
         let (left, right) = (self.x - PADDING, self.x + self.width + PADDING);
         let (top, bottom) = (self.y, self.y + self.height);
         let r = RADIUS;
+        let (inner_left, inner_right) = (left + r, right - r);
+        let (inner_top, inner_bottom) = (top + r, bottom - r);
         format!(
-            "M{} {top}H{}q{r} 0 {r} {r}V{}q0 {r}-{r} {r}H{}q-{r} 0-{r}-{r}V{}q0-{r} {r}-{r}",
-            left + r,
-            right - r,
-            bottom - r,
-            left + r,
-            top + r,
+            "M{inner_left} {top}\
+             H{inner_right}q{r} 0 {r} {r}\
+             V{inner_bottom}q0 {r}-{r} {r}\
+             H{inner_left}q-{r} 0-{r}-{r}\
+             V{inner_top}q0-{r} {r}-{r}"
         )
     }
 }

@@ -10,13 +10,10 @@
 //!   ending    the next steps, and the reader's score
 //! ```
 //!
-//! | Term | Meaning |
-//! |---|---|
-//! | Beat | The page's entry in the lesson file. Its *staging* says how the page looks. |
-//! | Slide | A page without a stage, such as a title or a chart |
-//! | Clip | The animation of a page. The *film* holds all clips. |
-//! | Stop | A point at which a clip waits for the speaker |
-//! | Cue | A sentence that replaces the page's text while its clip plays or waits |
+//! `data-clip` selects the page's animation. While that plays, or waits at a *stop*, a sentence called a *cue* replaces
+//! the text. A *slide*, such as a title or a chart, has no animation.
+//!
+//! The content comes from `beat()`, the page's entry in the lesson file, and from `staging()`, which says how it looks.
 
 use retryscope_core::internal::lesson::{bars, setup, stop};
 use retryscope_core::internal::recipe;
@@ -61,7 +58,7 @@ pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
         .html(&recording.film))
 }
 
-/// The pictures of the pages so far.
+/// The animations of the pages so far.
 struct Recording {
     film: Film,
     clips: Clips,
@@ -100,6 +97,7 @@ pub(super) fn section_classes(app: &App) -> &'static str {
     match (lesson.page().kind, app.slide()) {
         (PageKind::Question, _) => "question",
         (PageKind::Answer, _) => "answer",
+        // A text slide looks like a title, unless it has a bar chart.
         (_, Some(Slide::Text { .. })) if bars(lesson.staging()).is_empty() => "title",
         _ if lesson.is_title_page() && lesson.staging().chat.is_some() => "plain opening",
         _ => "plain",
@@ -150,7 +148,7 @@ pub(super) fn summary_facts(app: &App) -> impl Iterator<Item = Element> {
     facts.into_iter().map(|sentence| element("p").text(sentence))
 }
 
-/// The cue from the start of the clip on.
+/// The cue that appears when the page's animation starts.
 pub(super) fn setup_sentence(app: &App) -> Option<&str> {
     match setup(app.lesson_state().staging()) {
         Some(sentence) => Some(sentence.as_str()),

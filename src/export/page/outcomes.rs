@@ -19,6 +19,7 @@ use crate::tui::grid::{Cell, Grid};
 #[derive(Clone, Copy)]
 pub(super) enum ShowReports {
     Always,
+    /// The CSS class `same-report` hides the line in a small window.
     InLargeWindows,
 }
 
@@ -40,8 +41,8 @@ pub(super) fn table(
     })
 }
 
-/// The table while its runs play. `cells` are listed row by row, with `None` for a run that has ended. Only those runs
-/// show their outcome.
+/// The table while its runs play. `cells` has the progress of each run, row by row. A run that has ended has `None`,
+/// and shows its outcome instead.
 pub(super) fn table_so_far(grid: &Grid, cells: &[Option<CellProgress>]) -> Element {
     layout(grid, ShowReports::InLargeWindows, |cell| {
         element("td").child(match &cells[cell.fault * grid.strategies.len() + cell.strategy] {
@@ -83,7 +84,8 @@ const fn class_and_mark(kind: OutcomeKind) -> (&'static str, &'static str) {
     }
 }
 
-/// Fills `content` with the result of a cell: `✓ 1 charge, reported: completed`.
+/// Fills `content` with the result of a cell: `✓ 1 charge, reported: completed`. A run that exceeds the simulator's
+/// event limit has no result.
 fn with_outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
     let Some((tally, kind)) = grid.outcome(cell) else { return content.class("other").text("too long") };
     // A caveat, such as a request that is still in flight, casts doubt on the outcome.

@@ -192,26 +192,25 @@ fn header_line(index: i32, text: &str) -> Element {
     element("text").attribute("x", CELL_WIDTH).attribute("y", baseline).text(text)
 }
 
-/// The group of everything that is visible in an interval. Its animation is named after its duration, and shifted to
-/// its start, because most groups last for one frame and can share their keyframes.
+/// An empty layer that is visible during the interval. Layers of the same duration share their [`keyframes`].
 fn layer(Interval { start_ms, end_ms }: Interval, total_ms: u32) -> Element {
     let duration_ms = end_ms - start_ms;
     if duration_ms == total_ms {
         return element("g");
     }
-    // The keyframes show a group at the start of its cycle, and a negative delay shifts that cycle. To appear 4 s into
-    // a loop of 10 s, a group starts 6 s into its own.
+    // The keyframes show a layer whenever its animation restarts. To appear after 4 s of a 10 s loop, the animation
+    // begins 6 s in, which CSS writes as a delay of -6 s.
     let advance_ms = total_ms - (start_ms + LEAD_IN_MS) % total_ms;
+    // The `visibility` attribute is for viewers that do not animate, which must show only the last frame.
     let ends_before_last_frame = end_ms < total_ms;
     element("g")
         .attribute("style", format!("animation:v{duration_ms} {total_ms}ms -{advance_ms}ms step-end infinite"))
         .optional_attribute("visibility", ends_before_last_frame.then_some("hidden"))
 }
 
-/// One CSS animation for each duration. For example, `v75` shows a group for the first 75 ms of its cycle.
+/// One CSS animation for each duration. For example, `v75` shows a layer for 75 ms, and then hides it.
 fn keyframes(intervals: impl Iterator<Item = Interval>, total_ms: u32) -> String {
     let durations: BTreeSet<u32> = intervals.map(|interval| interval.end_ms - interval.start_ms).collect();
-    // Without these keyframes, the groups keep their own visibility, which is that of the last frame.
     let mut style = "@media(prefers-reduced-motion:no-preference){\n".to_owned();
     for duration_ms in durations.into_iter().filter(|duration_ms| *duration_ms < total_ms) {
         // Round up to four decimals, because a gap between two frames would flicker.

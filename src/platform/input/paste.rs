@@ -47,8 +47,8 @@ struct Burst {
 
 impl Burst {
     fn push(&mut self, key: KeyEvent) {
-        // Two different keys in a burst mean a paste. The same key twice does not, because the repeats of a held key
-        // can queue up in a remote session. A repeated letter does, because a pasted `qq` would otherwise quit.
+        // A second key makes the burst a paste, unless it repeats the first: a held space bar's repeats can queue up
+        // in a remote session. A repeated letter is still a paste, because a pasted `qq` would otherwise quit.
         let is_letter = character(key).is_some_and(char::is_alphabetic);
         self.is_paste |= self.keys.last().is_some_and(|previous| *previous != key || is_letter);
         if self.keys.len() < PASTE_MAX {

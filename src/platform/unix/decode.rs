@@ -175,7 +175,7 @@ impl Decoder {
     fn continue_csi(&mut self, mut parameters: Vec<u8>, byte: u8) -> Option<InputEvent> {
         match (parameters.as_slice(), byte) {
             (_, b' '..=b'?') => {
-                // An overlong sequence stays one byte over the limit, so that its end is not read as a key.
+                // Keep at most `CSI_MAX + 1` bytes. The extra byte makes the length check below reject the sequence.
                 parameters.truncate(CSI_MAX);
                 parameters.push(byte);
                 self.wait_in(State::Csi { parameters })
@@ -210,6 +210,7 @@ impl Decoder {
         if has_alt {
             return None;
         }
+        // A C1 control may also arrive encoded as UTF-8.
         match u8::try_from(character) {
             Ok(c1_control @ 0x80..0xa0) => self.start(c1_control),
             _ => Some(typed(character)),
@@ -382,7 +383,7 @@ fn character_key(number: u16) -> Option<KeyCode> {
 /// Decodes the modifier parameter, if it is valid. It is 1 plus the held keys: Shift 1, Alt 2 and Ctrl 4.
 fn modifiers(number: u16) -> Option<KeyModifiers> {
     let bits = u8::try_from(number.saturating_sub(1)).ok()?;
-    // The bits match crossterm's, except that Alt and Ctrl are swapped.
+    // crossterm has Ctrl 2 and Alt 4, so swap those two bits.
     let alt_and_ctrl = (bits & 0b010) << 1 | (bits & 0b100) >> 1;
     Some(KeyModifiers::from_bits_truncate((bits & !0b110) | alt_and_ctrl))
 }

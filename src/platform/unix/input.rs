@@ -17,8 +17,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Blocks and passes each event to `deliver` until it returns false or reading fails.
 pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()> {
-    // xterm may draw garbage for lines in double size, so it must never report `DoubleLines`. The decoder recognises
-    // an xterm that replies with its name, but before patch 354 only this variable identifies it.
+    // The event `DoubleLines` says that the terminal can draw text in double size. xterm may draw garbage instead, so
+    // the event is dropped. The decoder already does that if xterm sends its name, which it cannot before patch 354.
     let is_xterm = std::env::var_os("XTERM_VERSION").is_some();
     let mut decoder = Decoder::default();
     let mut bytes = [0; 1024];
@@ -38,9 +38,9 @@ pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Re
     }
 }
 
-/// Waits up to `limit` for input. Returns the number of bytes read, or `None` on timeout.
+/// Waits up to `limit` for input, and returns the number of bytes read. A closed terminal is an error.
 ///
-/// Zero bytes mean "try again", for example after a signal. A closed terminal is an error.
+/// `None` means that the time ran out. `Some(0)` means that the wait ended early, for example because of a signal.
 fn read(limit: Option<Duration>, bytes: &mut [u8]) -> io::Result<Option<usize>> {
     let input = stdin();
     let output = stdout();

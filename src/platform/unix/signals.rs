@@ -68,7 +68,8 @@ pub fn raise(signal: i32) {
 pub fn has_job_control() -> bool {
     let session = getsid(None).ok();
     let parent_session = getppid().and_then(|parent| getsid(Some(parent)).ok());
-    // A shell with job control runs each command in the shell's own session, but in a new process group.
+    // A shell with job control runs each command in the shell's own session, but in a new process group. A
+    // session has the same ID as its leader's process group.
     let is_in_session_leaders_group = Some(getpgrp()) == session;
     !is_in_session_leaders_group && parent_session == session
 }

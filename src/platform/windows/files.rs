@@ -1,5 +1,5 @@
-//! Per-user directories and private files. They inherit the access list of `%LOCALAPPDATA%`, which excludes other
-//! users.
+//! Per-user directories and private files. The functions mirror those for Unix, but set no permissions: a file below
+//! `%LOCALAPPDATA%` inherits an access list that already excludes other users.
 
 use std::env;
 use std::fs::{self, File};

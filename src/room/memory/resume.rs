@@ -1,4 +1,4 @@
-//! Resumes a saved workshop when a room starts. The first screen gets a notice about all that are saved for the port.
+//! Resumes a saved workshop when a room starts. One port may have several, and the first screen reports on them.
 //!
 //! | The saved workshop is | Then |
 //! |---|---|
@@ -33,7 +33,7 @@ struct Candidate {
 /// A saved workshop's votes or position do not fit its lesson.
 struct Inconsistent;
 
-/// Resumes the newest workshop of this lesson, if there is one. Returns all files of this lesson.
+/// Resumes the newest workshop of this lesson, if any. Returns the lesson's state files, to be removed when it ends.
 ///
 /// `bind` is the current `--bind` option. The notice mentions the saved option if it differs.
 pub(super) fn resume_newest(

@@ -1,8 +1,7 @@
-//! A thread that owns some of the seats, and plays their turns in order. A *seat* is one player's instance of the
-//! program. It cannot move between threads, so it stays with the worker that created it.
+//! A thread that owns some of the players' seats. A seat cannot move between threads, so it stays with one worker.
 //!
-//! A *turn* is one request from a seat's page, with any inputs, and its *ticket* shows that it passed the rate limits.
-//! The reply has a *frame*, one drawing of the screen, and `wake`, the time until the screen changes by itself.
+//! A seat's page sends requests, called *turns*. The worker applies a turn's inputs, and replies with a drawing of the
+//! screen. Slow work, such as grading a player's fix, runs on other threads as a *search*.
 
 use std::collections::HashMap;
 use std::io;
@@ -34,6 +33,7 @@ const DELAY_PER_WAITING_TURN: Duration = Duration::from_millis(50);
 const SEAT_FAILED: Rejection = (StatusCode::GONE, "This seat has ended because of an error in retryscope.");
 
 struct Request {
+    /// Identifies the seat, and shows that the turn has passed the rate limits.
     ticket: Ticket,
     turn: Turn,
     reply_to: oneshot::Sender<String>,
@@ -107,6 +107,7 @@ impl WorkerState {
         let delay = DELAY_PER_WAITING_TURN * u32::try_from(registry.unfinished_turns()).unwrap_or(u32::MAX);
         drop(registry);
 
+        // `wake` is the time until the screen changes by itself.
         reply.wake = reply.wake.map(|wake| wake + delay);
         if let Ok(json) = serde_json::to_string(&reply) {
             // This fails if the browser has disconnected.
@@ -162,6 +163,7 @@ impl WorkerState {
 struct SeatSession {
     seat: Seat,
     ticket: Ticket,
+    /// The time that the seat's searches have used, and whether one has panicked.
     search_account: Arc<Mutex<SearchAccount>>,
     /// The number of turns whose inputs were applied.
     applied_turns: u64,
