@@ -38,7 +38,8 @@ fn counting(bencher: Bencher) {
 /// Like [`counting`], but the fourth column has its record, as on screen.
 #[divan::bench]
 fn counting_with_records(bencher: Bencher) {
-    let specs: Vec<RunSpec> = Scenario::presets().map(|scenario| RunSpec::of(scenario).with_record()).collect();
+    let specs: Vec<RunSpec> =
+        Scenario::presets().map(|scenario| RunSpec::from_scenario(scenario).with_intent_key_pinned()).collect();
     let mut simulator = Simulator::default();
     bencher.counter(ItemsCount::new(specs.len())).bench_local(|| {
         for spec in &specs {

@@ -114,7 +114,8 @@ fn search(bencher: Bencher, cores: usize) {
 #[divan::bench(args = ["verify-then-retry", "pinned-intent-key"])]
 fn ordinary_events(bencher: Bencher, strategy: &str) {
     const ROUNDS: usize = 21;
-    let spec = RunSpec::of(Scenario { strategy: Strategy::preset(strategy).expect("a preset"), ..scenario() });
+    let spec =
+        RunSpec::from_scenario(Scenario { strategy: Strategy::preset(strategy).expect("a preset"), ..scenario() });
     let events = || spec.ordinary_events(&Bounds::default());
     let whole_check = || {
         let search = spec.exploration(Bounds::default(), Forbid::USUAL.to_vec());
@@ -137,7 +138,8 @@ fn ordinary_events(bencher: Bencher, strategy: &str) {
 #[divan::bench(args = ["verify-then-retry", "pinned-intent-key", "guard"])]
 fn witnesses(bencher: Bencher, strategy: &str) {
     const ROUNDS: usize = 21;
-    let spec = RunSpec::of(Scenario { strategy: Strategy::preset(strategy).expect("a preset"), ..scenario() });
+    let spec =
+        RunSpec::from_scenario(Scenario { strategy: Strategy::preset(strategy).expect("a preset"), ..scenario() });
     let search = || spec.exploration(Bounds::default(), Forbid::USUAL.to_vec());
     let extra_runs = || search().extra_runs().is_partial();
 

@@ -18,10 +18,10 @@ use retryscope_outside::internal::{Length, advice_report};
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::advise::{AdviseOptions, open};
-use super::out::Out;
 use super::output::{EXIT_FAILED, EXIT_OK, Failure, print};
-use super::terminal::{self, appearance, exporting, on_a_terminal};
-use super::values::{LookOptions, SummaryFormat, named};
+use super::output_file::OutputFile;
+use super::terminal::{self, appearance, on_a_terminal, runtime_with_saving};
+use super::values::{LookOptions, SummaryFormat, preset_parser};
 use super::{input, progress};
 use crate::report;
 use crate::tui::app::App;
@@ -54,7 +54,7 @@ pub(super) struct AdviseArgs {
     #[arg(value_name = "FILE", conflicts_with_all = ["contract", "scenario"])]
     pub(super) file: Option<PathBuf>,
     /// Start from this service contract
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+    #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]
     pub(super) contract: Option<Contract>,
     /// Start from a scenario file
     #[arg(long, value_name = "FILE", conflicts_with = "contract")]
@@ -90,8 +90,8 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     let file = options.file.as_ref().or(options.scenario.as_ref());
     let start = match file {
         // The user's answers may change the outcome, so the file's `expect` field no longer applies.
-        Some(file) => input::spec(file)?.with(|parts| parts.plain.expect = None),
-        None => RunSpec::of(default_scenario(options.contract.clone().unwrap_or_default())),
+        Some(file) => input::read_spec(file)?.with(|parts| parts.base_scenario.expect = None),
+        None => RunSpec::from_scenario(default_scenario(options.contract.clone().unwrap_or_default())),
     };
     let spec = apply_answers(&start, &options.answers)?;
 
@@ -100,13 +100,14 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
         let run = spec.simulate().map_err(|error| error.to_string())?;
         let mut app = App::showing(run, LessonState::built_in(), appearance(&options.display));
         app.update(Some(Action::Advise));
-        return terminal::run(exporting(app), &options.display);
+        return terminal::run_tui(runtime_with_saving(app), &options.display);
     }
     if !SpecAdvice::is_affordable(&spec) {
-        return Err(input::of(file.map(PathBuf::as_path), &format!("strategy: {TOO_LONG}")).into());
+        return Err(input::prefix_with_file_name(file.map(PathBuf::as_path), &format!("strategy: {TOO_LONG}")).into());
     }
 
-    let out = options.scenario_out.as_deref().map(|file| Out::open(file, options.force)).transpose()?;
+    let out =
+        options.scenario_out.as_deref().map(|file| OutputFile::create_or_replace(file, options.force)).transpose()?;
     // Start one search thread per core.
     progress::share(None)?;
     let advice = progress::shown("advise", |_| SpecAdvice::advise(&spec, &NEVER_CANCELLED));

@@ -14,7 +14,7 @@ use retryscope_core::model::{Fault, Scenario, Strategy};
 pub use super::deprecated::challenge::{ChallengeCommand, ChallengeOptions, open};
 use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, warn, with_lf};
 use super::room::{self, RoomOptions};
-use super::terminal::{self, appearance, exporting, on_a_terminal};
+use super::terminal::{self, appearance, on_a_terminal, runtime_with_saving};
 use super::values::LookOptions;
 use super::{challenge_progress, input};
 use crate::tui::app::App;
@@ -107,7 +107,7 @@ fn play(options: &ChallengeArgs) -> Result<u8, Failure> {
     if let Some(room) = &options.room {
         room::open_seats(room, &mut app)?;
     }
-    terminal::run_walkthrough(&mut exporting(app), &options.display)
+    terminal::run_walkthrough(&mut runtime_with_saving(app), &options.display)
 }
 
 /// The numbered challenges with their instructions. Each heading comes with the index of its first challenge.

@@ -9,7 +9,7 @@ use retryscope_core::model::text::cause;
 use retryscope_outside::internal::files;
 
 use super::input;
-use super::out::write_atomically;
+use super::output_file::write_atomically;
 use crate::report::json::pretty;
 use crate::tui::challenges::Progress;
 

@@ -33,11 +33,11 @@ const CHECK_VERDICT_LINES: usize = 3;
 /// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
 /// `given` are added, and its other settings apply to all runs.
 pub fn summary(sets: &SetOptions, given: Scenario, format: SummaryFormat) -> Result<String, Failure> {
-    summary_around(sets, &RunSpec::of(given), format)
+    summary_of_spec(sets, &RunSpec::from_scenario(given), format)
 }
 
-/// Like [`summary`], for a `RunSpec`: a *plain* `Scenario`, plus any circumstances and any pinned or hashed key.
-pub(super) fn summary_around(sets: &SetOptions, given: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
+/// Like [`summary`], for a `RunSpec`: a `Scenario`, plus any circumstances and any pinned or hashed key.
+pub(super) fn summary_of_spec(sets: &SetOptions, given: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
     let runs = summary_runs(sets, given)?;
     for run in &runs {
         // Warn if the simulation ended before a delayed request arrived that could change the result.
@@ -65,15 +65,16 @@ pub(super) fn summary_around(sets: &SetOptions, given: &RunSpec, format: Summary
 fn summary_runs(sets: &SetOptions, given: &RunSpec) -> Result<Vec<Trace>, String> {
     let columns = summary_columns(sets, given);
     let mut faults = sets.faults();
-    if !faults.contains(&given.plain().fault) {
-        faults.push(given.plain().fault.clone());
+    if !faults.contains(&given.base_scenario().fault) {
+        faults.push(given.base_scenario().fault.clone());
     }
 
     let mut runs = Vec::new();
     for fault in &faults {
         for column in &columns {
-            let spec = column.under(fault.clone());
-            let failed = |error: &dyn Display| format!("{} under {}: {error}", spec.plain().strategy.name, fault.name);
+            let spec = column.with_fault(fault.clone());
+            let failed =
+                |error: &dyn Display| format!("{} under {}: {error}", spec.base_scenario().strategy.name, fault.name);
             // A circumstance that is valid with the file's own strategy may be invalid with this column's.
             if !spec.circumstances().is_empty() {
                 spec.check().map_err(|errors| failed(&errors))?;
@@ -89,15 +90,15 @@ fn summary_runs(sets: &SetOptions, given: &RunSpec) -> Result<Vec<Trace>, String
 fn summary_columns(sets: &SetOptions, given: &RunSpec) -> Vec<RunSpec> {
     // The file's name, description and expectations only apply to its own run.
     let base = given.with(|parts| {
-        parts.plain.name = Text::new("");
-        parts.plain.about = None;
-        parts.plain.expect = None;
+        parts.base_scenario.name = Text::new("");
+        parts.base_scenario.about = None;
+        parts.base_scenario.expect = None;
     });
 
-    // Both methods replace the strategy. `with_column` also turns the older preset `pinned-intent-key` into
+    // Both methods replace the strategy. `with_summary_strategy` also turns the older preset `pinned-intent-key` into
     // `pinned-key`, which saves its key in a record. A circumstance such as a reworded retry needs that record.
     let column = |strategy: &Strategy| {
-        if base.is_plain() { base.with_preset(strategy) } else { base.with_column(strategy) }
+        if base.is_scenario_only() { base.with_preset(strategy) } else { base.with_summary_strategy(strategy) }
     };
     let mut columns: Vec<RunSpec> = sets.strategies().iter().map(column).collect();
     if !columns.iter().any(|column| column.policy() == base.policy()) {
@@ -112,7 +113,7 @@ pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
     let file = which.file().map(|(file, _)| file);
     let late_warning = caveat::late_request(&run).map(|late| late.sentences().join(" "));
     for warning in run.all_warnings().iter().chain(&late_warning) {
-        warn(&input::of(file, warning));
+        warn(&input::prefix_with_file_name(file, warning));
     }
 
     match format {
@@ -200,7 +201,7 @@ pub fn scenario_new(email: bool) -> String {
 pub fn cases(format: Format) -> Result<String, Failure> {
     let mut cases = Vec::new();
     for (name, scenario) in gallery::cases() {
-        cases.push((name, RunSpec::of(scenario).simulate().map_err(|error| format!("{name}: {error}"))?));
+        cases.push((name, RunSpec::from_scenario(scenario).simulate().map_err(|error| format!("{name}: {error}"))?));
     }
     Ok(match format {
         Format::Text => report::cases::text(&cases),

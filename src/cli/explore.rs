@@ -21,9 +21,9 @@ use retryscope_core::search::{Bounds, Delays, FaultKind, Forbid};
 use retryscope_outside::internal::{Length, explore_text};
 
 use super::interrupt::INTERRUPTED;
-use super::out::Out;
 use super::output::{EXIT_BAD_INPUT, EXIT_FAILED, EXIT_OK, Failure, print, warn};
-use super::values::{CiFormat, named, named_strategy, policy};
+use super::output_file::OutputFile;
+use super::values::{CiFormat, preset_parser, spec_from_presets, strategy_parser};
 use super::{input, interrupt, progress};
 use crate::report;
 
@@ -39,10 +39,10 @@ pub(super) struct ExploreArgs {
     /// Retry strategy [default: verify-then-retry]
     ///
     /// The preset guard is a client that looks for a matching effect before it retries. It is not the guard command.
-    #[arg(long, value_name = "STRATEGY", value_parser = named_strategy())]
+    #[arg(long, value_name = "STRATEGY", value_parser = strategy_parser())]
     pub(super) strategy: Option<Strategy>,
     /// Service contract [default: keyed]
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+    #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]
     pub(super) contract: Option<Contract>,
     /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
@@ -156,12 +156,12 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     let policies = args.policies()?;
     let mut all_bounds = Vec::new();
     for (file, spec) in &policies {
-        all_bounds.push(bounds_to_search(spec, args).map_err(|error| input::of(*file, &error))?);
+        all_bounds.push(bounds_to_search(spec, args).map_err(|error| input::prefix_with_file_name(*file, &error))?);
     }
-    let out = args.out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
+    let out = args.out.as_deref().map(|file| OutputFile::create_or_replace(file, args.force)).transpose()?;
     for (file, spec) in &policies {
         for warning in spec.warnings() {
-            warn(&input::of(*file, &warning));
+            warn(&input::prefix_with_file_name(*file, &warning));
         }
     }
 
@@ -205,10 +205,10 @@ impl ExploreArgs {
         let longest_delay = self.delays.iter().max().copied().unwrap_or_default();
         let mut policies = Vec::new();
         for file in self.files.iter().chain(&self.scenario) {
-            policies.push((Some(file.as_path()), input::spec(file)?.with_horizon_for(longest_delay)));
+            policies.push((Some(file.as_path()), input::read_spec(file)?.with_horizon_for(longest_delay)));
         }
         if policies.is_empty() {
-            let preset = policy(self.strategy.clone(), Fault::preset("none"), self.contract.as_ref())?;
+            let preset = spec_from_presets(self.strategy.clone(), Fault::preset("none"), self.contract.as_ref())?;
             policies.push((None, preset.with_horizon_for(longest_delay)));
         }
         Ok(policies)
@@ -348,7 +348,7 @@ fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
     let is_incomplete = searches.iter().any(|(_, search)| {
         // A plan is skipped if its run has too many events, and a circumstance if it needs too many agents.
         let skipped_plans = search.findings().too_long;
-        skipped_plans > 0 || !search.spec().left_out().is_empty()
+        skipped_plans > 0 || !search.spec().unsimulated_circumstances().is_empty()
     });
     if is_incomplete { EXIT_BAD_INPUT } else { EXIT_OK }
 }

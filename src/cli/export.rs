@@ -10,8 +10,8 @@ use retryscope_core::trace::Trace;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::export::{Export, Format, export, keep, keep_advice, keep_scenario};
-use super::out::Out;
 use super::output::{Failure, print};
+use super::output_file::OutputFile;
 use super::values::Which;
 use super::{input, progress};
 use crate::export::screen::Screen;
@@ -150,7 +150,7 @@ impl ExportArgs {
         progress::share(None)?;
         let content = self.render()?;
         let Some(file) = &self.out else { return print(&content) };
-        Out::open(file, self.force)?.write(&content)?;
+        OutputFile::create_or_replace(file, self.force)?.write(&content)?;
         print(&format!("Written to {}\n", input::shown(file)))
     }
 
@@ -184,10 +184,10 @@ impl ExportArgs {
         if let Some(number) = self.case
             && let Some((_, case)) = gallery::cases().nth(usize::from(number) - 1)
         {
-            return RunSpec::of(case).simulate().map_err(|error| error.to_string());
+            return RunSpec::from_scenario(case).simulate().map_err(|error| error.to_string());
         }
         // These differ only for `--strategy pinned-intent-key`, which the screens replace with `pinned-key`.
-        if self.format.shows_screen() { self.which.run_on_screen() } else { self.which.run() }
+        if self.format.shows_screen() { self.which.trace_for_screen() } else { self.which.run() }
     }
 
     fn render(&self) -> Result<String, Failure> {

@@ -23,8 +23,8 @@ use self::explain::Explanation;
 use self::files::FileError;
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::import::{Import, import};
-use super::out::Out;
 use super::output::{EXIT_FAILED, EXIT_OK, Failure, print};
+use super::output_file::OutputFile;
 use super::terminal::on_a_terminal;
 use super::values::{Format, LookOptions};
 use crate::import::{Analysis, Finding, Options, Selection, Summary};
@@ -256,8 +256,8 @@ fn save(args: &ImportArgs, explanation: Option<&Explanation>) -> Result<(), Fail
     }
 
     // Both files are created before either is written, so that a bad path leaves neither behind.
-    let record_file = args.out.as_deref().map(Out::create).transpose()?;
-    let scenario_file = args.scenario_out.as_deref().map(Out::create).transpose()?;
+    let record_file = args.out.as_deref().map(OutputFile::create).transpose()?;
+    let scenario_file = args.scenario_out.as_deref().map(OutputFile::create).transpose()?;
     let Some(Explanation { run, .. }) = explanation else {
         return Err("there is no run to save, because no call may write".to_owned().into());
     };

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use retryscope_core::challenge::Challenge;
 use retryscope_core::internal::challenge::ChallengeSpec;
-use retryscope_core::internal::json::explained;
+use retryscope_core::internal::json::with_schema_hints;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Talk;
 use retryscope_core::model::json::{self, BYTES_MAX};
@@ -64,9 +64,9 @@ fn possible_kinds_of_file(file: &Path) -> Vec<Kind> {
 /// Reads a scenario file, and refuses one with a pinned key, a hashed key or `whatIf`. It is for commands such as
 /// `lab`, in which a real client replaces the simulated agent.
 pub fn scenario(file: &Path) -> Result<Scenario, String> {
-    let spec = spec(file)?;
-    if spec.is_plain() {
-        return Ok(spec.plain().clone());
+    let spec = read_spec(file)?;
+    if spec.is_scenario_only() {
+        return Ok(spec.base_scenario().clone());
     }
 
     let (field, remedy) = match spec.circumstances() {
@@ -81,7 +81,7 @@ pub fn scenario(file: &Path) -> Result<Scenario, String> {
 }
 
 /// Reads a scenario file.
-pub(super) fn spec(file: &Path) -> Result<RunSpec, String> {
+pub(super) fn read_spec(file: &Path) -> Result<RunSpec, String> {
     parse_spec(file, &text(file)?)
 }
 
@@ -92,7 +92,7 @@ pub(super) fn parse_spec(file: &Path, text: &str) -> Result<RunSpec, String> {
         let explain = |error: json::Error| {
             let allowed_values = fields::allowed(&error.path);
             let correct_position = fields::home(&error.path);
-            explained(error, allowed_values.as_deref(), correct_position.as_deref())
+            with_schema_hints(error, allowed_values.as_deref(), correct_position.as_deref())
         };
         in_a(Kind::Scenario, file, errors.into_iter().map(explain).collect::<Vec<_>>().into())
     })
@@ -232,15 +232,15 @@ pub fn text(file: &Path) -> Result<String, String> {
 }
 
 fn read_text(file: &Path, reader: impl Read) -> Result<String, String> {
-    utf8(file, read_within_limit(file, reader)?)
+    decode_utf8(file, read_within_limit(file, reader)?)
 }
 
-pub(super) fn utf8(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
+pub(super) fn decode_utf8(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
     json::utf8(bytes).map_err(|error| format!("{}: {error}", shown(file)))
 }
 
 /// The bytes of a text file, which need not be valid UTF-8. UTF-16 is converted.
-pub(super) fn text_bytes(file: &Path) -> Result<Vec<u8>, String> {
+pub(super) fn read_text_bytes(file: &Path) -> Result<Vec<u8>, String> {
     read_within_limit(file, open_text(file)?)
 }
 
@@ -308,7 +308,7 @@ pub fn in_a(wanted: Kind, file: &Path, errors: json::Errors) -> String {
 }
 
 /// Prefixes a message with the file name, if there is one.
-pub(super) fn of(file: Option<&Path>, message: &str) -> String {
+pub(super) fn prefix_with_file_name(file: Option<&Path>, message: &str) -> String {
     file.map_or_else(|| message.to_owned(), |file| format!("{}: {message}", shown(file)))
 }
 

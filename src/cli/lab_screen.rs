@@ -9,7 +9,7 @@ use retryscope_core::trace::Trace;
 
 use super::lab::{LabOptions, fault_free};
 use super::output::{EXIT_FAILED, EXIT_OK, Failure, print};
-use super::terminal::{self, appearance, exporting};
+use super::terminal::{self, appearance, runtime_with_saving};
 use crate::lab::Lab;
 use crate::lab::child::Output;
 use crate::lab::engine::Setup;
@@ -38,7 +38,7 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     let trace = lab.engine.inspect(|live, _| live.trace().clone());
     let mut app = App::showing(trace, LessonState::built_in(), appearance(display));
     app.go_live(Box::new(feed));
-    let screen_status = terminal::run(exporting(app), display)?;
+    let screen_status = terminal::run_tui(runtime_with_saving(app), display)?;
 
     // The user has quit. Poll once more to learn whether the run had finished by itself, and then end it at once.
     let mut session = session.borrow_mut();

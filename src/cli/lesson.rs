@@ -8,7 +8,7 @@ mod rewording;
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
-use retryscope_core::internal::lesson::{OwnLesson, full_text_with_drift, idle_marks};
+use retryscope_core::internal::lesson::{AdaptedLesson, full_text_with_drift, ineffective_marks};
 use retryscope_core::lesson;
 use retryscope_core::model::by_name::present;
 use retryscope_core::model::{Task, Text, json};
@@ -61,7 +61,7 @@ fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
         .patched(&rewording.first_call)
         .map_err(|problem| format!("{name}: model-rewords.first: {problem}"))?;
 
-    let OwnLesson { text, unused: unused_arguments } = full_text_with_drift(&task, &rewording.retry);
+    let AdaptedLesson { text, unused_arguments: unused_arguments } = full_text_with_drift(&task, &rewording.retry);
     for path in rewording.ignored_paths(&unused_arguments) {
         let problem = "the lesson rewords one text of the task, and does not use this change";
         warn(&format!("{name}: {}: {problem}", Text::new(&path)));
@@ -89,7 +89,7 @@ fn parse_task(file: &Path, text: &str) -> Result<Task, String> {
     match parsed {
         Ok(WithTask { task: Some(task) }) => Ok(task),
         // Without a `task` field, the file must be a valid scenario, which then has the default task.
-        Ok(WithTask { task: None }) => input::parse_spec(file, text).map(|spec| spec.plain().task.clone()),
+        Ok(WithTask { task: None }) => input::parse_spec(file, text).map(|spec| spec.base_scenario().task.clone()),
         Err(errors) => Err(input::in_a(Kind::Scenario, file, errors)),
     }
 }
@@ -112,10 +112,10 @@ pub fn check(file: &Path) -> Result<u8, Failure> {
     }
 }
 
-/// Parses a lesson, and also rejects each *idle* `mark` field, which highlights no cell of the summary. The walkthrough
-/// accepts idle marks, because earlier releases did.
+/// Parses a lesson, and also rejects each `mark` field that highlights no cell of the summary. The walkthrough
+/// accepts such marks, because earlier releases did.
 fn parse_strictly(text: &str) -> Result<lesson::Lesson, json::Errors> {
-    let mut errors = idle_marks(text);
+    let mut errors = ineffective_marks(text);
     match lesson::from_str(text) {
         Ok(lesson) if errors.is_empty() => return Ok(lesson),
         Ok(_) => {}

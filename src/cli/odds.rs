@@ -15,7 +15,7 @@ use retryscope_outside::internal::{odds_json, odds_policy, odds_text};
 use super::interrupt::INTERRUPTED;
 use super::output::{EXIT_OK, Failure, print};
 use super::progress::Progress;
-use super::values::{Format, named, named_strategy, policy};
+use super::values::{Format, preset_parser, spec_from_presets, strategy_parser};
 use super::{input, interrupt, progress};
 use crate::report;
 use crate::report::odds::Row;
@@ -26,10 +26,10 @@ pub(super) struct OddsArgs {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario"])]
     pub(super) file: Option<PathBuf>,
     /// Strategies to compare [default: the four main presets]
-    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named_strategy())]
+    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = strategy_parser())]
     pub(super) strategy: Vec<Strategy>,
     /// Service contract [default: keyed]
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+    #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]
     pub(super) contract: Option<Contract>,
     /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
@@ -112,9 +112,11 @@ impl OddsArgs {
             let row = if let Some(runs) = self.samples {
                 Row::sampled(strategy, spec.sample(chances, runs, self.seed, stop))
             } else {
-                match spec.odds_in_time(chances, USUAL_CUT, stop) {
+                match spec.odds_within_work_limit(chances, USUAL_CUT, stop) {
                     Some(Ok(odds)) => Row::exact(strategy, odds),
-                    Some(Err(error)) => return Err(input::of(self.file(), &format!("{}: {error}", strategy.name))),
+                    Some(Err(error)) => {
+                        return Err(input::prefix_with_file_name(self.file(), &format!("{}: {error}", strategy.name)));
+                    }
                     // Ctrl-C came before the first result.
                     None => continue,
                 }
@@ -132,12 +134,12 @@ impl OddsArgs {
     /// The policies to compare: the file's, or one for each strategy. There is always at least one.
     fn specs(&self) -> Result<Vec<RunSpec>, String> {
         if let Some(file) = self.file() {
-            return Ok(vec![input::spec(file)?]);
+            return Ok(vec![input::read_spec(file)?]);
         }
         let strategies = if self.strategy.is_empty() { Strategy::presets().to_vec() } else { self.strategy.clone() };
         strategies
             .into_iter()
-            .map(|strategy| policy(Some(strategy), Fault::preset("none"), self.contract.as_ref()))
+            .map(|strategy| spec_from_presets(Some(strategy), Fault::preset("none"), self.contract.as_ref()))
             .collect()
     }
 }

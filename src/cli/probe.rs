@@ -14,8 +14,8 @@ use clap::Args;
 use retryscope_core::trace::record;
 use retryscope_outside::internal::files::reason;
 
-use super::out::Out;
-use super::output::{Failure, print, warn};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, warn};
+use super::output_file::OutputFile;
 use super::{input, interrupt};
 use crate::probe::{Check, Error, Format, Options, Probe, Progress, Report};
 use crate::report::json;
@@ -66,7 +66,8 @@ pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
 
     // Open the outputs first, so that a bad path costs no writes to the service.
     let record_files = args.out.as_deref().map(|dir| open_records(dir, &probe, args.force)).transpose()?;
-    let scenario_file = args.scenario_out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
+    let scenario_file =
+        args.scenario_out.as_deref().map(|file| OutputFile::create_or_replace(file, args.force)).transpose()?;
 
     let stop = interrupt::flag()?;
     print_status(&probe.announcement());
@@ -96,7 +97,7 @@ pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
             warn("a contract cannot express every defect; its assumptions are in contract.source.unsaid");
         }
     }
-    if report.passed() { Ok(0) } else { Ok(1) }
+    if report.passed() { Ok(EXIT_OK) } else { Ok(EXIT_FAILED) }
 }
 
 /// Progress goes to stderr, so that stdout holds only the report.
@@ -162,13 +163,13 @@ fn record_path(dir: &Path, check: Check) -> PathBuf {
     dir.join(format!("{check}.jsonl"))
 }
 
-fn open_records(dir: &Path, probe: &Probe, force: bool) -> Result<BTreeMap<Check, Out>, String> {
+fn open_records(dir: &Path, probe: &Probe, force: bool) -> Result<BTreeMap<Check, OutputFile>, String> {
     fs::create_dir_all(dir)
         .map_err(|error| format!("{}: cannot create the directory: {}", input::shown(dir), reason(&error)))?;
-    probe.checks().map(|check| Ok((check, Out::open(&record_path(dir, check), force)?))).collect()
+    probe.checks().map(|check| Ok((check, OutputFile::create_or_replace(&record_path(dir, check), force)?))).collect()
 }
 
-fn save_records(dir: &Path, mut files: BTreeMap<Check, Out>, report: &Report) -> Result<(), String> {
+fn save_records(dir: &Path, mut files: BTreeMap<Check, OutputFile>, report: &Report) -> Result<(), String> {
     // The message suggests one record to open, preferably that of a failed check.
     let example = report.first_failure().or(files.keys().next().copied()).unwrap_or(Check::Replay);
     for (check, trace) in report.traces() {

@@ -12,9 +12,9 @@ use retryscope_core::model::text::wrap;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::quiz::{QuizCommand, QuizOptions, open};
-use super::out::Out;
 use super::output::{EXIT_OK, Failure, print};
-use super::terminal::{self, appearance, exporting, on_a_terminal};
+use super::output_file::OutputFile;
+use super::terminal::{self, appearance, on_a_terminal, runtime_with_saving};
 use super::values::LookOptions;
 use super::{quiz_results, room};
 use crate::tui::app::App;
@@ -98,10 +98,10 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
 
     // Create and discard the file now, so that an unwritable path fails before anyone answers.
     if let Some(path) = &options.out {
-        drop(Out::create(path)?);
+        drop(OutputFile::create(path)?);
     }
     app.analysis.quiz_out.clone_from(&options.out);
-    terminal::run_walkthrough(&mut exporting(app), &options.display)
+    terminal::run_walkthrough(&mut runtime_with_saving(app), &options.display)
 }
 
 /// The quiz as printable text. Each question is a *beat*, an entry of a lesson. Its sentences (`say`) start with the

@@ -16,7 +16,7 @@ use retryscope_screen::internal::{
 use serde::{Deserialize, Serialize};
 
 use super::input;
-use super::out::write_atomically;
+use super::output_file::write_atomically;
 use super::quick_save::{NAMES_MAX, name_and_directory, write_new};
 use crate::report::json::pretty;
 use crate::tui::app::App;

@@ -17,7 +17,7 @@ use super::output::warn;
 use super::quiz_results;
 use super::terminal::on_a_terminal;
 use crate::room::handout::offer_lesson;
-use crate::room::memory::{Memory, StartOptions};
+use crate::room::memory::{Autosave, StartOptions};
 use crate::room::quiz::number_questions;
 use crate::room::seats::SeatRoom;
 use crate::room::workshop::open_workshop;
@@ -57,12 +57,12 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
 
 /// Like [`open`], for a lesson. If an earlier workshop was interrupted, it is resumed.
 ///
-/// The returned `Memory` keeps the workshop's state on disk. Pass it to [`close_workshop`] at the end.
+/// The returned `Autosave` keeps the workshop's state on disk. Pass it to [`close_workshop`] at the end.
 pub(super) fn open_resumable_workshop(
     options: &RoomOptions,
     is_short: bool,
     app: &mut App,
-) -> Result<Option<Memory>, String> {
+) -> Result<Option<Autosave>, String> {
     if !options.room {
         return Ok(None);
     }
@@ -70,17 +70,17 @@ pub(super) fn open_resumable_workshop(
     connect_to_app(&room, app)?;
 
     set_earlier_quiz(app, quiz_results::recent_first_quiz());
-    let memory = Memory::open(&room, app, StartOptions { is_short, bind: options.bind });
+    let autosave = Autosave::open(&room, app, StartOptions { is_short, bind: options.bind });
     room.serve(listener).map_err(|error| not_started(&error))?;
-    Ok(memory)
+    Ok(autosave)
 }
 
 /// Removes the workshop's state if the workshop is over. Otherwise it saves the state for the next start.
-pub(super) fn close_workshop(memory: Memory, app: &App) {
+pub(super) fn close_workshop(autosave: Autosave, app: &App) {
     let (result, failure) = if has_ended_for_good(app) {
-        (memory.discard(), "the next start resumes this workshop, because its state cannot be removed")
+        (autosave.stop_and_remove_files(), "the next start resumes this workshop, because its state cannot be removed")
     } else {
-        (memory.keep(), "the latest changes to this workshop are lost, because its state cannot be saved")
+        (autosave.save_and_stop(), "the latest changes to this workshop are lost, because its state cannot be saved")
     };
     if let Err(error) = result {
         warn(&format!("{failure}: {}", cause(&error)));

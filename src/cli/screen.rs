@@ -23,7 +23,7 @@ pub use super::deprecated::parser::open;
 use super::import::{self, ImportArgs};
 use super::input::Kind;
 use super::output::{EXIT_OK, Failure, print};
-use super::terminal::{appearance, exporting, on_a_terminal, run, run_walkthrough};
+use super::terminal::{appearance, on_a_terminal, run_tui, run_walkthrough, runtime_with_saving};
 use super::values::{Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{commands, input, room};
 use crate::tui::app::App;
@@ -67,7 +67,7 @@ pub(super) struct WalkthroughArgs {
 
 impl WalkthroughArgs {
     /// The lesson file to present, or `None` for the built-in lesson.
-    pub(super) fn lesson(&self) -> Option<&Path> {
+    pub(super) fn lesson_file(&self) -> Option<&Path> {
         if let Some(file) = &self.lesson {
             return Some(file);
         }
@@ -114,8 +114,8 @@ fn open_lesson_or_run(args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Re
         return Err("--loop only works with a lesson, not with a run".to_owned().into());
     }
 
-    let lesson = input::lesson_state(args.lesson(), args.short)?;
-    let selected_run = if args.asks_for_a_run() { Some(args.which.run_on_screen()?) } else { None };
+    let lesson = input::lesson_state(args.lesson_file(), args.short)?;
+    let selected_run = if args.asks_for_a_run() { Some(args.which.trace_for_screen()?) } else { None };
     let selected_spec = selected_run.as_ref().map(|run| run.spec().clone());
     let app = first_screen(args, lesson, selected_run)?;
 
@@ -142,7 +142,7 @@ fn print_without_terminal(
         // printed summary uses the strategy as it was typed.
         Some(_) => args.which.spec_from_presets()?,
     };
-    print(&commands::summary_around(&args.sets, &base, SummaryFormat::Text)?)?;
+    print(&commands::summary_of_spec(&args.sets, &base, SummaryFormat::Text)?)?;
     Ok(EXIT_OK)
 }
 
@@ -171,7 +171,7 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
 /// Runs the app until the user quits. The runtime around the app saves its exports, shares the speaker's notes, and
 /// watches the scenario file.
 fn present(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
-    let mut runtime = exporting(app);
+    let mut runtime = runtime_with_saving(app);
     let saved_workshop = room::open_resumable_workshop(&args.room, args.short, app_of(&mut runtime))?;
 
     // The talk still works if the notes cannot be shared.
@@ -198,7 +198,7 @@ fn present(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Res
 pub fn notes(options: &LookOptions) -> Result<u8, Failure> {
     let folder = NotesFolder::of_this_user().map_err(|error| Failure::Screen(error.to_string()))?;
     if on_a_terminal() {
-        return run(NotesView::new(folder, appearance(options)), options);
+        return run_tui(NotesView::new(folder, appearance(options)), options);
     }
     let lines = notes_view::lines(folder.latest_notes().as_ref(), PRINTED_NOTES_COLUMNS);
     let lines: Vec<String> = lines.into_iter().map(|(_, line)| line).collect();

@@ -8,8 +8,8 @@ use retryscope_core::internal::recipe;
 use retryscope_core::model::text::cause;
 
 use super::input::shown;
-use super::out::Out;
-use super::output::{Failure, print, with_lf};
+use super::output::{EXIT_OK, Failure, print, with_lf};
+use super::output_file::OutputFile;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -107,7 +107,7 @@ pub(super) fn run(args: &StarterArgs) -> Result<u8, Failure> {
         (Some(language), Some(directory)) => write_exercise(language, directory)?,
         _ => print(&introduction())?,
     }
-    Ok(0)
+    Ok(EXIT_OK)
 }
 
 /// Screens and reports name the command without arguments, so this text says what to run next.
@@ -145,8 +145,8 @@ fn write_exercise(language: Language, directory: &Path) -> Result<(), Failure> {
         );
     }
 
-    // Create every file before writing any. If one cannot be created, dropping the unwritten `Out`s removes the others.
-    let outputs = paths.iter().map(|path| create(path)).collect::<Result<Vec<Out>, Failure>>()?;
+    // Create every file before writing any. If one cannot be created, dropping the unwritten files removes them.
+    let outputs = paths.iter().map(|path| create(path)).collect::<Result<Vec<OutputFile>, Failure>>()?;
     for (output, file) in outputs.into_iter().zip(files) {
         output.write(&with_lf(file.text))?;
     }
@@ -168,10 +168,10 @@ Next, go to that directory, read README.md and run: {interpreter} check.{extensi
     ))
 }
 
-fn create(path: &Path) -> Result<Out, Failure> {
+fn create(path: &Path) -> Result<OutputFile, Failure> {
     if let Some(directory) = path.parent() {
         fs::create_dir_all(directory)
             .map_err(|error| format!("{}: cannot create the directory: {}", shown(directory), cause(&error)))?;
     }
-    Ok(Out::create(path)?)
+    Ok(OutputFile::create(path)?)
 }

@@ -7,8 +7,8 @@ use retryscope_core::model::task::Name;
 use retryscope_core::model::{Contract, Scenario};
 
 use super::input;
-use super::output::{Failure, print, with_lf};
-use super::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, named};
+use super::output::{EXIT_OK, Failure, print, with_lf};
+use super::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, preset_parser};
 use super::{
     advise, challenge, commands, examples, explore, export, guard, import, lab, lesson, odds, pages, probe, quiz,
     screen, starter,
@@ -25,7 +25,7 @@ pub(super) enum Command {
         #[arg(value_name = "FILE", conflicts_with_all = ["contract", "scenario"])]
         file: Option<PathBuf>,
         /// The service's idempotency contract [default: keyed]
-        #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+        #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]
         contract: Option<Contract>,
         /// The same as FILE
         #[arg(long, value_name = "FILE", conflicts_with = "contract")]
@@ -160,14 +160,14 @@ pub(super) enum ScenarioSubcommand {
 impl Command {
     /// Runs the command and returns its exit status.
     pub(super) fn run(self) -> Result<u8, Failure> {
-        let printed = |text: String| print(&text).map(|()| 0);
+        let printed = |text: String| print(&text).map(|()| EXIT_OK);
         match self {
             Self::Summary { sets, file, contract, scenario, format } => {
                 let base = match file.or(scenario) {
-                    Some(file) => input::spec(&file)?,
+                    Some(file) => input::read_spec(&file)?,
                     None => sets.base_run(contract)?,
                 };
-                printed(commands::summary_around(&sets, &base, format)?)
+                printed(commands::summary_of_spec(&sets, &base, format)?)
             }
             Self::Run { which, format } => commands::run(&which, format),
             Self::Check { files, strict, details, format } => {
@@ -191,7 +191,7 @@ impl Command {
             Self::Guard(args) => guard::run(&args),
             Self::Starter(args) => starter::run(&args),
             Self::Study { format } => printed(commands::study(format)),
-            Self::Export(args) => args.write().map(|()| 0),
+            Self::Export(args) => args.write().map(|()| EXIT_OK),
             Self::Completions { shell } => printed(pages::completions(shell)),
             Self::Man => printed(pages::man()),
         }

@@ -17,7 +17,7 @@ use crate::tui::theme::{Appearance, Theme};
 use crate::tui::{self, Program};
 
 /// Connects the TUI to the file system, so that it can export runs and save progress.
-pub(super) fn exporting(mut app: App) -> Runtime {
+pub(super) fn runtime_with_saving(mut app: App) -> Runtime {
     // Load the built-in challenges and the progress on first use, unless the `challenge` command has supplied them.
     if app.screen != Screen::Challenges {
         app.analysis.challenges = LazyCell::new(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
@@ -44,7 +44,7 @@ fn save(app: &App, request: SaveRequest) -> Result<String, String> {
 }
 
 /// Runs a TUI and returns its exit status.
-pub(super) fn run(mut program: impl Program, options: &LookOptions) -> Result<u8, Failure> {
+pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Result<u8, Failure> {
     run_with(options, |choice| screen::run(&mut program, choice))
 }
 

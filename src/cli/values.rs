@@ -60,10 +60,10 @@ pub struct LookOptions {
 #[derive(Clone, Debug, Default, Args)]
 pub struct SetOptions {
     /// Strategies to compare, or all [default: the main four]
-    #[arg(long, value_name = "STRATEGY,...", value_delimiter = ',', value_parser = name_or_all::<Policy>())]
+    #[arg(long, value_name = "STRATEGY,...", value_delimiter = ',', value_parser = preset_or_all_parser::<Policy>())]
     pub strategies: Vec<String>,
     /// Faults to compare, or all [default: the main four]
-    #[arg(long, value_name = "FAULT,...", value_delimiter = ',', value_parser = name_or_all::<Fault>())]
+    #[arg(long, value_name = "FAULT,...", value_delimiter = ',', value_parser = preset_or_all_parser::<Fault>())]
     pub faults: Vec<String>,
 }
 
@@ -73,13 +73,13 @@ pub struct Which {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "fault", "contract", "scenario", "open"])]
     pub file: Option<PathBuf>,
     /// Retry strategy [default: verify-then-retry]
-    #[arg(long, value_name = "STRATEGY", value_parser = named_strategy())]
+    #[arg(long, value_name = "STRATEGY", value_parser = strategy_parser())]
     pub strategy: Option<Strategy>,
     /// Fault to inject [default: late-commit]
-    #[arg(long, value_name = "FAULT", value_parser = named::<Fault>())]
+    #[arg(long, value_name = "FAULT", value_parser = preset_parser::<Fault>())]
     pub fault: Option<Fault>,
     /// The service's idempotency contract [default: keyed]
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+    #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]
     pub contract: Option<Contract>,
     /// Read a scenario file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "fault", "contract"])]
@@ -113,23 +113,23 @@ impl Which {
 
     /// Like `run`, but `--strategy pinned-intent-key` becomes `pinned-key`, which saves its key in a record. That makes
     /// the run match the fourth column of the summary screen.
-    pub(super) fn run_on_screen(&self) -> Result<Trace, String> {
+    pub(super) fn trace_for_screen(&self) -> Result<Trace, String> {
         if self.file().is_some() {
             return self.run();
         }
         let spec = self.spec_from_presets()?;
-        let chosen_strategy = &spec.plain().strategy;
-        spec.with_column(chosen_strategy).simulate().map_err(|error| error.to_string())
+        let chosen_strategy = &spec.base_scenario().strategy;
+        spec.with_summary_strategy(chosen_strategy).simulate().map_err(|error| error.to_string())
     }
 
     /// The run that `--strategy`, `--fault` and `--contract` select.
     pub(super) fn spec_from_presets(&self) -> Result<RunSpec, String> {
-        policy(self.strategy.clone(), self.fault.clone(), self.contract.as_ref())
+        spec_from_presets(self.strategy.clone(), self.fault.clone(), self.contract.as_ref())
     }
 }
 
 /// Builds a run from presets. The defaults are verify-then-retry and late-commit.
-pub(super) fn policy(
+pub(super) fn spec_from_presets(
     strategy: Option<Strategy>,
     fault: Option<Fault>,
     contract: Option<&Contract>,
@@ -160,13 +160,14 @@ impl SetOptions {
     /// The run whose settings all cells of a summary share, if there is no file.
     ///
     /// If the base has a pinned or hashed key, the summary turns its column `pinned-intent-key` into `pinned-key`. So
-    /// a *plain* run, which has neither key, is preferred. For `--strategies hashed-key,pinned-intent-key`, the base
+    /// a run with neither key is preferred. For `--strategies hashed-key,pinned-intent-key`, the base
     /// has the second strategy, and both columns stay as they were typed.
     pub(super) fn base_run(&self, contract: Option<Contract>) -> Result<RunSpec, String> {
         let first_run = RunSpec::of_presets(self.around(contract, None)?);
         let strategies = self.strategies();
-        let first_plain_run = strategies.iter().map(|strategy| first_run.with_preset(strategy)).find(RunSpec::is_plain);
-        Ok(first_plain_run.unwrap_or(first_run))
+        let first_scenario_only =
+            strategies.iter().map(|strategy| first_run.with_preset(strategy)).find(RunSpec::is_scenario_only);
+        Ok(first_scenario_only.unwrap_or(first_run))
     }
 
     /// The base scenario of a summary: the one in `file`, or else the first strategy and fault under `contract`.
@@ -182,7 +183,7 @@ impl SetOptions {
 
 const ALL: &str = "all";
 
-pub(super) fn name_or_all<T: Preset>() -> PossibleValuesParser {
+pub(super) fn preset_or_all_parser<T: Preset>() -> PossibleValuesParser {
     PossibleValuesParser::new(T::names().into_iter().chain([ALL]))
 }
 
@@ -201,11 +202,11 @@ fn distinct_presets<T: Preset>(names: &[String], all_names: &[&str]) -> Vec<T> {
 }
 
 /// A parser for the names of all strategies, including `pinned-key` and `hashed-key`.
-pub(super) fn named_strategy() -> impl TypedValueParser<Value = Strategy> {
-    named::<Policy>().map(|policy| policy.strategy)
+pub(super) fn strategy_parser() -> impl TypedValueParser<Value = Strategy> {
+    preset_parser::<Policy>().map(|policy| policy.strategy)
 }
 
 /// A parser for preset names.
-pub(super) fn named<T: Preset + Clone + Send + Sync>() -> impl TypedValueParser<Value = T> {
+pub(super) fn preset_parser<T: Preset + Clone + Send + Sync>() -> impl TypedValueParser<Value = T> {
     PossibleValuesParser::new(T::names()).map(|name| T::named(&name).expect("only names get here"))
 }

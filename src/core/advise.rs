@@ -20,7 +20,7 @@ use crate::model::Scenario;
 use crate::model::contract::InProgress;
 use crate::model::fault::OutageResponse;
 use crate::model::spec::RunSpec;
-use crate::recipe::fix::service::OVERLAP;
+use crate::recipe::fix::service::UNLOCKED_PROCESSING_MIN;
 use crate::search::fix::{Fix, SweepResult};
 use crate::search::{Bounds, explore};
 use spec::SpecAdvice;
@@ -67,12 +67,18 @@ pub enum Remedy {
 
 /// Judges the scenario's policy without looking for a fix. If `stop` is raised, the result is incomplete.
 pub fn judge(scenario: &Scenario, stop: &AtomicBool) -> Advice {
-    Advice { scenario: scenario.clone(), ..SpecAdvice::judge(&RunSpec::of(scenario.clone()), stop).into_advice() }
+    Advice {
+        scenario: scenario.clone(),
+        ..SpecAdvice::judge(&RunSpec::from_scenario(scenario.clone()), stop).into_advice()
+    }
 }
 
 /// Judges the scenario's policy and checks the recipe for it. If `stop` is raised, the result is incomplete.
 pub fn advise(scenario: &Scenario, stop: &AtomicBool) -> Advice {
-    Advice { scenario: scenario.clone(), ..SpecAdvice::advise(&RunSpec::of(scenario.clone()), stop).into_advice() }
+    Advice {
+        scenario: scenario.clone(),
+        ..SpecAdvice::advise(&RunSpec::from_scenario(scenario.clone()), stop).into_advice()
+    }
 }
 
 /// The bounds of the exhaustive search: up to two faults in the first three calls, and more if an SDK retries.
@@ -93,7 +99,7 @@ const CALLS_MAX: u32 = 12;
 fn with_time_to_overlap(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
     if scenario.contract.in_progress == InProgress::BothRun && scenario.contract.processing.is_zero() {
-        scenario.contract.processing = OVERLAP;
+        scenario.contract.processing = UNLOCKED_PROCESSING_MIN;
     }
     scenario
 }

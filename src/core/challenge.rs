@@ -178,7 +178,7 @@ impl Challenge {
 
     /// The run that the player of a `read` challenge has to reproduce. `None` if it has too many events.
     pub fn truth(&self) -> Option<Trace> {
-        self.to_spec().truth()
+        self.to_spec().target_run()
     }
 
     /// The fewest faults that solve the challenge. `None` if no plan within the bounds does.
@@ -188,13 +188,13 @@ impl Challenge {
 
     /// Searches every plan to grade a fixed policy, or the claim that nothing breaks a strategy.
     pub fn judge_all(&self, scenario: &Scenario) -> Grade {
-        self.to_spec().judge_all(&RunSpec::of(scenario.clone())).grade
+        self.to_spec().judge_fix_or_claim(&RunSpec::from_scenario(scenario.clone())).grade
     }
 
     /// The par of a `mend` challenge: the best score among the usual variants of its strategy. `None` if none of them
     /// is correct.
     pub fn par(&self) -> Option<Score> {
-        self.to_spec().par()
+        self.to_spec().best_fix_score()
     }
 
     fn to_spec(&self) -> ChallengeSpec {

@@ -10,8 +10,8 @@ pub use crate::trace::key_miss::why_not_deduplicated;
 pub mod advise {
     pub use crate::advise::ci::CiSearch;
     pub use crate::advise::questionnaire::{
-        RETENTION, all_questions, answer_text_in, answered_spec, given_in, is_relevant, is_same_spec, retention_answer,
-        usual_task,
+        RETENTION, all_questions, answer_index_in, answer_text_in, answered_spec, is_relevant, is_same_spec,
+        retention_answer, usual_task,
     };
     pub use crate::advise::spec::{SpecAdvice, faultless};
 }
@@ -27,9 +27,9 @@ pub mod assumption {
 pub mod challenge {
     pub use crate::challenge::built_in::HEADINGS;
     pub use crate::challenge::game::deadlines::{Deadline, DeadlineKind, deadlines_at};
-    pub use crate::challenge::game::search::Games;
-    pub use crate::challenge::game::{Game, Move, Played, Stop};
-    pub use crate::challenge::judge::Submission;
+    pub use crate::challenge::game::search::GameSearchResult;
+    pub use crate::challenge::game::{Game, Move, PlayedMove, Stop};
+    pub use crate::challenge::judge::GradedSubmission;
     pub use crate::challenge::monitor::Monitor;
     pub use crate::challenge::rules::{ChallengeRules, Exclusion, Goal};
     pub use crate::challenge::search::Moves;
@@ -57,7 +57,7 @@ pub mod fault {
 }
 
 pub mod json {
-    pub use crate::model::json::error::explained;
+    pub use crate::model::json::error::with_schema_hints;
 }
 
 pub mod judgement {
@@ -65,12 +65,12 @@ pub mod judgement {
 }
 
 pub mod lesson {
-    pub use crate::lesson::check::idle_marks;
+    pub use crate::lesson::check::ineffective_marks;
     pub use crate::lesson::folding::{FOLDED_LINES_MAX, fold_statement};
     pub use crate::lesson::presentation::*;
     pub use crate::lesson::retelling::quiz_about;
     pub use crate::lesson::staging::{Bar, Comparison, NextStep, PageStop, RecipeDecision, Step, StopPoint};
-    pub use crate::lesson::template::{OwnLesson, full_text_with_drift};
+    pub use crate::lesson::template::{AdaptedLesson, full_text_with_drift};
 }
 
 pub mod live {
@@ -80,7 +80,7 @@ pub mod live {
 
 pub mod names {
     pub use crate::trace::names::*;
-    pub use crate::trace::story::brief::{headline_in, named_sentence};
+    pub use crate::trace::story::brief::{headline_in, screen_sentence};
     pub use crate::trace::story::vocabulary::Vocabulary;
 }
 
@@ -94,7 +94,7 @@ pub mod recipe {
 }
 
 pub mod spec {
-    pub use crate::model::spec::conversion::{changes_only_prose, found_in, rewording_in};
+    pub use crate::model::spec::conversion::{changes_only_prose, circumstances_stated_in, rewording_in};
     #[cfg(feature = "schema")]
     pub use crate::model::spec::schema::schema_of_file;
     pub use crate::model::spec::{HasSpec, KeySource, Parts, Pin, Policy, RunSpec, Settings, Setup};

@@ -8,7 +8,6 @@
 //! next, because it is the earlier of the two.
 //!
 //! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys. These additions are the run's *rules*.
-//! A run without rules is *plain*.
 #![warn(missing_docs)]
 
 mod agent;
@@ -86,11 +85,11 @@ impl std::error::Error for TooManyEvents {}
 ///
 /// [`TooManyEvents`] if the run exceeds [`EVENTS_MAX`] events.
 pub fn simulate(scenario: &Scenario) -> Result<Trace, TooManyEvents> {
-    RunSpec::of(scenario.clone()).simulate()
+    RunSpec::from_scenario(scenario.clone()).simulate()
 }
 
 impl RunSpec {
-    /// Runs the spec to its end, as [`simulate`] does for a plain scenario.
+    /// Runs the spec to its end, as [`simulate`] does for a `Scenario`.
     pub fn simulate(&self) -> Result<Trace, TooManyEvents> {
         self.trace_with(&mut Simulator::default())
     }
@@ -101,7 +100,7 @@ impl RunSpec {
         let scenario = self.settings();
         let mut trace = Trace::of_spec(self.clone());
         simulator.run_under(&self.participants(), &scenario.fault.plan, scenario.seed, &mut trace)?;
-        if !self.is_plain() {
+        if !self.is_scenario_only() {
             trace.set_steps(std::mem::take(&mut simulator.durable.steps));
         }
         Ok(trace)
@@ -128,8 +127,8 @@ pub struct Simulator {
     agents: Vec<Agent>,
     /// The clients' shared cache of successes.
     cached_successes: Vec<(TaskId, ArgsId)>,
-    drawn_pauses: Vec<DrawnPause>,
-    /// The records and other state that outlive an agent's restart. A plain run does not use them.
+    drawn_pauses: Vec<JitteredPause>,
+    /// The records and other state that outlive an agent's restart. A run without rules does not use them.
     durable: rules::DurableState,
     /// Set only while a real client's PUT repeats the content of an earlier PUT. The service then responds with this
     /// earlier effect, and adds none.
@@ -138,16 +137,16 @@ pub struct Simulator {
 
 /// A jittered backoff delay and its possible range.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct DrawnPause {
+pub(crate) struct JitteredPause {
     /// The index of the event that starts it.
-    pub(crate) event: u32,
+    pub(crate) event_index: u32,
     pub(crate) shortest: SimDuration,
     pub(crate) longest: SimDuration,
 }
 
 impl Simulator {
     /// The jittered delays of the last run, in starting order.
-    pub(crate) fn drawn(&self) -> &[DrawnPause] {
+    pub(crate) fn jittered_pauses(&self) -> &[JitteredPause] {
         &self.drawn_pauses
     }
 
@@ -218,7 +217,7 @@ struct Timer {
 struct Run<'a, R> {
     scenario: &'a Scenario,
     participants: &'a Participants<'a>,
-    /// `None` for a plain scenario.
+    /// `None` for a run without rules.
     rules: Option<&'a RunRules<'a>>,
     /// Says which arguments the service takes for equal, and which a lookup cannot tell apart.
     classes: &'a ArgsClasses,

@@ -109,13 +109,13 @@ const ON_TIME_MARGIN: SimDuration = SimDuration::ms(50);
 impl Trace {
     /// An empty trace. Add events through [`Recorder`].
     pub fn new(scenario: Arc<Scenario>) -> Self {
-        Self::of_spec(RunSpec::of(scenario))
+        Self::of_spec(RunSpec::from_scenario(scenario))
     }
 
     #[inline]
     pub(crate) fn of_spec(spec: RunSpec) -> Self {
-        // A plain spec is only a `Scenario`, which cannot ask for hashed keys.
-        let given_keys = if spec.is_plain() { Vec::new() } else { hashed_keys(&spec) };
+        // A `Scenario` alone cannot ask for hashed keys.
+        let given_keys = if spec.is_scenario_only() { Vec::new() } else { hashed_keys(&spec) };
         let log = Log::with_capacity_for_attempts(spec.settings().strategy.max_attempts.get() as usize);
         Self {
             spec,
@@ -534,5 +534,5 @@ fn hashed_keys(spec: &RunSpec) -> Vec<Text> {
     if spec.agents().all(|agent| *spec.key_of(agent) != KeySource::Hashed) {
         return Vec::new();
     }
-    spec.arguments().iter().map(|args| Text::new(&args.hash())).collect()
+    spec.arguments().iter().map(|args| Text::new(&args.hashed_key())).collect()
 }

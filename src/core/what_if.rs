@@ -77,7 +77,7 @@ impl Question {
     /// The words after "What if", in a long form and in one of at most 24 columns.
     pub fn clauses(self, task: &Task) -> [&'static str; 2] {
         match self.circumstance_kind() {
-            Some(kind) => kind.clauses(task),
+            Some(kind) => kind.long_and_short_clause(task),
             None => ["the request is lost instead", "the request is lost"],
         }
     }
@@ -112,7 +112,7 @@ impl Question {
             let key_lifetime = retry_after.min(scenario.strategy.timeout).scaled(2, 3);
             Circumstance::KeyExpiry(key_lifetime)
         } else {
-            kind.usual(scenario)
+            kind.with_default_options(scenario)
         };
         check_can_add(&circumstance, run)?;
         Ok(RunChange::Circumstance(circumstance))
@@ -127,7 +127,7 @@ fn settles_question(circumstance: &Circumstance, run: &Trace) -> bool {
         // The run may have ended before the crash was due, and then the question is still open.
         Circumstance::Restart { .. } => has_restart(run),
         // Any other settles the question, unless the simulation left it out for adding too many agents.
-        _ => !run.spec().left_out().contains(&circumstance),
+        _ => !run.spec().unsimulated_circumstances().contains(&circumstance),
     }
 }
 
@@ -151,12 +151,12 @@ fn change_to_lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
 fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
     let changed = run.spec().with(|parts| {
         // The file's expected outcome describes the run before the change.
-        parts.plain.expect = None;
+        parts.base_scenario.expect = None;
         parts.add(circumstance.clone());
     });
 
     if let Circumstance::Rewording(_) = circumstance {
-        let is_decided = run.agents().all(|agent| changed.key_of(agent).decides_rewording(run.strategy_of(agent)));
+        let is_decided = run.agents().all(|agent| changed.key_of(agent).defines_reworded_retry(run.strategy_of(agent)));
         if !is_decided {
             return Err(Obstacle::UndecidedKey);
         }
@@ -164,7 +164,7 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacl
     if is_already_so(circumstance, run, &changed) {
         return Err(Obstacle::AlreadySo);
     }
-    if !changed.left_out().is_empty() {
+    if !changed.unsimulated_circumstances().is_empty() {
         return Err(Obstacle::TooLarge);
     }
     changed.check().map_err(|_| Obstacle::Contradiction)
@@ -174,14 +174,14 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacl
 /// its `expect` removed.
 fn is_already_so(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) -> bool {
     let spec = run.spec();
-    let unchanged = spec.with(|parts| parts.plain.expect = None);
+    let unchanged = spec.with(|parts| parts.base_scenario.expect = None);
     let has_same_settings = changed.settings() == unchanged.settings();
     let mut other_tasks = run.agents().skip(1).map(|agent| run.task_of(agent));
     let task = &run.scenario().task;
 
     match circumstance {
         // A file can also state a rewording as its strategy's `drift`, which changes the arguments of a retry.
-        Circumstance::Rewording(_) => rewording_in(spec.plain()).is_some(),
+        Circumstance::Rewording(_) => rewording_in(spec.base_scenario()).is_some(),
         // This makes the service store errors, and answers the first effect with a 500. Both must be so already.
         Circumstance::ErrorAfterEffect => has_same_settings && has_error_after_first_effect(run),
         Circumstance::NoResponses => loses_every_response(run),

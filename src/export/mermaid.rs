@@ -32,7 +32,7 @@ pub fn diagram(run: &Trace) -> String {
         "    participant L as Ledger".to_owned(),
     ];
     // Add a note if the run has circumstances, or a pinned or hashed key.
-    if !run.spec().is_plain() {
+    if !run.spec().is_scenario_only() {
         lines.push(statement("Note over A,L", &run.spec().setup().to_string()));
     }
     lines.extend(run.events().iter().filter_map(|event| event_statement(run, event)));
@@ -61,7 +61,7 @@ fn conclusions(run: &Trace) -> Vec<String> {
         let effects = prefix + &task.effect().counted(count);
         for agent in agents.iter().filter(|agent| *agent.task == task.id) {
             let who = if agents.len() == 1 { "the agent".to_owned() } else { format!("agent {}", agent.number) };
-            let outcome = match caveat.map(Caveat::labels) {
+            let outcome = match caveat.map(Caveat::long_and_short_label) {
                 Some([long_label, _]) => long_label,
                 None => agent.kind.map_or("", OutcomeKind::words),
             };

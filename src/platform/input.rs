@@ -23,11 +23,11 @@ pub enum InputEvent {
     /// The terminal was resized.
     Resized,
     /// The terminal only displays ASCII correctly.
-    Ascii,
+    AsciiOnly,
     /// The terminal has a light background.
-    Light,
+    LightBackground,
     /// The terminal can draw a line in double size.
-    DoubleLines,
+    DoubleSizeLines,
 }
 
 fn uses_crossterm() -> bool {
@@ -98,7 +98,7 @@ pub(crate) fn background_event(reply: &[u8]) -> Option<InputEvent> {
         let first = char::from(*channel.first()?);
         Some(first.to_digit(16)? * weight)
     });
-    (weighted.sum::<u32>() > 75).then_some(InputEvent::Light)
+    (weighted.sum::<u32>() > 75).then_some(InputEvent::LightBackground)
 }
 
 fn convert(event: Event) -> Option<InputEvent> {

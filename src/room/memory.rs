@@ -66,13 +66,13 @@ impl Snapshot {
 }
 
 /// The thread that saves a workshop.
-pub(crate) struct Memory {
+pub(crate) struct Autosave {
     /// Dropping it ends the thread.
     stop: Sender<()>,
     thread: JoinHandle<Saver>,
 }
 
-impl Memory {
+impl Autosave {
     /// Resumes the saved workshop if there is one, and saves it from now on. The room must not be serving yet.
     ///
     /// Returns `None` if saving cannot start. The talk then goes ahead, and its first screen shows the reason.
@@ -109,12 +109,12 @@ impl Memory {
     }
 
     /// Saves the latest changes, for the next start to resume.
-    pub(crate) fn keep(self) -> io::Result<()> {
+    pub(crate) fn save_and_stop(self) -> io::Result<()> {
         self.stop_thread()?.save()
     }
 
     /// Ends the workshop, so that the next start is a fresh one.
-    pub(crate) fn discard(self) -> io::Result<()> {
+    pub(crate) fn stop_and_remove_files(self) -> io::Result<()> {
         self.stop_thread()?.remove_files()
     }
 

@@ -1,8 +1,7 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 //!
 //! Most functions only forward to a crate-private method, which would become API if it were `pub`. A *room* is an
-//! audience that joins by phone. A *plain* scenario is one that `Scenario` can hold. A `RunSpec` can also hold
-//! circumstances, and a hashed or pinned key.
+//! audience that joins by phone. A `RunSpec` is a `Scenario` plus any circumstances, and any hashed or pinned key.
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -61,7 +60,7 @@ pub const fn app_of(runtime: &mut Runtime) -> &mut App {
     runtime.app_mut()
 }
 
-/// Like [`Runtime::with_watched_file`], for a file that may have more than a plain scenario.
+/// Like [`Runtime::with_watched_file`], for a file that may have more than a `Scenario`.
 pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Result<RunSpec, String>) -> Runtime {
     runtime.with_file_reader(file, FileReader::Spec(read))
 }
@@ -144,7 +143,7 @@ pub fn save_at_interrupt(app: &App) -> Option<&Result<String, String>> {
 
 /// The quizzes of a workshop that have unsaved answers. A quiz is a lesson of questions, so it has a `LessonState`.
 pub fn unsaved_quizzes(app: &App) -> Vec<(WorkshopQuiz, &LessonState)> {
-    app.unsaved_quizzes()
+    app.unsaved_workshop_quizzes()
 }
 
 /// The answers to each question that a file of results counts.
@@ -207,7 +206,7 @@ pub fn tried_fixes(app: &App) -> Option<String> {
 
 // The game and the other screens
 
-/// Like [`Challenges::new`], for files that may have more than a plain scenario.
+/// Like [`Challenges::new`], for files that may have more than a `Scenario`.
 pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
     Challenges::of_specs(own, progress)
 }

@@ -240,19 +240,19 @@ fn handle<P: Program>(
         Message::Input(InputEvent::Pasted(text)) => program.paste(&text),
 
         // The replies to the start-up queries.
-        Message::Input(InputEvent::Light) => {
+        Message::Input(InputEvent::LightBackground) => {
             let appearance = program.look();
             appearance.on_light = true;
             if theme_choice == ThemeChoice::Automatic && appearance.theme == Theme::Dark {
                 appearance.theme = Theme::Light;
             }
         }
-        Message::Input(InputEvent::Ascii) => {
+        Message::Input(InputEvent::AsciiOnly) => {
             program.look().ascii = true;
             // The terminal may have read the previous frame's UTF-8 as control characters.
             screen.activate().map_err(context(CANNOT_SET_UP))?;
         }
-        Message::Input(InputEvent::DoubleLines) => (extensions.enable_double_lines)(program),
+        Message::Input(InputEvent::DoubleSizeLines) => (extensions.enable_double_lines)(program),
 
         Message::Input(InputEvent::Resized) | Message::Signal(Signal::Resize) => screen.erase_on_next_frame(),
         Message::Signal(Signal::Suspend) if signals::has_job_control() => {

@@ -106,7 +106,7 @@ fn documented_scenarios_are_valid() {
             let spec = RunSpec::from_json(block).unwrap_or_else(|e| panic!("{e}\n{block}"));
             let run = spec.simulate().expect("a short run");
             assert!(
-                spec.plain().expect.is_none() || run.unmet_expectations().is_empty(),
+                spec.base_scenario().expect.is_none() || run.unmet_expectations().is_empty(),
                 "{:?}",
                 run.unmet_expectations()
             );

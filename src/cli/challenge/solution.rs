@@ -13,7 +13,7 @@
 //! what is wrong with the challenge, as in "it breaks without any trick, so there is nothing to play".
 
 use retryscope_core::challenge::{Grade, Kind, facts as ledger_and_reports};
-use retryscope_core::internal::challenge::{ChallengeSpec, Games};
+use retryscope_core::internal::challenge::{ChallengeSpec, GameSearchResult};
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::number::counted;
 
@@ -22,7 +22,7 @@ const NO_FIX: &str = "no standard policy is correct in every run; submit a fix i
                       it, and list faults that no client survives in rules.without";
 
 pub(super) fn solve(challenge: &ChallengeSpec) -> Result<String, String> {
-    if challenge.rules().is_level() {
+    if challenge.rules().lists_tricks() {
         return solve_level(challenge);
     }
     match challenge.challenge().kind {
@@ -65,8 +65,8 @@ fn solve_read(challenge: &ChallengeSpec) -> Result<String, String> {
 
 fn solve_mend(challenge: &ChallengeSpec) -> Result<String, String> {
     // Only a correct policy has a score, and a lower score is better.
-    let best = challenge.par().ok_or(NO_FIX)?;
-    let starting_score = challenge.judge_all(&challenge.start()).grade.score;
+    let best = challenge.best_fix_score().ok_or(NO_FIX)?;
+    let starting_score = challenge.judge_fix_or_claim(&challenge.start()).grade.score;
     if starting_score.is_some_and(|score| score <= best) {
         return Err("the starting policy is already optimal, so there is nothing to fix".to_owned());
     }
@@ -82,13 +82,17 @@ fn solve_level(level: &ChallengeSpec) -> Result<String, String> {
     let stated_par = level.rules().par;
     let par_with_any_delay = level.best_moves().map(|moves| moves.count());
     let par = match level.play_every_game() {
-        Games::Won { tricks } => tricks,
-        Games::Incomplete => return Err("it has too many games to try them all; lower rules.moves".to_owned()),
-        Games::Lost { .. } if par_with_any_delay.is_some() => {
+        GameSearchResult::Won { tricks } => tricks,
+        GameSearchResult::Incomplete => {
+            return Err("it has too many games to try them all; lower rules.moves".to_owned());
+        }
+        GameSearchResult::Lost { .. } if par_with_any_delay.is_some() => {
             return Err("it has a solution, but none that can be played with its tricks and stops".to_owned());
         }
-        Games::Lost { .. } if stated_par.is_some() => return Err("no game wins, so remove rules.par".to_owned()),
-        Games::Lost { .. } => return claim_unbreakable(level),
+        GameSearchResult::Lost { .. } if stated_par.is_some() => {
+            return Err("no game wins, so remove rules.par".to_owned());
+        }
+        GameSearchResult::Lost { .. } => return claim_unbreakable(level),
     };
 
     if par == 0 {
@@ -110,7 +114,7 @@ fn solve_level(level: &ChallengeSpec) -> Result<String, String> {
 
 /// Does what a player does by pressing `=`. The grader gives a score only if it agrees with the claim.
 fn claim_unbreakable(challenge: &ChallengeSpec) -> Result<String, String> {
-    let Grade { score, told: feedback, .. } = challenge.judge_all(&challenge.start()).grade;
+    let Grade { score, told: feedback, .. } = challenge.judge_fix_or_claim(&challenge.start()).grade;
     match score {
         Some(_) => Ok(format!("its only solution is to press =, because the goal is impossible. {feedback}")),
         None => Err(feedback),

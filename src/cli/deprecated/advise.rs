@@ -9,7 +9,7 @@ use retryscope_core::model::Contract;
 
 use crate::cli::advise::{AdviseArgs, answers_help, run};
 use crate::cli::output::Failure;
-use crate::cli::values::{LookOptions, SummaryFormat, named};
+use crate::cli::values::{LookOptions, SummaryFormat, preset_parser};
 
 #[derive(Debug, Args)]
 #[deprecated = "run the program, or call `cli::main`"]
@@ -18,7 +18,7 @@ pub struct AdviseOptions {
     #[arg(value_name = "FILE", conflicts_with_all = ["contract", "scenario"])]
     pub file: Option<PathBuf>,
     /// Start from this service contract
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+    #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]
     pub contract: Option<Contract>,
     /// Start from a scenario file, ignoring its fault
     #[arg(long, value_name = "FILE", conflicts_with = "contract")]

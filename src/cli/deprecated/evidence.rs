@@ -16,7 +16,7 @@ pub use crate::cli::explore::FaultSelector;
 use crate::cli::explore::{self, ExploreArgs, outcomes_help};
 use crate::cli::odds::{self, OddsArgs};
 use crate::cli::output::Failure;
-use crate::cli::values::{CiFormat, Format, named, named_strategy};
+use crate::cli::values::{CiFormat, Format, preset_parser, strategy_parser};
 
 #[derive(Debug, Args)]
 #[deprecated = "run the program, or call `cli::main`"]
@@ -25,10 +25,10 @@ pub struct Explore {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario", "table"])]
     pub files: Vec<PathBuf>,
     /// Retry strategy [default: verify-then-retry]
-    #[arg(long, value_name = "STRATEGY", value_parser = named_strategy())]
+    #[arg(long, value_name = "STRATEGY", value_parser = strategy_parser())]
     pub strategy: Option<Strategy>,
     /// Service contract [default: keyed]
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+    #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]
     pub contract: Option<Contract>,
     /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
@@ -109,10 +109,10 @@ pub struct OddsOf {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario"])]
     pub file: Option<PathBuf>,
     /// Strategies to compare [default: the four main presets]
-    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named_strategy())]
+    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = strategy_parser())]
     pub strategy: Vec<Strategy>,
     /// Service contract [default: keyed]
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+    #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]
     pub contract: Option<Contract>,
     /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]

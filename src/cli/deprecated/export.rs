@@ -124,7 +124,7 @@ pub fn keep(run: &Trace, ascii: bool) -> Result<String, String> {
 
 #[deprecated = "use `report::json::pretty` and write the result"]
 pub fn keep_scenario(scenario: &Scenario) -> Result<String, String> {
-    quick_save::scenario(&RunSpec::of(scenario.clone()))
+    quick_save::scenario(&RunSpec::from_scenario(scenario.clone()))
 }
 
 #[deprecated = "use `report::advise::markdown` and write the result"]

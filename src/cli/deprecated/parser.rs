@@ -12,7 +12,7 @@ use super::{advise, challenge, evidence, export, import, quiz};
 use crate::cli::input::Kind;
 use crate::cli::output::Failure;
 use crate::cli::screen::{WalkthroughArgs, walkthrough};
-use crate::cli::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, named};
+use crate::cli::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, preset_parser};
 use crate::cli::{help, lab, parse, room};
 
 /// The walkthrough options, or one of the subcommands in [`Command`].
@@ -66,7 +66,7 @@ pub enum Command {
         #[arg(value_name = "FILE", conflicts_with_all = ["contract", "scenario"])]
         file: Option<PathBuf>,
         /// The service's idempotency contract [default: keyed]
-        #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
+        #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]
         contract: Option<Contract>,
         /// The same as FILE
         #[arg(long, value_name = "FILE", conflicts_with = "contract")]

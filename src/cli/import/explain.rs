@@ -58,7 +58,7 @@ impl Explanation {
     /// `finding` is the kind of the run's finding, if it has one.
     pub(super) fn new(mut run: ImportedRun, finding: Option<FindingKind>) -> Self {
         let logged_effects = LoggedEffects::of(&run.task_trace, finding);
-        let simulated = RunSpec::of(run.proposal.scenario.clone()).simulate().ok();
+        let simulated = RunSpec::from_scenario(run.proposal.scenario.clone()).simulate().ok();
         if let Some(simulated) = &simulated
             && let Some(effects) = logged_effects.unmet_count(simulated)
         {

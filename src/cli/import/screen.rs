@@ -3,7 +3,7 @@
 use retryscope_core::model::number::counted;
 
 use crate::cli::output::{EXIT_OK, Failure};
-use crate::cli::terminal::{self, appearance, exporting};
+use crate::cli::terminal::{self, appearance, runtime_with_saving};
 use crate::cli::values::LookOptions;
 use crate::import::{Analysis, Finding, FindingKind};
 use crate::tui::app::App;
@@ -21,11 +21,11 @@ pub(super) fn show(
     // The list calls this when the user chooses a finding.
     let open_run = |index: usize, look: Appearance| {
         let trace = analysis.run(index)?.trace;
-        Some(exporting(App::showing(trace, LessonState::built_in(), look)))
+        Some(runtime_with_saving(App::showing(trace, LessonState::built_in(), look)))
     };
     if analysis.findings.is_empty() {
         return match open_run(0, appearance(options)) {
-            Some(run_screen) => terminal::run(run_screen, options),
+            Some(run_screen) => terminal::run_tui(run_screen, options),
             None => Ok(EXIT_OK),
         };
     }
@@ -38,7 +38,7 @@ pub(super) fn show(
     if let Some(index) = initial_finding {
         list.open(index);
     }
-    terminal::run(list, options)
+    terminal::run_tui(list, options)
 }
 
 fn list_entry(finding: &Finding) -> FindingEntry {

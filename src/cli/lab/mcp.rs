@@ -14,7 +14,7 @@ use retryscope_core::trace::feed::Feed as _;
 use super::countdown::Countdown;
 use super::{LabFormat, LabOptions};
 use crate::cli::output::{EXIT_FAILED, EXIT_OK, Failure, print, written};
-use crate::cli::terminal::{self, appearance, exporting, on_a_terminal};
+use crate::cli::terminal::{self, appearance, on_a_terminal, runtime_with_saving};
 use crate::lab::engine::{LossMode, Setup};
 use crate::lab::event_log::EventLog;
 use crate::lab::mcp::proxy::executions as executions_report;
@@ -143,7 +143,7 @@ pub(super) fn watch(options: &LabOptions) -> Result<u8, Failure> {
     if options.format.is_none() && on_a_terminal() {
         let mut app = App::showing(trace, LessonState::built_in(), appearance(&options.look));
         app.go_live(Box::new(lab));
-        return terminal::run(exporting(app), &options.look);
+        return terminal::run_tui(runtime_with_saving(app), &options.look);
     }
 
     let signals = Signals::capture();

@@ -21,7 +21,7 @@ use retryscope_outside::internal::lab::{CommandOptions, ContractChoice, breaks_r
 
 use super::mcp::McpOptions;
 use crate::cli::input;
-use crate::cli::values::{LookOptions, named};
+use crate::cli::values::{LookOptions, preset_parser};
 use crate::lab::engine::{LossMode, Setup};
 use crate::lab::options::Options;
 use crate::lab::session::SessionOptions;
@@ -111,7 +111,7 @@ pub struct LabOptions {
     #[arg(long, value_name = "ADDRESS", help_heading = SERVICE)]
     pub(super) bind: Option<IpAddr>,
     /// How the mock treats keys [default: keyed, which stores them]
-    #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>(), help_heading = SERVICE)]
+    #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>(), help_heading = SERVICE)]
     contract: Option<Contract>,
     /// Mock any vendor's API: accept every path, respond with BODY or "@FILE"
     ///

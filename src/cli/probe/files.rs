@@ -41,13 +41,13 @@ pub(super) fn message_with_file_name(error: &Error, arguments: &Options) -> Stri
         _ => None,
     };
     let file = body.and_then(|body| body.strip_prefix('@')).map(Path::new);
-    input::of(file, &error.to_string())
+    input::prefix_with_file_name(file, &error.to_string())
 }
 
 /// Bodies are sent as UTF-8. A file in Windows-1252, as Windows PowerShell's `Set-Content` writes it, is converted.
 fn read_body(file: &Path, headers: &[String]) -> Result<String, String> {
-    let bytes = input::text_bytes(file)?;
-    let Some(text) = as_windows_1252(&bytes) else { return input::utf8(file, bytes) };
+    let bytes = input::read_text_bytes(file)?;
+    let Some(text) = as_windows_1252(&bytes) else { return input::decode_utf8(file, bytes) };
     let name = input::shown(file);
     if declares_other_encoding(headers, &text) {
         return Err(format!(

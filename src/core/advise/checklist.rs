@@ -96,7 +96,7 @@ impl SpecAdvice {
 
     fn fix_states_key_lifetime(&self) -> bool {
         let Some(changes) = self.changes() else { return false };
-        changes.client().iter().any(|change| matches!(change, ClientChange::StateLifetime(_)))
+        changes.client().iter().any(|change| matches!(change, ClientChange::ShortenLifetime(_)))
     }
 }
 

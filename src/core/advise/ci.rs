@@ -6,7 +6,7 @@
 use super::spec::SpecAdvice;
 use crate::model::spec::{Pin, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
-use crate::search::extra::priority::{margin, runs_repeats_at_once};
+use crate::search::extra::priority::{key_expiry_margin, runs_repeats_concurrently};
 use crate::search::safety::assumed::ANY_HARM;
 use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
@@ -45,7 +45,7 @@ impl SpecAdvice {
         let sends_once = policy.key().pin().is_some_and(Pin::sends_once);
         let forgets_keys = self.changes().is_some_and(|changes| changes.service().contains(&ServiceChange::KeepKeys));
 
-        let delays = match margin(policy.settings()) {
+        let delays = match key_expiry_margin(policy.settings()) {
             // If keys are kept for 24 h, the recipe resends for 23 h, which leaves a margin of 1 h. A resend that is
             // delayed for longer can arrive after its key has expired, so the only delay to try is the margin itself.
             Some(margin) if forgets_keys && !sends_once => Delays::Listed(vec![margin]),
@@ -54,7 +54,7 @@ impl SpecAdvice {
         };
 
         // The recipe sends once if the service cannot be relied on to recognise a repeat, and a copy is a repeat too.
-        let allows_copies = !sends_once && !runs_repeats_at_once(&policy.settings().contract);
+        let allows_copies = !sends_once && !runs_repeats_concurrently(&policy.settings().contract);
         CiSearch { bounds: Bounds { delays, ..self.bounds() }, allows_copies }
     }
 }
@@ -76,7 +76,7 @@ impl CiSearch {
         }
 
         // A pass does not count if a run had too many events, or if a circumstance could not be simulated.
-        search.findings().too_long == 0 && policy.left_out().is_empty()
+        search.findings().too_long == 0 && policy.unsimulated_circumstances().is_empty()
     }
 
     /// The options of the command.

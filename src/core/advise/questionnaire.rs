@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 
-pub use spec::{all_questions, answer_text_in, answered_spec, given_in, is_same_spec, retention_answer};
+pub use spec::{all_questions, answer_index_in, answer_text_in, answered_spec, is_same_spec, retention_answer};
 
 use super::rewording;
 use crate::model::by_name::Preset;
@@ -197,7 +197,7 @@ impl Answer {
 
 /// Applies all answers. Fails if they contradict each other or the scenario.
 pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
-    let run = answered_spec(&RunSpec::of(scenario.clone()), answers)?;
+    let run = answered_spec(&RunSpec::from_scenario(scenario.clone()), answers)?;
     Ok(run.to_scenario())
 }
 

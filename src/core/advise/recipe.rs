@@ -60,13 +60,13 @@ fn search_faults(fixed: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fi
 
 /// The client after its own changes, against today's service.
 pub(super) fn fixed_client(spec: &RunSpec) -> RunSpec {
-    prepared_for_check(&fix::client_only(spec))
+    prepared_for_check(&fix::with_client_changes_for_check(spec))
 }
 
 /// The run as it is checked and saved: without a fault, named "recipe", and with reworded retries if possible.
 fn prepared_for_check(fixed: &RunSpec) -> RunSpec {
     let named = search_input(fixed).with(|parts| {
-        parts.plain.strategies_mut().for_each(|strategy| strategy.name = Text::new("recipe"));
+        parts.base_scenario.strategies_mut().for_each(|strategy| strategy.name = Text::new("recipe"));
     });
     try_add_rewording(&named).unwrap_or(named)
 }
@@ -76,7 +76,7 @@ fn try_add_rewording(run: &RunSpec) -> Option<RunSpec> {
     if run.rewording().is_some() {
         return None;
     }
-    let reworded = run.with(|parts| parts.add(CircumstanceKind::Rewording.usual(&parts.plain)));
+    let reworded = run.with(|parts| parts.add(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
 
     // A call that changes a material argument is not a retry.
     for argument in reworded.rewording()?.retry().keys() {

@@ -1,7 +1,7 @@
 //! Judges a user's retry policy, and picks the runs that a report shows: a counterexample and the recommended policy.
 //!
-//! The input is a `RunSpec`, which is a `Scenario` plus any circumstances and pinned or hashed keys. Its `plain()` is
-//! the scenario as the file states it, and its `settings()` is that scenario with the circumstances applied.
+//! The input is a `RunSpec`, which is a `Scenario` plus any circumstances and pinned or hashed keys. Its `settings()`
+//! is the base scenario with the circumstances applied.
 //!
 //! The released [`Advice`] holds only a `Scenario`, so [`SpecAdvice`] keeps the whole spec beside it.
 
@@ -13,7 +13,7 @@ use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{Fault, Scenario, Text};
 use crate::recipe::fix::Changes;
 use crate::search::Bounds;
-use crate::search::extra::priority::needs_service;
+use crate::search::extra::priority::needs_service_change;
 use crate::search::fix::{SweepResult, is_wrong};
 use crate::search::safety::assumed::{ANY_HARM, Assumptions};
 use crate::search::safety::{ExtraRuns, Failure, sweep};
@@ -44,7 +44,7 @@ impl SpecAdvice {
     pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         let input = search_input(spec);
         let mut outcomes = sweep::check(&input, &bounds(spec.settings()), stop, progress);
-        add_failure_under_file_fault(&mut outcomes, &input.under(spec.plain().fault.clone()));
+        add_failure_under_file_fault(&mut outcomes, &input.with_fault(spec.base_scenario().fault.clone()));
 
         let scenario = without_fault(&spec.to_scenario());
         Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: Remedy::Unneeded, meanwhile: None })
@@ -95,35 +95,35 @@ impl SpecAdvice {
 
     /// The run of [`Self::failure`], named after its strategy and its service.
     pub fn counterexample(&self) -> Option<RunSpec> {
-        let Scenario { strategy, contract, .. } = self.spec.plain();
+        let Scenario { strategy, contract, .. } = self.spec.base_scenario();
         let name = Text::new(&format!("{} under {}", strategy.name, contract.name));
-        Some(self.failure()?.spec().with(|parts| parts.plain.name = name))
+        Some(self.failure()?.spec().with(|parts| parts.base_scenario.name = name))
     }
 
     /// The smallest failing run, if the policy is not safe.
     pub fn failure(&self) -> Option<Failure> {
-        sweep::failure_behind(&search_input(&self.spec), &self.bounds(), &self.results.now)
+        sweep::rebuild_failure(&search_input(&self.spec), &self.bounds(), &self.results.now)
     }
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
     pub fn assumptions(&self) -> Assumptions {
         // If no run does harm, the example can still be a client whose requests never take effect.
-        let example = self.failure().or_else(|| self.extra_runs().failure_to_work(&ANY_HARM));
+        let example = self.failure().or_else(|| self.extra_runs().failure_if_never_works(&ANY_HARM));
         self.extra_runs().judge_assumptions(&self.run_with_file_fault(), &ANY_HARM, example.as_ref())
     }
 
     /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
-    pub fn proof(&self) -> RunSpec {
+    pub fn example_run(&self) -> RunSpec {
         let faultless = faultless(&self.spec);
         if self.results.is_safe() {
-            return faultless.under(lost_response());
+            return faultless.with_fault(lost_response());
         }
         self.counterexample().unwrap_or(faultless)
     }
 
     /// The current policy under the fault that the user's scenario file states.
     pub(super) fn run_with_file_fault(&self) -> RunSpec {
-        search_input(&self.spec).under(self.spec.plain().fault.clone())
+        search_input(&self.spec).with_fault(self.spec.base_scenario().fault.clone())
     }
 
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
@@ -139,12 +139,12 @@ impl SpecAdvice {
 
         // The full search would fail in CI. So give the saved file a lost response, with which `retryscope check` still
         // notices a client that retries unsafely.
-        let with_fault = policy.under(lost_response());
+        let with_fault = policy.with_fault(lost_response());
         let passes_check = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
         if passes_check { with_fault } else { policy }
     }
 
-    /// The plain scenario that comes closest to [`Self::recommended`].
+    /// The `Scenario` that comes closest to [`Self::recommended`].
     pub fn recommended_scenario(&self) -> Scenario {
         let recommended = faultless(&self.recommended());
         if self.needs_fix() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
@@ -153,7 +153,7 @@ impl SpecAdvice {
 
 impl From<&Advice> for SpecAdvice {
     fn from(advice: &Advice) -> Self {
-        Self::new(RunSpec::of(advice.scenario.clone()), advice.clone())
+        Self::new(RunSpec::from_scenario(advice.scenario.clone()), advice.clone())
     }
 }
 
@@ -169,25 +169,25 @@ fn lost_response() -> Fault {
 
 /// The client and service of a run, without its fault and expectations.
 pub fn faultless(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.plain = without_fault(&parts.plain))
+    spec.with(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
 }
 
 /// The run into which the search injects its faults. If the service does not lock its keys, it gets some processing
 /// time, so that two requests can overlap.
 pub(super) fn search_input(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.plain = with_time_to_overlap(&without_fault(&parts.plain)))
+    spec.with(|parts| parts.base_scenario = with_time_to_overlap(&without_fault(&parts.base_scenario)))
 }
 
 /// Adds the run under the scenario file's own fault, if it goes wrong. A file may state three faults while the search
 /// tries two, and a policy that fails `retryscope check` must not be called safe.
 fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
-    let file_plan = &file_run.plain().fault.plan;
+    let file_plan = &file_run.base_scenario().fault.plan;
     if file_plan.is_empty() {
         return;
     }
     // `results.wrong` is the example that the user will see. Keep it if the client can prevent that failure alone.
     if let Some((example_plan, _)) = &results.wrong
-        && !needs_service(file_run.settings(), example_plan)
+        && !needs_service_change(file_run.settings(), example_plan)
     {
         return;
     }

@@ -20,7 +20,7 @@ use crate::model::spec::{HasSpec as _, Pin, RunSpec};
 use crate::model::strategy::KeyPolicy;
 use crate::recipe::fix::{Changes, FixLine, SendOnceReason};
 use crate::search::assumption::{self, PERSON_WAITS, proviso};
-use crate::search::coverage::{self, OwnFault};
+use crate::search::coverage::{self, FileFault};
 use crate::search::fix::SweepResult;
 use crate::search::safety::assumed::harm_of;
 use crate::search::safety::{ExtraRuns, sweep};
@@ -58,7 +58,7 @@ impl SpecAdvice {
         let events = coverage::extra_events(self.extra_runs()).join(", ");
         let search_scope = format!("Searched {}, plus {events}.", self.bounds().brief(self.spec().settings()));
         if self.results().is_safe() {
-            let verdict = format!("Safe{}.", proviso(&assumptions.named));
+            let verdict = format!("Safe{}.", proviso(&assumptions.relied_on));
             let mut lines = vec![verdict, self.meaning_of_safe()];
             lines.extend(assumptions.alternative());
             lines.extend([self.not_tested(), search_scope]);
@@ -66,7 +66,7 @@ impl SpecAdvice {
         }
 
         let failure = self.failure();
-        let mut lines = vec![self.objection()];
+        let mut lines = vec![self.negative_verdict()];
         lines.extend(failure.iter().map(|failure| format!("Example: {}.", failure.describe())));
         lines.extend(assumptions.describe_failed());
         if let Some(failure) = failure {
@@ -77,7 +77,7 @@ impl SpecAdvice {
     }
 
     /// The verdict on a policy that is not called safe.
-    pub fn objection(&self) -> String {
+    pub fn negative_verdict(&self) -> String {
         let Advice { now: before_fix, .. } = self.results();
         if let Some(problem) = before_fix.baseline_problem() {
             return format!("Not safe. {problem}");
@@ -87,7 +87,7 @@ impl SpecAdvice {
         };
         let harm = match self.failure() {
             Some(failure) => harm_of(&failure),
-            None => words(*wrong_outcome).action,
+            None => words(*wrong_outcome).verb_phrase,
         };
         format!("Not safe: it can {}.", self.spec().settings().task.effect().reword(harm))
     }
@@ -102,17 +102,17 @@ impl SpecAdvice {
     /// A sentence that names what the check has left out.
     pub fn not_tested(&self) -> String {
         let run = self.run_with_file_fault();
-        let untested = coverage::untested_beside(OwnFault::Tested, &run, &self.bounds(), self.extra_runs());
+        let untested = coverage::untested_given(FileFault::Tested, &run, &self.bounds(), self.extra_runs());
         format!("Not tested: {untested}.")
     }
 
     /// Like [`Self::not_tested`], but for the client after its `changes`.
     fn not_tested_after_fix(&self, changes: &Changes, fixed_client: &RunSpec) -> String {
         // The fault in the user's scenario file counts as tested only if the fixed client survives it.
-        let file_fault = if changes.client_corrects(self.spec()) { OwnFault::Tested } else { OwnFault::Ignored };
-        let run = fixed_client.under(self.spec().plain().fault.clone());
+        let file_fault = if changes.client_corrects(self.spec()) { FileFault::Tested } else { FileFault::Ignored };
+        let run = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
         let bounds = bounds(fixed_client.settings());
-        let untested = coverage::untested_beside(file_fault, &run, &bounds, &ExtraRuns::of(fixed_client, &bounds));
+        let untested = coverage::untested_given(file_fault, &run, &bounds, &ExtraRuns::of(fixed_client, &bounds));
         format!("Not tested: {untested}.")
     }
 
@@ -212,7 +212,7 @@ pub(super) fn describe_pass(outcomes: &SweepResult) -> String {
 
 /// The harm that a policy can still do, with an example. `None` if no run has failed.
 pub(super) fn describe_remaining_harm(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
-    let failure = sweep::failure_behind(run, &bounds(run.settings()), outcomes)?;
+    let failure = sweep::rebuild_failure(run, &bounds(run.settings()), outcomes)?;
 
     // The network can copy a client's only request. "It can still …" would then suggest that sending once does not
     // work, so this case has its own wording.

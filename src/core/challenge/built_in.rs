@@ -28,7 +28,7 @@ impl ChallengeSpec {
 
 fn read_built_in(text: &str, task: &Task) -> ChallengeSpec {
     let original = ChallengeSpec::from_json(text).expect("a shipped challenge");
-    if *task == Task::default() || *task == original.spec.plain().task {
+    if *task == Task::default() || *task == original.spec.base_scenario().task {
         return original;
     }
     read_with_task(text, &original.spec, task).unwrap_or(original)
@@ -40,7 +40,7 @@ fn read_with_task(text: &str, original: &RunSpec, task: &Task) -> Option<Challen
     file["scenario"]["task"] = json!(task);
     if let KeySource::Pinned(_) = original.key() {
         // The material arguments must be those of the new task. Pinning the key again chooses them.
-        let pinned = original.with(|parts| parts.plain.task = task.clone()).with_record();
+        let pinned = original.with(|parts| parts.base_scenario.task = task.clone()).with_intent_key_pinned();
         file["scenario"]["strategy"]["material"] = json!(pinned.key().pin()?.material);
     }
 

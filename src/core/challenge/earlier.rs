@@ -29,11 +29,11 @@ pub(super) static ALL: LazyLock<Vec<Challenge>> =
 impl ChallengeSpec {
     /// A challenge that states no `rules`. It has the default rules, unless it is one of the 17.
     pub fn of(challenge: Challenge) -> Self {
-        let mut spec = RunSpec::of(challenge.scenario.clone());
-        let mut rules = ChallengeRules { moves: challenge.faults.get(), ..ChallengeRules::default() };
+        let mut spec = RunSpec::from_scenario(challenge.scenario.clone());
+        let mut rules = ChallengeRules { move_limit: challenge.faults.get(), ..ChallengeRules::default() };
         let Some(file_name) = shipped_file_name(&challenge) else { return Self::new(challenge, spec, rules) };
 
-        let rewording = CircumstanceKind::Rewording.usual(&challenge.scenario);
+        let rewording = CircumstanceKind::Rewording.with_default_options(&challenge.scenario);
         let late_or_copied = vec![Exclusion::LateRequests, Exclusion::Copies];
         // Faults in `without` do not count as a solution, and those in `best_without` do not earn the best mark.
         match file_name {
@@ -41,7 +41,7 @@ impl ChallengeSpec {
             "02-verify-then-retry" => rules.without = vec![Exclusion::Copies],
             "03-new-key-each-time" | "16-two-agents" => rules.without = late_or_copied,
             "04-hashed-key" => {
-                rules.moves = 2;
+                rules.move_limit = 2;
                 rules.circumstances = vec![rewording.clone()];
             }
             "06-fix-without-keys" => {
@@ -55,8 +55,8 @@ impl ChallengeSpec {
         if challenge.kind == Kind::Mend {
             spec = spec.with(|parts| parts.add(rewording));
             // The old key `per-intent` does not say whether a reworded retry keeps the key. Treat it as pinned.
-            if !spec.key().decides_rewording(&challenge.scenario.strategy) {
-                spec = spec.with_record();
+            if !spec.key().defines_reworded_retry(&challenge.scenario.strategy) {
+                spec = spec.with_intent_key_pinned();
             }
         }
         Self::new(challenge, spec, rules)

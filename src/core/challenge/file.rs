@@ -40,7 +40,7 @@ struct ChallengeFile {
 impl ChallengeSpec {
     /// Parses and validates a challenge file.
     pub fn from_json(text: &str) -> Result<Self, Errors> {
-        json::converted(text, ChallengeFile::resolve)
+        json::parse_and_convert(text, ChallengeFile::resolve)
     }
 
     /// The JSON Schema of a challenge file. A test writes it to `assets`.
@@ -70,7 +70,7 @@ impl ChallengeFile {
 
         // Without rules, circumstances, or a pinned or hashed key, this may be a file of an earlier release.
         // `ChallengeSpec::of` gives such a file the rules that it had then.
-        if rules.is_none() && spec.is_plain() {
+        if rules.is_none() && spec.is_scenario_only() {
             let moves_in_solution = 0;
             challenge.check_read_solution(moves_in_solution)?;
             return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::of(challenge) });

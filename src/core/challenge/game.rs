@@ -44,7 +44,7 @@ pub struct Game {
     circumstances: Vec<Circumstance>,
     /// Whether the player has already decided if the model rewords its second call.
     has_decided_rewording: bool,
-    played: Vec<Played>,
+    played: Vec<PlayedMove>,
     now: Time,
     previous_stop_at: Time,
     stop: Stop,
@@ -81,7 +81,7 @@ pub enum Move {
 
 /// A move other than [`Move::Proceed`], as the player has made it.
 #[derive(Clone, Copy, Debug)]
-pub struct Played {
+pub struct PlayedMove {
     pub at: Time,
     pub made: Move,
     /// The message, such as `Request(2)`. A [`MessageId`] would go stale, because a copy renumbers the later messages.
@@ -115,7 +115,7 @@ impl Game {
         };
 
         // A *level* lists its tricks, and the player adds circumstances through those instead of through switches.
-        let has_switches = !rules.is_level() && !rules.circumstances.is_empty();
+        let has_switches = !rules.lists_tricks() && !rules.circumstances.is_empty();
         if !has_switches {
             game.advance_to_next_choice()?;
         }
@@ -143,12 +143,12 @@ impl Game {
         &self.trace
     }
 
-    pub fn played(&self) -> &[Played] {
+    pub fn played(&self) -> &[PlayedMove] {
         &self.played
     }
 
     /// The number of tricks so far. A circumstance that is switched on counts as one.
-    pub fn tricks(&self) -> usize {
+    pub fn trick_count(&self) -> usize {
         self.played.iter().filter(|played| matches!(played.made, Move::Trick(_) | Move::Switch(_))).count()
     }
 
@@ -158,7 +158,7 @@ impl Game {
     }
 
     /// The message that a move was about.
-    pub fn message_of(&self, played: &Played) -> Option<&Message> {
+    pub fn message_of(&self, played: &PlayedMove) -> Option<&Message> {
         played.slot?.message_in(&self.trace)
     }
 
@@ -181,8 +181,8 @@ impl Game {
 
     /// The run from which the screen generates its listing of the agent's code. In a level, this run has every
     /// circumstance that a trick can add, so the listing stays true whatever the player does.
-    pub fn fullest_run(&self) -> RunSpec {
-        if !self.challenge.rules().is_level() {
+    pub fn run_for_code_listing(&self) -> RunSpec {
+        if !self.challenge.rules().lists_tricks() {
             return self.trace.spec().clone();
         }
         let circumstances = self.challenge.circumstances();
@@ -193,7 +193,7 @@ impl Game {
         let latency = self.latency();
         self.start.with(|parts| {
             for (slot, fate) in &self.fates {
-                slot.write_fate(*fate, latency, &mut parts.plain.fault.plan);
+                slot.write_fate(*fate, latency, &mut parts.base_scenario.fault.plan);
             }
             for circumstance in &self.circumstances {
                 parts.add(circumstance.clone());
@@ -227,7 +227,7 @@ impl Game {
 
 /// Renames the fault from "yours" to "none" while the player has not injected any.
 fn rename_fault_if_empty(parts: &mut Parts) {
-    if parts.plain.fault.plan.is_empty() {
-        parts.plain.fault.name = Text::new("none");
+    if parts.base_scenario.fault.plan.is_empty() {
+        parts.base_scenario.fault.name = Text::new("none");
     }
 }

@@ -81,7 +81,7 @@ impl Grade {
 
 /// The grade of a fix or a claim, with the failing run to show to the player.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Submission {
+pub struct GradedSubmission {
     pub grade: Grade,
     /// The moves under which a fix fails. The public [`Grade`] can only hold their faults.
     pub counterexample: Option<Moves>,
@@ -89,7 +89,7 @@ pub struct Submission {
     pub failure: Option<Failure>,
 }
 
-impl From<Grade> for Submission {
+impl From<Grade> for GradedSubmission {
     fn from(grade: Grade) -> Self {
         Self { grade, counterexample: None, failure: None }
     }
@@ -130,7 +130,7 @@ impl ChallengeSpec {
                 let caused = worst_matching_outcome(trace, self.rules.goal_predicate())?;
                 Some(format!("You caused {}.", harm(caused)))
             }
-            Kind::Read if moves > 0 && facts(trace) == facts(&self.truth()?) => {
+            Kind::Read if moves > 0 && facts(trace) == facts(&self.target_run()?) => {
                 Some("You reproduced the incident.".to_owned())
             }
             Kind::Read | Kind::Mend => None,
@@ -150,8 +150,8 @@ impl ChallengeSpec {
     fn describe_exceeded_limit(&self, faults: usize, moves: usize) -> Option<String> {
         let (used, limit, noun) = if faults > self.challenge.faults.get() as usize {
             (faults, self.challenge.faults.get(), "fault")
-        } else if moves > self.rules.moves as usize {
-            (moves, self.rules.moves, "move")
+        } else if moves > self.rules.move_limit as usize {
+            (moves, self.rules.move_limit, "move")
         } else {
             return None;
         };
@@ -160,14 +160,14 @@ impl ChallengeSpec {
 
     /// A number of moves in words. If the rules offer no circumstance, every move is a fault.
     pub fn counted_moves(&self, moves: usize) -> String {
-        if self.rules.is_level() {
+        if self.rules.lists_tricks() {
             return counted(moves, "trick");
         }
         counted(moves, if self.rules.circumstances.is_empty() { "fault" } else { "move" })
     }
 
     /// The target run of a `read` challenge. `None` if it has too many events.
-    pub fn truth(&self) -> Option<Trace> {
+    pub fn target_run(&self) -> Option<Trace> {
         self.spec.simulate().ok()
     }
 
@@ -176,7 +176,7 @@ impl ChallengeSpec {
         match self.challenge.kind {
             Kind::Break => self.shortest_solution(),
             Kind::Read => Some(Moves {
-                plan: self.spec.plain().fault.plan.clone(),
+                plan: self.spec.base_scenario().fault.plan.clone(),
                 circumstances: self.rules.chosen_in(&self.spec).cloned().collect(),
             }),
             Kind::Mend => None,
@@ -184,7 +184,7 @@ impl ChallengeSpec {
     }
 
     /// Searches all moves to grade a fixed policy, or the claim that nothing breaks a strategy.
-    pub fn judge_all(&self, spec: &RunSpec) -> Submission {
+    pub fn judge_fix_or_claim(&self, spec: &RunSpec) -> GradedSubmission {
         // A run that already meets the goal needs no search.
         if let Ok(trace) = spec.simulate()
             && let Some(grade) = self.judge_run(&trace)
@@ -209,7 +209,7 @@ fn worst_matching_outcome(trace: &Trace, matches: fn(OutcomeKind) -> bool) -> Op
 
 /// A wrong outcome as a noun phrase, which can follow "You caused".
 const fn harm(kind: OutcomeKind) -> &'static str {
-    words(kind).result
+    words(kind).noun_phrase
 }
 
 /// The ledger entries and reports of a run.

@@ -5,7 +5,7 @@
 //! counts the faults and circumstances of the finished run.
 
 use super::game::Game;
-use super::game::search::Games;
+use super::game::search::GameSearchResult;
 use super::spec::ChallengeSpec;
 use super::{Grade, Score};
 
@@ -16,10 +16,10 @@ impl ChallengeSpec {
     /// more delays. Playing every game tries more moments for a crash or a second worker.
     pub fn fewest_tricks(&self) -> Option<usize> {
         let by_plans = self.best_moves().map(|moves| moves.count());
-        if !self.rules.is_level() {
+        if !self.rules.lists_tricks() {
             return by_plans;
         }
-        let by_games = if let Games::Won { tricks } = self.play_every_game() { Some(tricks) } else { None };
+        let by_games = if let GameSearchResult::Won { tricks } = self.play_every_game() { Some(tricks) } else { None };
         [by_plans, by_games].into_iter().flatten().min()
     }
 
@@ -27,11 +27,11 @@ impl ChallengeSpec {
     /// the stated one, such as a false success instead of a duplicate. That is graded as unsolved.
     pub fn judge_game(&self, game: &Game, par: Option<usize>) -> Option<Grade> {
         let trace = game.trace();
-        if !self.rules.is_level() {
+        if !self.rules.lists_tricks() {
             return self.judge_run_against(trace, || par);
         }
 
-        let tricks = game.tricks();
+        let tricks = game.trick_count();
         match self.describe_success(trace, tricks) {
             Some(feedback) => Some(Grade::solved(Score::with_cost(tricks), feedback, tricks, par)),
             None => self.judge_missed_goal(trace),

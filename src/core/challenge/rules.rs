@@ -34,7 +34,7 @@ pub struct ChallengeRules {
     /// The harm that solves a `break` challenge. `None` means either one.
     pub goal: Option<Goal>,
     /// The most faults and circumstances in one run.
-    pub moves: u32,
+    pub move_limit: u32,
     /// The tricks of a level. Empty in any other challenge.
     pub tricks: Vec<Trick>,
     /// The par that the file states, which saves the search for it.
@@ -78,14 +78,14 @@ pub enum Exclusion {
 
 impl ChallengeRules {
     /// Whether the challenge lists its tricks.
-    pub const fn is_level(&self) -> bool {
+    pub const fn lists_tricks(&self) -> bool {
         !self.tricks.is_empty()
     }
 
     /// Whether the player may use this trick. Outside a level, the tricks are `Lose`, `Hold` and `Copy`, unless
     /// `without` excludes them.
     pub fn offers_trick(&self, trick: Trick) -> bool {
-        if self.is_level() {
+        if self.lists_tricks() {
             return self.tricks.contains(&trick);
         }
         let is_excluded = trick == Trick::Copy && self.without.contains(&Exclusion::Copies);
@@ -123,7 +123,7 @@ impl ChallengeRules {
 
     /// The number of faults and chosen circumstances in a run.
     pub fn moves_in(&self, run: &RunSpec) -> usize {
-        run.plain().fault.plan.len() + self.chosen_in(run).count()
+        run.base_scenario().fault.plan.len() + self.chosen_in(run).count()
     }
 
     /// The same run without the circumstances that the player has chosen.

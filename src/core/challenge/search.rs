@@ -14,7 +14,7 @@ use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, Policy, RunSpec};
 use crate::model::{FaultPlan, SimDuration, Task};
 use crate::search::bounds::{Bounds, Delays};
-use crate::search::fix::{SweepResult, candidates, is_wrong, run_plans};
+use crate::search::fix::{SweepResult, Until, candidates, is_wrong, run_plans};
 use crate::trace::OutcomeKind;
 
 /// Faults are injected into this many calls, plus one for each additional agent.
@@ -53,13 +53,6 @@ pub(super) struct MoveSearch {
     pub(super) shortest_failure: Option<(Moves, OutcomeKind)>,
 }
 
-/// How far a sweep goes.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Until {
-    End,
-    FirstFailure,
-}
-
 impl ChallengeSpec {
     /// The bounds of the search that grades a policy or a claim, before any circumstance is chosen.
     pub fn search_bounds(&self) -> Bounds {
@@ -76,7 +69,8 @@ impl ChallengeSpec {
 
     /// The player's run in the challenge's fixed circumstances, and under these moves.
     pub fn under(&self, run: &RunSpec, moves: &Moves) -> RunSpec {
-        self.in_circumstances(run, &moves.circumstances).with(|parts| parts.plain.fault.plan = moves.plan.clone())
+        self.in_circumstances(run, &moves.circumstances)
+            .with(|parts| parts.base_scenario.fault.plan = moves.plan.clone())
     }
 
     /// The player's run in the challenge's fixed circumstances, and in the `chosen` ones, which cost a move each.
@@ -86,7 +80,7 @@ impl ChallengeSpec {
     }
 
     pub(super) fn search_all_moves(&self, run: &RunSpec) -> MoveSearch {
-        let sweep = |chosen: Vec<Circumstance>| (self.sweep(run, &chosen, self.rules.moves, Until::End), chosen);
+        let sweep = |chosen: Vec<Circumstance>| (self.sweep(run, &chosen, self.rules.move_limit, Until::End), chosen);
         let sweeps: Vec<_> = self.circumstance_sets().into_par_iter().map(sweep).collect();
 
         let mut totals = SweepResult::default();
@@ -122,7 +116,7 @@ impl ChallengeSpec {
         // `Delays::Critical` tries one delay for every instant at which something happens. A policy with one more timer
         // would thus get more runs, and so more escalations. One fixed delay gives all policies the same cases.
         let delays = if self.rules.offers_circumstances_or_lifetimes() {
-            let three_timeouts = self.spec.plain().strategy.timeout.scaled(3, 1);
+            let three_timeouts = self.spec.base_scenario().strategy.timeout.scaled(3, 1);
             Delays::Listed(vec![three_timeouts])
         } else {
             // The challenge may be from an earlier release, whose grades must not change.
@@ -145,13 +139,13 @@ impl ChallengeSpec {
     /// The usual variants of the challenge's strategy. A pinned key comes with each lifetime that the rules offer.
     pub(super) fn standard_policies(&self) -> Vec<RunSpec> {
         let start = self.start();
-        // `candidates` gives the older key `per-intent`, and `with_record` turns that into a pinned key.
-        let has_circumstance_or_newer_key = !start.is_plain();
+        // `candidates` gives the older key `per-intent`, and `with_intent_key_pinned` turns that into a pinned key.
+        let has_circumstance_or_newer_key = !start.is_scenario_only();
         let needs_record = has_circumstance_or_newer_key || self.rules.offers_circumstances_or_lifetimes();
         let mut policies = Vec::new();
-        for strategy in candidates(start.plain()) {
+        for strategy in candidates(start.base_scenario()) {
             let policy = start.with(|parts| parts.set_policy(Policy::of(strategy)));
-            let policy = if needs_record { policy.with_record() } else { policy };
+            let policy = if needs_record { policy.with_intent_key_pinned() } else { policy };
             policies.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&policy, *lifetime)));
             policies.push(policy);
         }
@@ -163,7 +157,7 @@ impl ChallengeSpec {
         let mut sets = vec![Vec::new()];
         for offered in &self.rules.circumstances {
             for mut set in sets.clone() {
-                if set.len() < self.rules.moves as usize {
+                if set.len() < self.rules.move_limit as usize {
                     set.push(offered.clone());
                     sets.push(set);
                 }
@@ -182,8 +176,7 @@ impl ChallengeSpec {
     }
 
     fn run_plans(&self, run: &RunSpec, bounds: &Bounds, until: Until) -> SweepResult {
-        let fail_fast = until == Until::FirstFailure;
-        let results = run_plans(run, bounds, self.failure_predicate(), fail_fast, &self.monitor.is_cancelled);
+        let results = run_plans(run, bounds, self.failure_predicate(), until, &self.monitor.is_cancelled);
         self.monitor.add_runs(results.plans);
         results
     }
@@ -191,11 +184,11 @@ impl ChallengeSpec {
     fn bounds_for(&self, run: &RunSpec, chosen: &[Circumstance]) -> Bounds {
         let other_agents = u32::try_from(run.settings().others.len()).unwrap_or(0);
         let fault_limit = if self.rules.allows_faults() { self.challenge.faults.get() } else { 0 };
-        let faults = fault_limit.min(moves_left(self.rules.moves, chosen));
+        let faults = fault_limit.min(moves_left(self.rules.move_limit, chosen));
 
         let mut bounds = Bounds { calls: FAULTY_CALLS + other_agents, faults, ..Bounds::default() };
         bounds.kinds.retain(|kind| !self.rules.without.iter().any(|exclusion| exclusion.covers(*kind)));
-        if self.rules.is_level() {
+        if self.rules.lists_tricks() {
             bounds.kinds.retain(|kind| self.rules.tricks.iter().any(|trick| trick.causes(*kind)));
         }
         bounds

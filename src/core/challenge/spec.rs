@@ -1,6 +1,6 @@
 //! A challenge together with its rules and the spec of its run, which the public [`Challenge`] cannot hold.
 //!
-//! The *spec* is the simulator's whole input: the *plain* `Scenario`, the circumstances, and any pinned or hashed key.
+//! The *spec* is the simulator's whole input: the `Scenario`, the circumstances, and any pinned or hashed key.
 
 use std::sync::Arc;
 
@@ -54,14 +54,14 @@ impl ChallengeSpec {
     /// The run that the player starts with.
     pub fn start(&self) -> RunSpec {
         self.rules.without_chosen_circumstances(&self.spec).with(|parts| {
-            let plain = &mut parts.plain;
+            let scenario = &mut parts.base_scenario;
             // A player who fixes a strategy first sees it under the file's fault. Other players inject their own.
             if self.challenge.kind != Kind::Mend {
-                plain.fault = Fault { name: Text::new("yours"), plan: FaultPlan::default() };
+                scenario.fault = Fault { name: Text::new("yours"), plan: FaultPlan::default() };
             }
-            plain.name = self.challenge.name.clone();
-            plain.about = None;
-            plain.expect = None;
+            scenario.name = self.challenge.name.clone();
+            scenario.about = None;
+            scenario.expect = None;
         })
     }
 

@@ -50,7 +50,7 @@ impl Trick {
         scenario: &Scenario,
         restart_after: Option<SimDuration>,
     ) -> Option<Circumstance> {
-        let mut usual = self.circumstance()?.usual(scenario);
+        let mut usual = self.circumstance()?.with_default_options(scenario);
         if let (Circumstance::Restart { crash, .. }, Some(after)) = (&mut usual, restart_after) {
             crash.resume_after = after;
         }

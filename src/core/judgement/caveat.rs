@@ -39,13 +39,13 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
     if trace.observed().is_some() || Judgement::of(trace.worst()) == Judgement::Wrong {
         return None;
     }
-    if !trace.spec().left_out().is_empty() {
+    if !trace.spec().unsimulated_circumstances().is_empty() {
         return Some(Caveat::LeftOut);
     }
     if let Some(late) = late_request(trace) {
         return Some(Caveat::LateRequest(late));
     }
-    if let Some(charge) = other_arguments(trace)
+    if let Some(charge) = charge_with_unintended_arguments(trace)
         && trace.worst() == OutcomeKind::Right
     {
         return Some(Caveat::OtherArguments(charge));
@@ -98,7 +98,7 @@ fn horizon_needed(trace: &Trace) -> SimDuration {
 }
 
 /// The first effect that differs from its task in more than wording.
-pub fn other_arguments(trace: &Trace) -> Option<ChargeId> {
+pub fn charge_with_unintended_arguments(trace: &Trace) -> Option<ChargeId> {
     if trace.observed().is_some() {
         return None;
     }
@@ -121,7 +121,7 @@ pub(crate) fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
 
 impl Caveat {
     /// The label beside a count, and a shorter form of it.
-    pub const fn labels(self) -> [&'static str; 2] {
+    pub const fn long_and_short_label(self) -> [&'static str; 2] {
         match self {
             Self::LateRequest(_) => ["a request still in flight", "not final"],
             Self::OtherArguments(_) => ["not the one intended", "differs"],
@@ -158,7 +158,7 @@ impl LateRequest {
     pub fn sentences(self) -> [String; 2] {
         let consequence = match self.outcome {
             Some(OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate) => "would cause a duplicate".to_owned(),
-            Some(kind @ OutcomeKind::FalseFailure) => format!("would lead to {}", words(kind).result),
+            Some(kind @ OutcomeKind::FalseFailure) => format!("would lead to {}", words(kind).noun_phrase),
             Some(_) => "would take effect".to_owned(),
             None => "may change the verdict".to_owned(),
         };

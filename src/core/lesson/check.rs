@@ -69,8 +69,8 @@ pub fn warnings(text: &str) -> Vec<Finding> {
 
 /// The `mark` entries that highlight no cell of the summary, in file order. `lesson check` rejects them, but the lesson
 /// still opens, because earlier releases accepted them.
-pub fn idle_marks(text: &str) -> Vec<Finding> {
-    findings(text, |resolver| resolver.idle_marks)
+pub fn ineffective_marks(text: &str) -> Vec<Finding> {
+    findings(text, |resolver| resolver.ineffective_marks)
 }
 
 /// Resolves a lesson file, and gives the selected findings their lines and columns.
@@ -121,7 +121,7 @@ struct Resolver {
     staging: Vec<BeatStaging>,
     errors: Vec<Finding>,
     warnings: Vec<Finding>,
-    idle_marks: Vec<Finding>,
+    ineffective_marks: Vec<Finding>,
 }
 
 /// An index into [`Resolver::runs`].
@@ -226,7 +226,7 @@ impl Resolver {
                 let [naive_retry, ..] = Strategy::presets();
                 let [no_fault, ..] = Fault::presets();
                 let healthy = Scenario { task: self.task.clone(), ..Scenario::new(naive_retry, no_fault) };
-                Some(self.find_or_simulate(path, RunSpec::of(healthy), Ok(())))
+                Some(self.find_or_simulate(path, RunSpec::from_scenario(healthy), Ok(())))
             }
             InheritedRun::NotYetNamed => {
                 self.error(path, "found no run, allowed: a run in the first beat; later beats inherit it");

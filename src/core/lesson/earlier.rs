@@ -31,7 +31,7 @@ pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
 /// The scenario of a run that an earlier release could state: one without circumstances, and without the key `pinned`
 /// or `hashed`.
 fn old_format_scenario(run: &RunSpec) -> Option<&Scenario> {
-    if run.is_plain() { Some(run.plain()) } else { None }
+    if run.is_scenario_only() { Some(run.base_scenario()) } else { None }
 }
 
 /// Upgrades `run` if it imitates a pinned key. `captions` has the model's words for each attempt.
@@ -39,7 +39,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     let Some(scenario) = old_format_scenario(run) else { return };
 
     // Only a bare `per-intent` can be an imitation. Any other key already says what is sent after a rewording.
-    if run.key().decides_rewording(&scenario.strategy) {
+    if run.key().defines_reworded_retry(&scenario.strategy) {
         return;
     }
     let has_retry_caption = captions.len() > 1;
@@ -54,7 +54,8 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     } else {
         None
     };
-    let upgraded = run.with(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_record();
+    let upgraded =
+        run.with(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_intent_key_pinned();
 
     if upgraded.check().is_ok()
         && let (Ok(before), Ok(after)) = (run.simulate(), upgraded.simulate())

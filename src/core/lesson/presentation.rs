@@ -59,12 +59,12 @@ pub const fn stop(page: &Staging) -> Option<&PageStop> {
 /// The state of a run at the time `at`, after only its first `event_limit` events. This lets a page stop between two
 /// events that have the same time.
 pub fn snapshot_at_stop(trace: &Trace, at: Time, event_limit: usize) -> Snapshot<'_> {
-    Snapshot::after(trace, event_limit.min(trace.event_count()), at)
+    Snapshot::after_events(trace, event_limit.min(trace.event_count()), at)
 }
 
 /// Whether the page asks for the progress bar. Files call that `lanes`.
-pub const fn has_lanes(page: &Staging) -> bool {
-    page.lanes
+pub const fn has_progress_bar(page: &Staging) -> bool {
+    page.has_progress_bar
 }
 
 /// The run of a beat. `None` if the staging did not come from a file.
@@ -79,7 +79,7 @@ pub const fn answer_run(beat: &BeatStaging) -> Option<&RunSpec> {
 
 /// The second run of a page that shows two: the main run under another fault.
 pub fn versus_run(versus: &Versus, main_run: &RunSpec) -> RunSpec {
-    main_run.under(versus.fault.clone())
+    main_run.with_fault(versus.fault.clone())
 }
 
 /// The presenter note of a beat's answer page, if it has its own.
@@ -93,7 +93,7 @@ pub const fn chapter_duration(beat: &BeatStaging) -> Option<SimDuration> {
 }
 
 /// The name of the argument that the lesson's model rewords, and its value in the retry.
-pub fn reworded_argument(task: &Task) -> [String; 2] {
+pub fn reworded_name_and_value(task: &Task) -> [String; 2] {
     // Derive the words from the task, instead of using the fixed "Bill for March" of a payment.
     let is_payment = false;
     let Wordings { name, retry, .. } = Wordings::of(task, is_payment);

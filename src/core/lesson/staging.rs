@@ -62,7 +62,7 @@ pub struct Staging {
     pub(crate) setup: Option<Text>,
     pub(crate) stop: Option<PageStop>,
     /// Whether the page has the progress bar, if there is room.
-    pub(crate) lanes: bool,
+    pub(crate) has_progress_bar: bool,
 }
 
 /// The point at which a page waits for the speaker.
@@ -225,7 +225,7 @@ pub enum NextStep {
 
 impl NextStep {
     /// A long label, and then a short one.
-    pub const fn labels(self) -> [&'static str; 2] {
+    pub const fn long_and_short_label(self) -> [&'static str; 2] {
         match self {
             Self::Completed => ["report \"completed\"", "completed"],
             Self::Failed => ["report \"failed\"", "failed"],

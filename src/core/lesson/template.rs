@@ -35,23 +35,23 @@ pub fn full_text(task: &Task) -> String {
 
 /// The built-in lesson about an author's task and rewording.
 #[derive(Clone, Debug)]
-pub struct OwnLesson {
+pub struct AdaptedLesson {
     /// The lesson file.
     pub text: String,
     /// The names of the changed arguments that the lesson does not use.
-    pub unused: Vec<String>,
+    pub unused_arguments: Vec<String>,
 }
 
 /// Like [`full_text`], with the author's own rewording. `drift` has the arguments that the model changes in its retry,
 /// such as `{"description": "Invoice for March"}`. The lesson uses at most one of them, and only a string.
-pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> OwnLesson {
+pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> AdaptedLesson {
     let authors_rewording = Wordings::in_drift(task, drift);
     let used_name = authors_rewording.as_ref().map(|rewording| &rewording.name);
-    let unused = drift.keys().filter(|name| Some(*name) != used_name).cloned().collect();
+    let unused_arguments = drift.keys().filter(|name| Some(*name) != used_name).cloned().collect();
 
     let subject = Subject::new(task, authors_rewording);
     let text = fill(&conditions::pages_about(TEMPLATE, &subject), &placeholders(&subject), indented_json);
-    OwnLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused }
+    AdaptedLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused_arguments }
 }
 
 /// A built-in file, with `task` in its placeholders.

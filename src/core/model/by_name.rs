@@ -41,7 +41,7 @@ pub trait Preset: Clone + PartialEq + 'static {
 }
 
 /// Parses an embedded preset file, which uses the same format as users' files.
-pub(crate) fn presets<T: DeserializeOwned>(text: &str) -> Vec<T> {
+pub(crate) fn parse_presets<T: DeserializeOwned>(text: &str) -> Vec<T> {
     json::from_str(text).expect("the built-in presets are valid")
 }
 
@@ -125,7 +125,7 @@ pub(crate) fn unnamed() -> Text {
 
 /// Whether a field has its default value, for `skip_serializing_if`. Such a field also needs
 /// `schemars(!skip_serializing_if)`, so that the JSON Schema still lists its default.
-pub(crate) fn is_usual<T: Default + PartialEq>(value: &T) -> bool {
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 

@@ -45,7 +45,7 @@ pub enum Circumstance {
         /// When it crashes, and what survives.
         crash: Crash,
         /// Whether the other agents of the run restart too.
-        hits_all: bool,
+        all_agents: bool,
     },
     /// A later step of the first agent's turn fails, so it runs the operation again without its memory. The step fails
     /// at this time, but never before that agent has reported.
@@ -98,7 +98,7 @@ impl Circumstance {
             | Self::ErrorAfterEffect
             | Self::Rejected
             | Self::NoResponses => {
-                let [long, _short] = self.kind().clauses(task);
+                let [long, _short] = self.kind().long_and_short_clause(task);
                 long.to_owned()
             }
         }

@@ -1,14 +1,14 @@
 //! The service's idempotency guarantees, as data.
 //!
 //! For example, `{"retention": "20s", "mismatch": "answer"}` is a service that keeps a key for 20 s, and replays its
-//! response even if the arguments differ. A field that has its default value (`is_usual`) is not written to files.
+//! response even if the arguments differ. A field that has its default value (`is_default`) is not written to files.
 //! `schemars(!skip_serializing_if)` makes the JSON Schema state that default all the same.
 
 use std::sync::LazyLock;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::by_name::{Preset, is_usual, present, presets, schema, unnamed};
+use super::by_name::{Preset, is_default, parse_presets, present, schema, unnamed};
 pub use super::deprecated::{Cents, Prior, Recorded, Stores, Unfinished};
 use super::effect::Effect;
 use super::json;
@@ -29,48 +29,48 @@ pub struct Contract {
     #[serde(default = "unnamed")]
     pub name: Text,
     /// How the service handles idempotency keys.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub keys: Keys,
     /// How long a key is stored, from the start of processing. A replay does not extend this time.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub retention: Retention,
     /// The response to a known key with different arguments.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub mismatch: Mismatch,
     /// How a retry is handled while the first request with its key is in progress.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub in_progress: InProgress,
     /// How long a request in progress locks its key, from its arrival. After that, a retry is processed as a new
     /// request, even if the first is still running.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub lock: Retention,
     /// How a key is treated if a crash left it without an effect. Only applies if `recorded` is `before`.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub unfinished: UnfinishedKey,
     /// Which outcomes are stored under the key.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub stores: StoredOutcomes,
     /// The response to a repeat of a finished request.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub repeat: Repeat,
     /// When the key is stored, relative to the effect. This matters if the service crashes between the two.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub recorded: KeyRecording,
     /// Processing time before the charge is committed.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub processing: SimDuration,
     /// How lookups behave.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub reads: Reads,
     /// Charges that are already in the ledger when the run starts.
@@ -191,15 +191,15 @@ pub enum KeyRecording {
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Reads {
     /// Whether the service has a lookup, and whether it works.
-    #[serde(skip_serializing_if = "is_usual")]
+    #[serde(skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub path: ReadPath,
     /// How far reads lag behind the ledger.
-    #[serde(skip_serializing_if = "is_usual")]
+    #[serde(skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub lag: SimDuration,
     /// Whether a charge can be looked up by its idempotency key.
-    #[serde(skip_serializing_if = "is_usual")]
+    #[serde(skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub by_key: bool,
 }
@@ -252,7 +252,7 @@ impl Preset for Contract {
 
     fn known() -> &'static [Self] {
         static PRESETS: LazyLock<Vec<Contract>> =
-            LazyLock::new(|| presets(include_str!("../assets/presets/contracts.json")));
+            LazyLock::new(|| parse_presets(include_str!("../assets/presets/contracts.json")));
         &PRESETS
     }
 

@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 
 use serde::{Deserialize, Serialize};
 
-use super::by_name::{Preset, is_usual, presets};
+use super::by_name::{Preset, is_default, parse_presets};
 use super::number::{WholeNumber, place};
 use super::text::Text;
 use super::time::{SimDuration, Time};
@@ -55,16 +55,16 @@ pub struct CallFault {
     /// The number of the request, from 1 in sending order across all attempts and agents.
     pub call: Call,
     /// How the request is delivered.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub request: RequestDelivery,
     /// How the service handles it. Errors and crashes apply each time it is processed; 503 and 429 apply each time it
     /// arrives.
-    #[serde(default, deserialize_with = "file::null_as_default", skip_serializing_if = "is_usual")]
+    #[serde(default, deserialize_with = "file::null_as_default", skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub service: ServiceOutcome,
     /// How each response to it is delivered.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub response: MessageDelivery,
 }
@@ -77,15 +77,15 @@ pub struct LookupFault {
     /// The number of the lookup, from 1 in sending order across all agents.
     pub lookup: Call,
     /// How the lookup is delivered.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub request: MessageDelivery,
     /// How the service handles it.
-    #[serde(default, deserialize_with = "file::null_as_default", skip_serializing_if = "is_usual")]
+    #[serde(default, deserialize_with = "file::null_as_default", skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub service: LookupOutcome,
     /// How its result is delivered.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub response: MessageDelivery,
 }
@@ -100,7 +100,7 @@ pub struct Outage {
     /// When the service is up again.
     pub until: SimDuration,
     /// How the outage appears to a client.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub sees: OutageResponse,
 }
@@ -214,7 +214,8 @@ impl Preset for Fault {
 
     fn known() -> &'static [Self] {
         /// The summary's four faults come first. The delays are from the paper arXiv 2609.29095 (LIMBO).
-        static PRESETS: LazyLock<Vec<Fault>> = LazyLock::new(|| presets(include_str!("../assets/presets/faults.json")));
+        static PRESETS: LazyLock<Vec<Fault>> =
+            LazyLock::new(|| parse_presets(include_str!("../assets/presets/faults.json")));
         &PRESETS
     }
 

@@ -57,11 +57,11 @@ pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Errors> {
 
 /// Like [`from_str`], then validates with `check` and adds positions to its errors.
 pub fn checked<T: DeserializeOwned>(text: &str, check: impl Fn(&T) -> Result<(), Errors>) -> Result<T, Errors> {
-    converted(text, |value: T| check(&value).map(|()| value))
+    parse_and_convert(text, |value: T| check(&value).map(|()| value))
 }
 
 /// Like [`checked`], for a check that also converts the value.
-pub(crate) fn converted<F: DeserializeOwned, T>(
+pub(crate) fn parse_and_convert<F: DeserializeOwned, T>(
     text: &str,
     convert: impl FnOnce(F) -> Result<T, Errors>,
 ) -> Result<T, Errors> {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::by_name::{self, is_usual, present};
+use super::by_name::{self, is_default, present};
 use super::contract::Contract;
 use super::fault::Fault;
 use super::json;
@@ -28,7 +28,7 @@ mod check;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Scenario {
     /// The scenario's name.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub name: Text,
     /// The operation that should take effect exactly once.
@@ -53,7 +53,7 @@ pub struct Scenario {
     #[serde(default = "default_horizon")]
     pub horizon: SimDuration,
     /// Random seed, for jitter and random delays.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, range(max = 4_294_967_295_u32)))]
     pub seed: u32,
     /// Additional agents. At the same instant, agents act in the order listed.

@@ -11,7 +11,7 @@
 //!
 //! | View | Is | In the example |
 //! |---|---|---|
-//! | [`RunSpec::plain`] | The scenario as its file states it, without `whatIf` | The strategy has no `crash`. |
+//! | [`RunSpec::base_scenario`] | The scenario as its file states it, without `whatIf` | The strategy has no `crash`. |
 //! | [`RunSpec::settings`] | That scenario with the circumstances applied | The strategy has a `crash`. |
 //!
 //! Neither view can say that the key is pinned, so always simulate the spec itself.
@@ -68,7 +68,7 @@ pub trait HasSpec {
 
 impl RunSpec {
     /// A spec with this scenario, and nothing else. To vary a run, use [`RunSpec::with`].
-    pub fn of(scenario: impl Into<Arc<Scenario>>) -> Self {
+    pub fn from_scenario(scenario: impl Into<Arc<Scenario>>) -> Self {
         Self { settings: Settings(scenario.into()), parts: None }
     }
 
@@ -77,7 +77,7 @@ impl RunSpec {
         parts.reapply_keys();
         parts.upgrade_pinned_intent_key_if_reworded();
         if parts.is_only_scenario() {
-            return Self::of(parts.plain);
+            return Self::from_scenario(parts.base_scenario);
         }
         let settings = parts.apply_circumstances().scenario;
         Self { settings: Settings(Arc::new(settings)), parts: Some(Arc::new(parts)) }
@@ -87,44 +87,45 @@ impl RunSpec {
     pub fn with(&self, change: impl FnOnce(&mut Parts)) -> Self {
         let mut parts = match self.parts() {
             Some(parts) => parts.clone(),
-            None => Parts::of(self.plain().clone()),
+            None => Parts::of(self.base_scenario().clone()),
         };
         change(&mut parts);
         Self::of_parts(parts)
     }
 
     /// A copy under another fault.
-    pub fn under(&self, fault: Fault) -> Self {
-        self.with(|parts| parts.plain.fault = fault)
+    pub fn with_fault(&self, fault: Fault) -> Self {
+        self.with(|parts| parts.base_scenario.fault = fault)
     }
 
     /// A copy whose horizon is long enough for a message delayed by `latest` to arrive.
     pub fn with_horizon_for(&self, latest: SimDuration) -> Self {
-        self.with(|parts| parts.plain.horizon = parts.plain.horizon.max(latest))
+        self.with(|parts| parts.base_scenario.horizon = parts.base_scenario.horizon.max(latest))
     }
 
-    /// The same run, with its circumstances written into its plain scenario as far as possible. For example,
+    /// The same run, with its circumstances written into its base scenario as far as possible. For example,
     /// `key-expires` becomes a `retention` of 20 s, which can then be varied like any other field.
     pub fn flattened(&self) -> Self {
         let Some(parts) = self.parts() else { return self.clone() };
         let mut flat = Parts::of(Scenario::clone(&self.settings));
-        rename_changed_presets(&mut flat.plain);
+        rename_changed_presets(&mut flat.base_scenario);
         for agent in flat.policy_owners() {
             flat.set_key_of(agent, parts.key_of(agent).clone());
         }
 
         // Two kinds are not in the settings, and so must stay: *rules* such as `no-responses`, which no field can hold,
         // and circumstances whose agent did not fit into the run.
-        let left_out = self.left_out();
-        let stays =
-            |circumstance: &&Circumstance| circumstance.is_rule(&self.settings) || left_out.contains(circumstance);
+        let left_out = self.unsimulated_circumstances();
+        let stays = |circumstance: &&Circumstance| {
+            circumstance.needs_simulator_rule(&self.settings) || left_out.contains(circumstance)
+        };
         flat.circumstances = parts.circumstances.iter().filter(stays).cloned().collect();
         Self::of_parts(flat)
     }
 
     /// The scenario as its file states it, without the circumstances.
-    pub fn plain(&self) -> &Scenario {
-        self.parts().map_or(&self.settings, |parts| &parts.plain)
+    pub fn base_scenario(&self) -> &Scenario {
+        self.parts().map_or(&self.settings, |parts| &parts.base_scenario)
     }
 
     /// The settings in force.
@@ -135,13 +136,13 @@ impl RunSpec {
 
     /// Whether the spec is only a scenario: it has no circumstance, and no `pinned` or `hashed` key.
     #[inline]
-    pub const fn is_plain(&self) -> bool {
+    pub const fn is_scenario_only(&self) -> bool {
         self.parts.is_none()
     }
 
     /// The first agent's strategy without the circumstances, and its key.
     pub fn policy(&self) -> Policy {
-        Policy { strategy: self.plain().strategy.clone(), key: self.key().clone() }
+        Policy { strategy: self.base_scenario().strategy.clone(), key: self.key().clone() }
     }
 
     /// Where the first agent gets its key.
@@ -171,7 +172,7 @@ impl RunSpec {
 
     /// The circumstances that are not simulated, because they would add an agent beyond [`Scenario::AGENTS_MAX`], as
     /// `second-worker` does in a file with eight agents. Such a run never counts as a pass.
-    pub fn left_out(&self) -> Vec<&Circumstance> {
+    pub fn unsimulated_circumstances(&self) -> Vec<&Circumstance> {
         let is_full = self.settings.others.len() + 1 >= Scenario::AGENTS_MAX;
         match self.parts() {
             Some(parts) if is_full => parts.apply_circumstances().left_out,
@@ -200,7 +201,7 @@ impl RunSpec {
     /// `parts`, so its spec is not rebuilt each time.
     pub(crate) fn change_scenario(&mut self, change: impl FnOnce(&mut Scenario)) {
         if self.parts.is_some() {
-            *self = self.with(|parts| change(&mut parts.plain));
+            *self = self.with(|parts| change(&mut parts.base_scenario));
         } else {
             change(Arc::make_mut(&mut self.settings.0));
         }

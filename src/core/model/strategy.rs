@@ -18,7 +18,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::by_name::{Preset, is_usual, present, unnamed};
+use super::by_name::{Preset, is_default, present, unnamed};
 use super::number::WholeNumber;
 use super::text::Text;
 use super::time::SimDuration;
@@ -63,39 +63,39 @@ pub struct Strategy {
     #[serde(default)]
     pub on_exhausted: OnExhausted,
     /// The action after a timeout.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_timeout: Reaction,
     /// The action after a server error (HTTP 500). The request may have taken effect.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_server_error: Reaction,
     /// The action after a reset or refused connection. The request may have taken effect.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_reset: Reaction,
     /// The action after a conflict (HTTP 409): the key is in use or was already used.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_conflict: Reaction,
     /// The action after HTTP 503 or 429. A retry honours `Retry-After`.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_unavailable: Reaction,
     /// The action when a lookup fails, times out or is not available.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub on_unverified: Reaction,
     /// The minimum time from the start of an attempt to its lookup.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub verify_after: SimDuration,
     /// Whether to also wait for the contract's read lag before a lookup.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub verify_knows_lag: bool,
     /// A client-side cache of successes. All agents that use the cache share it, and it survives crashes.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub memo: SuccessCache,
     /// Automatic retries in an SDK or HTTP client below the agent.
@@ -243,7 +243,7 @@ pub struct Transport {
     pub repeats_key: bool,
     /// The failures that trigger a resend: the transport's timeout, a reset or refused connection, 409, 429 or 5xx.
     /// Other failures go straight to the agent.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub retry_on: RetryOn,
 }

@@ -110,18 +110,18 @@ impl SimDuration {
     /// The schema of a duration of at least 1 ms.
     #[cfg(feature = "schema")]
     pub fn schema_nonzero(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        Self::schema_of(1, Self::MAX)
+        Self::schema_of(Self::ms(1), Self::MAX)
     }
 
-    /// The schema of a duration from `min` (0 or 1) ms to `max`. The pattern has the exact limit for each unit.
+    /// The schema of a duration from `min` (0 or 1 ms) to `max`. The pattern has the exact limit for each unit.
     #[cfg(feature = "schema")]
-    pub(super) fn schema_of(min: u64, max: Self) -> schemars::Schema {
+    pub(super) fn schema_of(min: Self, max: Self) -> schemars::Schema {
         let mut alternatives = UNITS.map(|(unit, ms)| format!("({}){unit}", regex_from_one_to(max.0 / ms)));
         alternatives.reverse();
-        let zero = if min == 0 { "|0+(ms|s|m|h)" } else { "" };
+        let zero = if min.is_zero() { "|0+(ms|s|m|h)" } else { "" };
         schemars::json_schema!({
             "type": "string",
-            "description": format!("{}; {}at most {max}", Self::FORM, if min == 0 { "" } else { "at least 1ms, " }),
+            "description": format!("{}; {}at most {max}", Self::FORM, if min.is_zero() { "" } else { "at least 1ms, " }),
             "pattern": format!("^(0*({}){zero})$", alternatives.join("|")),
         })
     }
@@ -250,7 +250,7 @@ impl<'de> Deserialize<'de> for SimDuration {
     }
 }
 
-schema!(SimDuration as "Span", |_| Self::schema_of(0, Self::MAX));
+schema!(SimDuration as "Span", |_| Self::schema_of(Self::ZERO, Self::MAX));
 
 /// A regular expression for the integers from 1 to `max`, without leading zeros.
 ///

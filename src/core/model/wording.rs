@@ -70,7 +70,7 @@ impl Wordings {
     }
 
     /// The name of the argument that [`Self::of`] varies.
-    pub(crate) fn name_for(task: &Task) -> &str {
+    pub(crate) fn free_text_argument(task: &Task) -> &str {
         longest_free_text(task).map_or(ADDED_NAME, |(name, _)| name)
     }
 

@@ -41,7 +41,7 @@ pub struct RunFix {
     pub condition: &'static str,
     /// The changes that `spec` leaves out, because the client corrects this run alone. For example, the client sends
     /// once for now. Later, the service can store keys, and then the client can resend.
-    pub later: Vec<String>,
+    pub remaining_service_changes: Vec<String>,
     /// Whether the service has to change, because the client cannot correct this run alone.
     pub changes_service: bool,
     /// The same task, faults and circumstances, with the `needed` and `further` changes and no other.
@@ -67,14 +67,14 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
         needed: sentences(needed),
         further: sentences(further),
         condition: if changes_service { describe_client_limit(run, &changes) } else { describe_key_support(&changes) },
-        later: sentences(later),
+        remaining_service_changes: sentences(later),
         changes_service,
         spec: with_fix(run, &made),
     })
 }
 
-/// The same as `Changes::for_check(run).client_only()`, but it skips the simulations that find the service's changes.
-pub(crate) fn client_only(run: &RunSpec) -> RunSpec {
+/// Equals `Changes::for_check(run).client_only()`, but it skips the simulations that find the service's changes.
+pub(crate) fn with_client_changes_for_check(run: &RunSpec) -> RunSpec {
     with_fix(run, &client::recipe_for_check(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
 }
 
@@ -88,7 +88,8 @@ pub fn fails_over_key(trace: &Trace) -> bool {
 
 /// Whether a task is left undone only because the service replays a stored error.
 pub fn fails_over_stored_error(trace: &Trace) -> bool {
-    let without_stored_errors = trace.spec().with(|parts| parts.plain.contract.stores = StoredOutcomes::Successes);
+    let without_stored_errors =
+        trace.spec().with(|parts| parts.base_scenario.contract.stores = StoredOutcomes::Successes);
     let is_simulated = trace.observed().is_none();
     is_simulated
         && trace.worst() != OutcomeKind::Right
@@ -155,7 +156,7 @@ fn longer_timeout_is_enough(run: &RunSpec, changes: &Changes) -> bool {
 /// Whether the run is right if every agent waits at least `timeout` for a response.
 fn is_right_with_timeout(run: &RunSpec, timeout: SimDuration) -> bool {
     let changed = run.with(|parts| {
-        for strategy in parts.plain.strategies_mut() {
+        for strategy in parts.base_scenario.strategies_mut() {
             strategy.timeout = strategy.timeout.max(timeout);
         }
     });

@@ -11,7 +11,7 @@
 
 use crate::model::SimDuration;
 use crate::model::spec::RunSpec;
-use crate::search::extra::priority::margin;
+use crate::search::extra::priority::key_expiry_margin;
 
 /// The longest lifetime that leaves the margin in this run. Zero means "send once". `None` if keys never expire.
 pub(crate) fn longest(run: &RunSpec) -> Option<SimDuration> {
@@ -21,7 +21,7 @@ pub(crate) fn longest(run: &RunSpec) -> Option<SimDuration> {
     }
 
     let retention = settings.contract.retention.limit()?.as_ms();
-    Some(SimDuration::ms(retention.saturating_sub(margin(settings)?.as_ms())))
+    Some(SimDuration::ms(retention.saturating_sub(key_expiry_margin(settings)?.as_ms())))
 }
 
 /// Whether the first agent pins its key, and resends it for longer than [`longest`].

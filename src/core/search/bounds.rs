@@ -258,11 +258,11 @@ impl Bounds {
 
     /// The complete bounds as text.
     pub fn describe(&self, scenario: &Scenario) -> String {
-        self.describe_with(scenario, None)
+        self.describe_with_delay_limit(scenario, None)
     }
 
     /// Like [`Self::describe`], for a run with this [`delay_limit`].
-    pub(super) fn describe_with(&self, scenario: &Scenario, delay_limit: Option<SimDuration>) -> String {
+    pub(super) fn describe_with_delay_limit(&self, scenario: &Scenario, delay_limit: Option<SimDuration>) -> String {
         let names = self.names();
         let delays = match &self.delays {
             Delays::Critical => {

@@ -74,7 +74,7 @@ pub(crate) fn extra_events(extra: &ExtraRuns) -> Vec<String> {
 
 /// The complete bounds of a check: those of its search, and its extra runs.
 pub fn describe_bounds(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
-    let searched = bounds.describe_with(spec.settings(), delay_limit(spec));
+    let searched = bounds.describe_with_delay_limit(spec.settings(), delay_limit(spec));
     let events = extra_events(extra);
     if events.is_empty() { searched } else { format!("{searched}; plus {}", events.join(", ")) }
 }
@@ -118,28 +118,28 @@ impl Bounds {
     /// The main hazards that the check leaves out for this scenario, as a comma-separated list. A policy that passes
     /// the check can still fail under any of them.
     pub fn untested(&self, scenario: &Scenario) -> String {
-        RunSpec::of(scenario.clone()).untested(self)
+        RunSpec::from_scenario(scenario.clone()).untested(self)
     }
 }
 
 /// Whether a verdict includes the run under the fault that the scenario file itself states.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum OwnFault {
+pub(crate) enum FileFault {
     Tested,
     Ignored,
 }
 
 /// Everything that a check with these extra runs leaves out, as a comma-separated list.
 pub fn untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
-    untested_beside(OwnFault::Ignored, spec, bounds, extra)
+    untested_given(FileFault::Ignored, spec, bounds, extra)
 }
 
 /// Like [`untested`], for a caller that may also have run the fault in the scenario file. If it has, and that fault is
 /// an outage, the list says "outages beyond the file's own".
-pub(crate) fn untested_beside(own_fault: OwnFault, spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
+pub(crate) fn untested_given(file_fault: FileFault, spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
     let mut names: Vec<String> = main_gaps(spec, bounds, extra).into_iter().map(str::to_owned).collect();
     if bounds.faults > 0 {
-        names.extend(untested_faults(spec, bounds, extra).map(|hazard| name_of_fault(hazard, spec, own_fault)));
+        names.extend(untested_faults(spec, bounds, extra).map(|hazard| name_of_fault(hazard, spec, file_fault)));
     }
     let circumstances = CircumstanceKind::VARIANTS.iter().filter_map(|kind| untested_circumstance(*kind, spec, extra));
     names.extend(circumstances.map(str::to_owned));
@@ -157,15 +157,15 @@ pub(crate) fn untested_beside(own_fault: OwnFault, spec: &RunSpec, bounds: &Boun
 }
 
 /// Names an untested kind of fault. If the scenario file states such a fault, the name says whether that one was run.
-fn name_of_fault(hazard: Hazard, spec: &RunSpec, own_fault: OwnFault) -> String {
+fn name_of_fault(hazard: Hazard, spec: &RunSpec, file_fault: FileFault) -> String {
     let name = hazard.name();
-    let is_in_file = Hazard::all_in(&spec.plain().fault.plan).any(|stated| stated == hazard);
+    let is_in_file = Hazard::all_in(&spec.base_scenario().fault.plan).any(|stated| stated == hazard);
     if !is_in_file {
         return name.to_owned();
     }
-    match own_fault {
-        OwnFault::Tested => format!("{name} beyond the file's own"),
-        OwnFault::Ignored => format!("{name} (`retryscope check` runs the file's own)"),
+    match file_fault {
+        FileFault::Tested => format!("{name} beyond the file's own"),
+        FileFault::Ignored => format!("{name} (`retryscope check` runs the file's own)"),
     }
 }
 

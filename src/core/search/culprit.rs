@@ -51,7 +51,7 @@ impl Culprit {
 
         // Calls are numbered across all agents. Without the other agents, a fault on "call 2" would hit a different
         // request, so a run with faults cannot be compared.
-        let has_faults = !spec.plain().fault.plan.is_empty();
+        let has_faults = !spec.base_scenario().fault.plan.is_empty();
         if has_faults || ends_in(&without_other_agents(spec, agent), harm) {
             return None;
         }
@@ -66,7 +66,7 @@ impl Culprit {
 
     /// Whether the culprit exists only because of a circumstance, such as a slow service or a second worker.
     pub(super) fn comes_from_circumstance(self, spec: &RunSpec) -> bool {
-        let without_circumstances = spec.plain();
+        let without_circumstances = spec.base_scenario();
         match self {
             Self::Lease(_) => false,
             Self::Agents(one, other) => {
@@ -126,7 +126,7 @@ fn ends_in(spec: &RunSpec, harm: OutcomeKind) -> bool {
 
 fn without_leases(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| {
-        for fault in &mut parts.plain.fault.plan.calls {
+        for fault in &mut parts.base_scenario.fault.plan.calls {
             if let RequestDelivery::Leased { .. } = fault.request {
                 fault.request = RequestDelivery::default();
             }
@@ -138,8 +138,8 @@ fn without_leases(spec: &RunSpec) -> RunSpec {
 fn without_other_agents(spec: &RunSpec, agent: AgentId) -> RunSpec {
     let (_, strategy, _) = spec.settings().agent_settings(agent.index());
     spec.flattened().with(|parts| {
-        parts.plain.others.clear();
-        parts.plain.strategy = strategy.clone();
+        parts.base_scenario.others.clear();
+        parts.base_scenario.strategy = strategy.clone();
         parts.set_key(spec.key_of(agent).clone());
     })
 }

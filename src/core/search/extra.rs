@@ -57,6 +57,6 @@ impl Trigger {
 }
 
 /// A copy of `spec` with `plan` in place of its own fault.
-pub(super) fn under(spec: &RunSpec, plan: FaultPlan) -> RunSpec {
-    spec.under(Fault { name: Text::new("found by search"), plan })
+pub(super) fn with_fault_plan(spec: &RunSpec, plan: FaultPlan) -> RunSpec {
+    spec.with_fault(Fault { name: Text::new("found by search"), plan })
 }

@@ -92,6 +92,13 @@ pub struct Fix {
 /// A `stop` flag for callers that never cancel.
 pub static NEVER: AtomicBool = AtomicBool::new(false);
 
+/// How far a sweep goes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Until {
+    End,
+    FirstFailure,
+}
+
 /// Runs the scenario's policy under every plan within `bounds`.
 pub fn sweep(
     scenario: &Scenario,
@@ -99,20 +106,19 @@ pub fn sweep(
     is_wrong: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> SweepResult {
-    let fail_fast = false;
-    run_plans(&RunSpec::of(scenario.clone()), bounds, is_wrong, fail_fast, stop)
+    run_plans(&RunSpec::from_scenario(scenario.clone()), bounds, is_wrong, Until::End, stop)
 }
 
-/// Like [`sweep`], for a [`RunSpec`]. With `fail_fast`, it stops at the first wrong outcome.
+/// Like [`sweep`], for a [`RunSpec`].
 pub(crate) fn run_plans(
     spec: &RunSpec,
     bounds: &Bounds,
     is_wrong: fn(OutcomeKind) -> bool,
-    fail_fast: bool,
+    until: Until,
     stop: &AtomicBool,
 ) -> SweepResult {
     let equal_rank = |_: &FaultPlan, _| 0;
-    run_ranked_plans(spec, bounds, is_wrong, fail_fast, || stop.load(Ordering::Relaxed), equal_rank)
+    run_ranked_plans(spec, bounds, is_wrong, until, || stop.load(Ordering::Relaxed), equal_rank)
 }
 
 /// Like [`run_plans`], but [`SweepResult::wrong`] gets the plan with the lowest `rank`, and size only breaks ties.
@@ -121,7 +127,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
     spec: &RunSpec,
     bounds: &Bounds,
     is_wrong: fn(OutcomeKind) -> bool,
-    fail_fast: bool,
+    until: Until,
     should_stop: impl Fn() -> bool,
     rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
 ) -> SweepResult {
@@ -163,11 +169,11 @@ pub(super) fn run_ranked_plans<R: Ord>(
         if is_smallest {
             swept.wrong = Some((plan.clone(), outcome));
         }
-        if fail_fast { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if until == Until::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
     // A circumstance is left out if its agent would exceed the limit on agents. That is inconclusive too.
-    SweepResult { too_long: too_long + spec.left_out().len() as u64, ..swept }
+    SweepResult { too_long: too_long + spec.unsimulated_circumstances().len() as u64, ..swept }
 }
 
 /// Whether the agent reports "failed" or unknown, without having caused a duplicate.
@@ -208,14 +214,13 @@ pub fn all_right(
     stop: &AtomicBool,
 ) -> Vec<Fix> {
     let one_fault = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
-    let fail_fast = true;
     let safe_fixes = candidates(scenario).into_par_iter().filter_map(|strategy| {
-        let candidate = RunSpec::of(Scenario { strategy: strategy.clone(), ..scenario.clone() });
+        let candidate = RunSpec::from_scenario(Scenario { strategy: strategy.clone(), ..scenario.clone() });
         // One fault breaks most policies, so try that before the full search.
-        if !run_plans(&candidate, &one_fault, is_wrong, fail_fast, stop).is_right() {
+        if !run_plans(&candidate, &one_fault, is_wrong, Until::FirstFailure, stop).is_right() {
             return None;
         }
-        let swept = run_plans(&candidate, bounds, is_wrong, fail_fast, stop);
+        let swept = run_plans(&candidate, bounds, is_wrong, Until::FirstFailure, stop);
         swept.is_right().then_some(Fix { strategy, swept })
     });
     safe_fixes.collect()

@@ -251,7 +251,8 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
         times_ms.push(spec.starts_at.as_ms());
         times_ms.extend(pinned_key_deadlines(participants, agent, spec.starts_at).map(Time::as_ms));
         times_ms.extend(spec.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
-        times_ms.extend(participants.rules().and_then(|rules| Some(rules.of(agent).second_crash?.at.as_ms())));
+        times_ms
+            .extend(participants.rules().and_then(|rules| Some(rules.for_agent(agent).circumstance_crash?.at.as_ms())));
     }
     times_ms.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
 }
@@ -259,7 +260,7 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
 /// The deadlines in a pinned key's record, for a call or an attempt that starts at `at`. Other keys have none.
 fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, at: Time) -> impl Iterator<Item = Time> {
     let timeout = participants.spec(agent).strategy.timeout;
-    let pin = participants.rules().and_then(|rules| rules.of(agent).key.pin());
+    let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key.pin());
     pin.into_iter().flat_map(move |pin| {
         // A call waits this long for an attempt in flight, but leaves `SENDING_MARGIN` of the key's lifetime to send.
         let end_of_wait = at + patience(timeout);

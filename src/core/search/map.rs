@@ -233,7 +233,7 @@ impl Map {
 
     /// Computes up to `cells` more cells, and returns whether any remain.
     pub fn advance(&mut self, cells: usize) -> bool {
-        self.advance_as(&RunSpec::of(self.base.clone()), cells)
+        self.advance_as(&RunSpec::from_scenario(self.base.clone()), cells)
     }
 
     /// Like [`Map::advance`], but varies `spec`, which must be `base` plus any pinned or hashed keys and circumstances.
@@ -248,7 +248,7 @@ impl Map {
             let column = index % columns;
             if index == first || column == 0 {
                 // Start each row from `spec`, because setting a large backoff also raises the backoff's cap for good.
-                varied = spec.with(|parts| self.y.parameter.set(&mut parts.plain, self.y.values[row]));
+                varied = spec.with(|parts| self.y.parameter.set(&mut parts.base_scenario, self.y.values[row]));
             }
             varied.change_scenario(|scenario| self.x.parameter.set(scenario, self.x.values[column]));
 

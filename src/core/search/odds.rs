@@ -26,7 +26,7 @@ use super::walk::Target;
 use crate::model::fault::{Call, FaultPlan, Pause};
 use crate::model::spec::RunSpec;
 use crate::model::{Participants, Scenario, SimDuration, Time};
-use crate::sim::{DrawnPause, Simulator, TooManyEvents};
+use crate::sim::{JitteredPause, Simulator, TooManyEvents};
 use crate::trace::{Event, OutcomeKind, Report, Tally};
 
 /// Outcome probabilities and mean costs. `T` differs from `f64` only while the sums are being built.
@@ -71,7 +71,8 @@ pub const USUAL_CUT: f64 = 1e-12;
 ///
 /// A run exceeds the event limit.
 pub fn odds(scenario: &Scenario, chances: &Chances, cut: f64) -> Result<Odds, TooManyEvents> {
-    enumerate_runs(&RunSpec::of(scenario.clone()), chances, cut, &AtomicBool::new(false)).unwrap_or(Err(TooManyEvents))
+    enumerate_runs(&RunSpec::from_scenario(scenario.clone()), chances, cut, &AtomicBool::new(false))
+        .unwrap_or(Err(TooManyEvents))
 }
 
 /// Like [`odds`], but lowers the threshold towards `cut` in steps and ends early, with a larger error, if the work
@@ -82,7 +83,7 @@ pub fn odds_in_time(
     cut: f64,
     stop: &AtomicBool,
 ) -> Option<Result<Odds, TooManyEvents>> {
-    odds_of_spec(&RunSpec::of(scenario.clone()), chances, cut, stop)
+    odds_of_spec(&RunSpec::from_scenario(scenario.clone()), chances, cut, stop)
 }
 
 pub(super) fn odds_of_spec(
@@ -174,7 +175,7 @@ impl Branch {
 enum Choice {
     /// Which fault a call or a lookup gets, if any.
     FaultOf(Target),
-    LengthOf(DrawnPause),
+    LengthOf(JitteredPause),
 }
 
 /// The state of the enumeration.
@@ -226,7 +227,7 @@ impl Tree<'_> {
             Some(Choice::FaultOf(target)) if is_likely_enough => self.divide_by_fault(plan, branch, target),
             skipped_choice => {
                 // If the plan does not fix a pause, the simulator draws one length, which stands in for all others.
-                let are_pauses_fixed = self.simulator.drawn().len() <= plan.pauses.len();
+                let are_pauses_fixed = self.simulator.jittered_pauses().len() <= plan.pauses.len();
                 let is_exact = branch.is_exact && skipped_choice.is_none() && are_pauses_fixed;
                 if !is_exact {
                     self.sums.error.add(probability);
@@ -240,9 +241,9 @@ impl Tree<'_> {
     fn next_choice(&self, plan: &FaultPlan, branch: Branch) -> Option<Choice> {
         // A branch splits only one random delay, so a pause is a choice only if it would be the first.
         let has_random_delay = branch.delay.is_some() || !plan.pauses.is_empty();
-        let pause = if has_random_delay { None } else { self.simulator.drawn().first().copied() };
+        let pause = if has_random_delay { None } else { self.simulator.jittered_pauses().first().copied() };
 
-        let events_before_pause = pause.map_or(self.events.len(), |pause| pause.event as usize);
+        let events_before_pause = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
         let mut sent = self.events.iter().take(events_before_pause).filter_map(Target::sent_in);
         match sent.find(|&target| !branch.has_decided(target) && can_have_fault(target, self.chances)) {
             Some(target) => Some(Choice::FaultOf(target)),
@@ -251,8 +252,8 @@ impl Tree<'_> {
     }
 
     /// Follows every length of `pause`.
-    fn divide_by_pause(&mut self, plan: &mut FaultPlan, branch: Branch, pause: DrawnPause) {
-        let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event as usize].at };
+    fn divide_by_pause(&mut self, plan: &mut FaultPlan, branch: Branch, pause: JitteredPause) {
+        let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };
         let delay = RandomDelay::new(source, pause.shortest, pause.longest);
         self.follow(plan, Branch { delay: Some(delay), ..branch });
         plan.pauses.clear();
@@ -358,7 +359,7 @@ enum DelaySource {
     /// The length has a log-uniform distribution.
     LateMessage(Target, FaultKind),
     /// The length has a uniform distribution.
-    FirstPause { pause: DrawnPause, starts_at: Time },
+    FirstPause { pause: JitteredPause, starts_at: Time },
 }
 
 impl DelaySource {

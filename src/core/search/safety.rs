@@ -54,7 +54,7 @@ impl HasSpec for Failure {
 
 impl Failure {
     pub(super) fn new(trigger: Trigger, counterexample: Counterexample, base: &RunSpec) -> Self {
-        let spec = base.with(|parts| parts.plain = counterexample.scenario(&parts.plain));
+        let spec = base.with(|parts| parts.base_scenario = counterexample.scenario(&parts.base_scenario));
         Self { trigger, scenario: spec.to_scenario(), counterexample, spec, has_other_arguments: false }
     }
 
@@ -79,7 +79,7 @@ impl Failure {
         let mut causes = Vec::from_iter(self.describe_culprit());
 
         // A crash after the last commit or report cannot be a cause.
-        if let Some(crash) = &self.spec.plain().strategy.crash
+        if let Some(crash) = &self.spec.base_scenario().strategy.crash
             && Time::ZERO + crash.at <= *settled_at
         {
             let downtime = crash.resume_after.human();
@@ -114,8 +114,8 @@ impl Failure {
     }
 
     /// Whether only a change to the service can prevent this failure.
-    pub(super) fn needs_service(&self) -> bool {
-        priority::needs_service(self.spec.settings(), &self.counterexample.plan)
+    pub(super) fn needs_service_change(&self) -> bool {
+        priority::needs_service_change(self.spec.settings(), &self.counterexample.plan)
     }
 
     /// For a crash: the state that the agent must save, and how to say so in a scenario file. `None` if no saved state
@@ -161,14 +161,14 @@ struct ExtraRun {
 
 impl ExtraRun {
     fn new(trigger: Trigger, trace: Trace) -> Self {
-        Self { trigger, run: JudgedRun::counted(trace), assumption_index: None }
+        Self { trigger, run: JudgedRun::by_effect_count(trace), assumption_index: None }
     }
 }
 
 impl ExtraRuns {
     /// Simulates the runs. There are none if `bounds` allows no fault, or leaves out one of [`FaultKind::USUAL`].
     pub fn new(scenario: &Scenario, bounds: &Bounds) -> Self {
-        Self::of(&RunSpec::of(scenario.clone()), bounds)
+        Self::of(&RunSpec::from_scenario(scenario.clone()), bounds)
     }
 
     pub(crate) fn of(spec: &RunSpec, bounds: &Bounds) -> Self {
@@ -267,18 +267,18 @@ impl ExtraRuns {
         self.runs
             .iter()
             .filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid))
-            .min_by_key(Failure::needs_service)
+            .min_by_key(Failure::needs_service_change)
     }
 }
 
 fn worst_of<'a>(runs: impl Iterator<Item = &'a ExtraRun>) -> Option<OutcomeKind> {
-    runs.flat_map(|extra| extra.run.kinds.iter().copied()).max()
+    runs.flat_map(|extra| extra.run.outcomes.iter().copied()).max()
 }
 
 /// The failure of the first agent whose outcome is a forbidden duplicate or false report.
 fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Failure> {
-    let JudgedRun { trace, kinds } = run;
-    let mut wrong = trace.agents().zip(kinds.iter().copied()).filter(|(_, kind)| is_wrong(*kind));
+    let JudgedRun { trace, outcomes } = run;
+    let mut wrong = trace.agents().zip(outcomes.iter().copied()).filter(|(_, kind)| is_wrong(*kind));
     wrong.find_map(|(agent, kind)| {
         let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
         let forbidden = forbid.iter().copied().find(|rule| rule.is(verdict, kind))?;

@@ -76,7 +76,7 @@ const CHUNK_RUNS: u64 = 4_096;
 /// Simulates `runs` random fault plans. The same seed gives the same sample on any number of threads. Setting
 /// `stop` returns a smaller sample, which is not reproducible.
 pub fn sample(scenario: &Scenario, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
-    sample_spec(&RunSpec::of(scenario.clone()), chances, runs, seed, stop)
+    sample_spec(&RunSpec::from_scenario(scenario.clone()), chances, runs, seed, stop)
 }
 
 pub(super) fn sample_spec(spec: &RunSpec, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {

@@ -44,7 +44,12 @@ impl RunSpec {
 
     /// The probability of each outcome. Branches less likely than `cut` are approximated, and more if the work grows
     /// too large. `None` if `stop` is set before there is a first result.
-    pub fn odds_in_time(&self, chances: &Chances, cut: f64, stop: &AtomicBool) -> Option<Result<Odds, TooManyEvents>> {
+    pub fn odds_within_work_limit(
+        &self,
+        chances: &Chances,
+        cut: f64,
+        stop: &AtomicBool,
+    ) -> Option<Result<Odds, TooManyEvents>> {
         odds::odds_of_spec(self, chances, cut, stop)
     }
 

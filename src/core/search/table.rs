@@ -86,7 +86,7 @@ fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contr
         return row;
     }
 
-    let spec = RunSpec::of(scenario);
+    let spec = RunSpec::from_scenario(scenario);
     let scenario = spec.settings();
     let participants = spec.participants();
     let mut counts = Counts::default();

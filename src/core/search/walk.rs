@@ -30,7 +30,7 @@ use super::bounds::{Bounds, Delays, FaultKind};
 use super::instants::{Sweep, TimeRange, add_end_of_pause};
 use crate::model::fault::{Call, FaultPlan, Outage, Pause};
 use crate::model::{Participants, SimDuration, Time};
-use crate::sim::{DrawnPause, Simulator};
+use crate::sim::{JitteredPause, Simulator};
 use crate::trace::{Event, EventKind, MessageId, Recorder, Tally};
 
 /// The placeholder for an undecided delay: longer than any run.
@@ -158,7 +158,7 @@ impl<'a> Walk<'a> {
 
         // The next undecided pause moves every later event, so the children decide only what happens before it.
         let pause = self.next_pause_to_decide(node);
-        let end_index = pause.map_or(self.events.len(), |pause| pause.event as usize);
+        let end_index = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
         let step = if pause.is_some() || node.has_unfinished_outage() || !node.undecided_delays.is_empty() {
             Step::Undecided
         } else if self.every_fault_matters(&node.plan) {
@@ -180,9 +180,13 @@ impl<'a> Walk<'a> {
     }
 
     /// The first pause of the last run whose length is still random, if the bounds allow another pause to be decided.
-    fn next_pause_to_decide(&self, node: &Node) -> Option<DrawnPause> {
+    fn next_pause_to_decide(&self, node: &Node) -> Option<JitteredPause> {
         let decided = node.plan.pauses.len();
-        if decided < self.bounds.pauses as usize { self.simulator.drawn().get(decided).copied() } else { None }
+        if decided < self.bounds.pauses as usize {
+            self.simulator.jittered_pauses().get(decided).copied()
+        } else {
+            None
+        }
     }
 
     /// Whether removing any one fault changes the run.
@@ -360,9 +364,9 @@ impl<'a> Walk<'a> {
     }
 
     /// Adds a child for each length of `pause` at which the order of events changes. Returns whether all were found.
-    fn branch_on_pause(&mut self, node: &Node, pause: DrawnPause, children: &mut Vec<Node>) -> bool {
+    fn branch_on_pause(&mut self, node: &Node, pause: JitteredPause, children: &mut Vec<Node>) -> bool {
         let Self { participants, stopped, .. } = *self;
-        let event_index = pause.event as usize;
+        let event_index = pause.event_index as usize;
         let start = PauseStart { event_index, at: self.events[event_index].at };
 
         let possible_ends = (start.at + pause.shortest, start.at + pause.longest);

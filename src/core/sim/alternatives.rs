@@ -69,7 +69,8 @@ pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative
         if plan == current_plan {
             return Ok(Alternative::current(trace, words));
         }
-        let run = trace.spec().under(named_fault(plan)).trace_with(simulator).map_err(AlternativesError::TooMany)?;
+        let run =
+            trace.spec().with_fault(named_fault(plan)).trace_with(simulator).map_err(AlternativesError::TooMany)?;
         Ok(Alternative::changed(trace, run, words))
     });
     let mut all = results.collect::<Result<Vec<Alternative>, AlternativesError>>()?;

@@ -15,7 +15,7 @@ use crate::trace::{EventKind, Recorder};
 
 impl<'a, R: Recorder> Run<'a, R> {
     fn circumstance_crash(&self, agent: AgentId) -> Option<&'a Crash> {
-        self.rules?.of(agent).second_crash
+        self.rules?.for_agent(agent).circumstance_crash
     }
 
     /// A new agent has only its strategy's crash scheduled. If the circumstance's crash is earlier, that goes first.

@@ -22,7 +22,7 @@
 
 use super::agent::{Agent, Phase};
 use super::queue::{LookupQuery, LookupResult, SentCall};
-use super::{DrawnPause, Run};
+use super::{JitteredPause, Run};
 use crate::model::contract::ReadPath;
 use crate::model::draw::{self, Stream};
 use crate::model::participants::AgentSpec;
@@ -399,7 +399,7 @@ impl<R: Recorder> Run<'_, R> {
     /// A jittered delay. It is random unless the fault plan fixes it. `stream` and `draw_id` select the random number.
     #[cold]
     fn draw_pause(&mut self, stream: Stream, draw_id: u64, shortest: SimDuration, longest: SimDuration) -> SimDuration {
-        self.state.drawn_pauses.push(DrawnPause { event: self.event_count, shortest, longest });
+        self.state.drawn_pauses.push(JitteredPause { event_index: self.event_count, shortest, longest });
         let pause_number = u32::try_from(self.state.drawn_pauses.len()).unwrap_or(u32::MAX);
         if let Some(planned) = self.faults.pause(pause_number) {
             return planned.clamp(shortest, longest);

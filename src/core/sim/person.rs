@@ -21,7 +21,7 @@ impl<R: Recorder> Run<'_, R> {
         let Some(rules) = self.rules else { return };
         let Some(wait) = rules.person_waits else { return };
         // Only a pinned key has a record to resolve.
-        if rules.of(self.agent_id).key.pin().is_none() {
+        if rules.for_agent(self.agent_id).key.pin().is_none() {
             return;
         }
 

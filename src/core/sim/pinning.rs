@@ -17,7 +17,7 @@ use crate::trace::{EventKind, Key, Recorder, Refusal, Report, Response};
 impl<'a, R: Recorder> Run<'a, R> {
     /// The options of the current agent's pinned key. `None` if it does not pin its key.
     fn pin_options(&self) -> Option<&'a Pin> {
-        self.rules?.of(self.agent_id).key.pin()
+        self.rules?.for_agent(self.agent_id).key.pin()
     }
 
     /// Asks the record what to do with the model's latest call, and does it.
@@ -33,7 +33,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let once_call = *self.once_call().get_or_insert(OnceCall { called_at: now, known_key: None });
         let record = match self.operation().record.take() {
             // The service must not confuse the pinned key with that of an agent which derives its key from the call.
-            None if rules.has_derived_key => self.pin_new_key(self.unused_key()),
+            None if rules.is_intent_key_taken => self.pin_new_key(self.unused_key()),
             // The usual first attempt pins the intent key, a hash of the operation ID and the call.
             None => self.pin_new_key(Key::Intent(self.agent.args)),
             // For example, the operation runs again after a rejection, which the service may replay for the old key.
@@ -59,12 +59,12 @@ impl<'a, R: Recorder> Run<'a, R> {
                 self.agent.wait(Phase::WaitingForRecord, until);
             }
             RecordDecision::Answer if state == RecordState::Completed => {
-                self.log_step(StepKind::Answers(state));
+                self.log_step(StepKind::ReturnsStoredResult(state));
                 self.log_event(self.agent_id, EventKind::Remembered);
                 self.report(Report::Completed);
             }
             RecordDecision::Answer => {
-                self.log_step(StepKind::Answers(state));
+                self.log_step(StepKind::ReturnsStoredResult(state));
                 self.report(Report::Failed);
             }
             RecordDecision::Block => {

@@ -52,10 +52,10 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// The model writes a call, and the harness gives it a key.
     #[cold]
     pub(super) fn start_attempt_with_rules(&mut self, rules: &'a RunRules<'a>) {
-        let agent_rules = rules.of(self.agent_id);
+        let agent_rules = rules.for_agent(self.agent_id);
         let is_repeat = std::mem::replace(&mut self.operation().has_been_called, true);
         let next_attempt = self.agent.remembered_attempts() + 1;
-        self.agent.args = agent_rules.written(next_attempt, is_repeat);
+        self.agent.args = agent_rules.args_for_attempt(next_attempt, is_repeat);
         self.log_step(StepKind::Called(self.agent.args));
         if self.try_report_cached_success() {
             return;

@@ -132,7 +132,7 @@ impl<'a> Snapshot<'a> {
     /// Advances by `event`, which must be the next event of `trace`.
     #[deprecated(note = "use `Snapshot::at`")]
     pub fn apply(&mut self, trace: &'a Trace, event: &Event) {
-        *self = Self::after(trace, self.event_count + 1, event.at);
+        *self = Self::after_events(trace, self.event_count + 1, event.at);
     }
 
     /// The largest gap of any agent.

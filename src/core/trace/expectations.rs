@@ -18,7 +18,7 @@ impl Trace {
         }
         // A circumstance is left out of the simulation if it would exceed the limit on agents. Such a run never
         // passes, and its setup has a clause about each circumstance that was left out.
-        if !self.spec.left_out().is_empty() {
+        if !self.spec.unsimulated_circumstances().is_empty() {
             return self.spec.setup().left_out;
         }
 

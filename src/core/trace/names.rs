@@ -155,7 +155,7 @@ pub fn is_repeat(trace: &Trace, request: MessageId) -> bool {
 
 /// The label of a request or a lookup, followed by its abbreviations: `request 2`, `req 2`. Even the shortest form
 /// tells the message apart from the agent's other messages.
-pub fn numbered(trace: &Trace, message: &Message) -> Vec<String> {
+pub fn label_forms(trace: &Trace, message: &Message) -> Vec<String> {
     let abbreviations = match message.payload {
         Payload::Request { .. } => trace.request_abbreviations(message.id),
         payload => vec![format!("{} {}", of_message(payload).short, trace.message_number(message.id))],
@@ -164,7 +164,7 @@ pub fn numbered(trace: &Trace, message: &Message) -> Vec<String> {
 }
 
 /// The ways to say that a message is lost, longest first.
-pub fn lost(trace: &Trace, message: &Message) -> [String; 4] {
+pub fn loss_captions(trace: &Trace, message: &Message) -> [String; 4] {
     let label = trace.message_label(message.id);
     [
         format!("{label} is lost"),
@@ -205,6 +205,6 @@ pub fn of_run(trace: &Trace) -> String {
 }
 
 /// The verb that takes an effect as its object: a retry `makes` a charge, and `sends` an e-mail.
-pub fn of_making(effect: &Effect) -> &str {
+pub fn verb_for_effect(effect: &Effect) -> &str {
     if effect.is_charge() { "makes" } else { &effect.verb }
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::event::MessageId;
 use crate::model::Text;
-use crate::model::by_name::is_usual;
+use crate::model::by_name::is_default;
 
 /// What is and is not known about an observed run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +21,7 @@ pub struct Observed {
     #[serde(default = "known", skip_serializing_if = "is_known")]
     pub promise_known: bool,
     /// How many of the run's tasks are known to have had no effect.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub tasks_missing: usize,
     /// The messages of which only one end was observed, in sending order.
     pub unseen: Vec<MessageId>,

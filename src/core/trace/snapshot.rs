@@ -32,11 +32,11 @@ pub struct Snapshot<'a> {
 impl<'a> Snapshot<'a> {
     /// The state of `trace` at time `at`.
     pub fn at(trace: &'a Trace, at: Time) -> Self {
-        Self::after(trace, trace.log.event_count_until(at), at)
+        Self::after_events(trace, trace.log.event_count_until(at), at)
     }
 
     /// The state after the first `event_count` events, which can be partway through the instant `at`.
-    pub(crate) fn after(trace: &'a Trace, event_count: usize, at: Time) -> Self {
+    pub(crate) fn after_events(trace: &'a Trace, event_count: usize, at: Time) -> Self {
         let log = &trace.log;
         let timeline = trace.timeline();
         let state = timeline.state_after(log, event_count);

@@ -41,7 +41,8 @@ pub enum StepKind {
     /// The harness refuses the call, because a material argument differs from these saved ones (S3).
     Refuses(ArgsId),
     /// The record is already completed or failed, so the harness returns that result and sends nothing (S4).
-    Answers(RecordState),
+    #[strum(serialize = "answers")]
+    ReturnsStoredResult(RecordState),
     /// The harness blocks a repeat that the service may not recognise, as after the key's lifetime (S6).
     Blocks,
     /// The harness stores an attempt's response (`None` if none came), and the record enters this state (F1 to F6).
@@ -100,7 +101,7 @@ pub fn at(trace: &Trace, agent: AgentId, at: Time) -> impl DoubleEndedIterator<I
 /// The step at this instant with which a harness ended its call without sending it.
 pub fn unsent_call(trace: &Trace, agent: AgentId, instant: Time) -> Option<&HarnessStep> {
     at(trace, agent, instant)
-        .rfind(|step| matches!(step.what, StepKind::Refuses(_) | StepKind::Answers(_) | StepKind::Blocks))
+        .rfind(|step| matches!(step.what, StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks))
 }
 
 /// Whether an agent's restart at this instant is a repeated turn, and not a crash.
@@ -109,7 +110,7 @@ pub fn repeats_turn(trace: &Trace, agent: AgentId, instant: Time) -> bool {
 }
 
 /// The latest decision of a person about an agent's operation, up to a time.
-pub fn decision(trace: &Trace, agent: AgentId, until: Time) -> Option<&HarnessStep> {
+pub fn latest_person_decision(trace: &Trace, agent: AgentId, until: Time) -> Option<&HarnessStep> {
     // A screen calls this on every frame, so skip the search if no person decides in this run.
     trace.spec().person_waits()?;
     steps_until(trace, until)
@@ -169,10 +170,10 @@ impl HarnessStep {
                 let name = self.changed_argument(trace).unwrap_or_default();
                 format!("\"{name}\" {has} changed since the call was saved under {id}, so the harness {sends} nothing")
             }
-            StepKind::Answers(RecordState::Completed) => {
+            StepKind::ReturnsStoredResult(RecordState::Completed) => {
                 format!("the record {shows} that {id} {is} completed, so the harness {sends} nothing")
             }
-            StepKind::Answers(_) => {
+            StepKind::ReturnsStoredResult(_) => {
                 format!("the record {shows} that {id} {has} failed, so the harness {sends} nothing")
             }
             // The harness sends only once if it knows that the service does not support keys.

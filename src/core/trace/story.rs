@@ -274,18 +274,18 @@ fn narrate_read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimD
     format!("{reads} and finds {nothing}.")
 }
 
-/// When the lock that a request took at `at` expires, if it does.
-pub(crate) fn locked_until(trace: &Trace, at: Time, request: MessageId) -> Option<Time> {
+/// When the lock that a request took at `locked_at` expires, if it does.
+pub(crate) fn lock_expiry(trace: &Trace, request: MessageId, locked_at: Time) -> Option<Time> {
     let contract = &trace.scenario().contract;
     let has_key = matches!(trace.message(request).payload, Payload::Request { key: Some(_), .. });
     match contract.lock {
-        Retention::For(lock_duration) if has_key && contract.locks_keys() => Some(at + lock_duration),
+        Retention::For(lock_duration) if has_key && contract.locks_keys() => Some(locked_at + lock_duration),
         _ => None,
     }
 }
 
 fn narrate_processing_start(trace: &Trace, at: Time, request: MessageId, until: Time) -> String {
-    let lock = match locked_until(trace, at, request) {
+    let lock = match lock_expiry(trace, request, at) {
         Some(expires_at) if expires_at < until => format!(" The lock on its key expires at {expires_at}."),
         _ => String::new(),
     };
@@ -297,7 +297,7 @@ fn narrate_service_crash(trace: &Trace, event: &Event, request: MessageId, key_r
         let effect = trace.task_of(event.agent).effect();
         let blocks_retries = trace.scenario().contract.unfinished == UnfinishedKey::InProgress;
         let arrived_at = trace.message(request).arrives_at().unwrap_or(event.at).min(event.at);
-        let lock = match locked_until(trace, arrived_at, request) {
+        let lock = match lock_expiry(trace, request, arrived_at) {
             Some(until) if blocks_retries && until > event.at => format!(" The key stays locked until {until}."),
             _ => String::new(),
         };

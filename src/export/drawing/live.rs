@@ -56,7 +56,7 @@ pub(crate) struct Stream {
 impl Stream {
     /// Encodes the next picture. If it has fewer rows than the browser's window, its rows are stretched to fill the
     /// window. The letters keep their size.
-    pub(crate) fn next(&mut self, picture: &Picture, window_rows: u16) -> Drawing {
+    pub(crate) fn encode(&mut self, picture: &Picture, window_rows: u16) -> Drawing {
         let (columns, rows) = picture.size();
         let stretched_height = ROW_HEIGHT * i32::from(window_rows) / i32::from(rows);
         // A format's row height must be a multiple of 4.

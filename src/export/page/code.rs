@@ -53,7 +53,7 @@ fn decision_row(RecipeDecision { after: response, detail, then: next_step }: &Re
         NextStep::Resend => ("", "▷"),
         NextStep::Unknown => ("other", "?"),
     };
-    let [long_label, _] = next_step.labels();
+    let [long_label, _] = next_step.long_and_short_label();
     element("div")
         .child(element("dt").child(element("b").text(response)).text(detail))
         .child(element("dd").class(class).text(format!("{mark} {long_label}")))

@@ -42,8 +42,10 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
 /// All sixteen runs, and the table of their outcomes.
 pub fn matrix(ascii: bool) -> Result<String, String> {
     let mut film = Film::new(Rows::SHARED_WINDOW);
-    // As on the summary screen, `with_column` turns the fourth strategy, `pinned-intent-key`, into `pinned-key`.
-    let specs = Scenario::presets().map(RunSpec::of).map(|spec| spec.with_column(&spec.plain().strategy));
+    // As on the summary screen, the fourth strategy, `pinned-intent-key`, becomes `pinned-key`.
+    let specs = Scenario::presets()
+        .map(RunSpec::from_scenario)
+        .map(|spec| spec.with_summary_strategy(&spec.base_scenario().strategy));
     let runs: Vec<Trace> = specs.map(|spec| spec.simulate().expect("a preset has few events")).collect();
 
     // The page opens on the first run that goes wrong.

@@ -73,7 +73,7 @@ fn is_marked(app: &App, cell: Cell) -> bool {
     let strategy = &app.grid().strategies[cell.strategy];
     let fault = &app.grid().faults[cell.fault];
     let marks = &app.lesson_state().beat().mark;
-    marks.iter().any(|mark| Policy::names_column(&mark.strategy, strategy) && mark.fault == fault.name)
+    marks.iter().any(|mark| Policy::name_selects_column(&mark.strategy, strategy) && mark.fault == fault.name)
 }
 
 /// Runs are numbered, because a speaker's own strategies and faults may share a name or have none.

@@ -1,12 +1,12 @@
-//! The mock payment service over HTTP. Routes each request to the lab's own JSON API (`plain`), the Stripe API or the
-//! MCP server.
+//! The mock payment service over HTTP. Routes each request to the lab's own JSON API, the Stripe API or the MCP
+//! server.
 
 mod any_path;
 pub(super) mod api;
 mod identity;
+mod json_api;
 pub(super) mod key;
 pub(super) mod mcp;
-mod plain;
 mod stripe;
 
 use std::io;
@@ -17,8 +17,8 @@ use hyper::{Method, Request, Response};
 
 use self::any_path::AnyPath;
 use self::api::{Purpose, record_rejected_post};
+pub(super) use self::json_api::REPORT_PATH;
 use self::mcp::server::McpServer;
-pub(super) use self::plain::REPORT_PATH;
 use self::stripe::Stripe;
 use super::engine::Engine;
 use super::error_format::ErrorFormat;
@@ -72,7 +72,7 @@ impl Mock {
         let response = match request.uri().path() {
             "/" if matches!(*request.method(), Method::GET | Method::HEAD) => Some(payment_form()),
             path if ErrorFormat::for_path(path) == ErrorFormat::Stripe => self.stripe.handle(&request).await,
-            _ => plain::handle(&self.engine, &request).await,
+            _ => json_api::handle(&self.engine, &request).await,
         };
         attempt.end(response.map(into_reply).ok_or_else(reset))
     }

@@ -37,7 +37,7 @@ pub(super) fn add_failed(report: &mut Outline, assumptions: &Assumptions) {
 /// The field `assumptions`, which begins with the failed ones.
 pub(super) fn json(assumptions: &Assumptions) -> Value {
     let failed = assumptions.failed.iter().map(|failed| assumption_json(&failed.assumption, Some(&failed.failure)));
-    let named = assumptions.named.iter().map(|assumption| assumption_json(assumption, None));
+    let named = assumptions.relied_on.iter().map(|assumption| assumption_json(assumption, None));
     failed.chain(named).collect()
 }
 

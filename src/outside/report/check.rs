@@ -108,18 +108,18 @@ impl CheckResult {
         }
     }
 
-    /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure. Unless the run is *plain*,
-    /// the text also names its pinned key, hashed key or circumstances. A failure has those on a second line.
+    /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure. The text also names
+    /// any pinned key, hashed key or circumstances. A failure has those on a second line.
     pub fn text(&self) -> String {
         let file = &self.file;
         let facts = self.facts();
         let spec = self.run.spec();
         if self.passed() {
-            let setup = if spec.is_plain() { String::new() } else { format!(" ({})", spec.setup()) };
+            let setup = if spec.is_scenario_only() { String::new() } else { format!(" ({})", spec.setup()) };
             let expected = if self.run.scenario().expect.is_some() { ", as expected" } else { "" };
             format!("pass {file}: {facts}{setup}{expected}\n")
         } else {
-            let setup = if spec.is_plain() { String::new() } else { format!("  Setup: {}.\n", spec.setup()) };
+            let setup = if spec.is_scenario_only() { String::new() } else { format!("  Setup: {}.\n", spec.setup()) };
             format!("FAIL {file}: {facts}. Why: {}\n{setup}", self.brief_reasons().join("; "))
         }
     }
@@ -131,7 +131,7 @@ impl CheckResult {
         // simulated. Those reasons are printed in full.
         let is_about_counts = run.scenario().expect.is_none()
             && run.unknown_verdict_reason().is_none()
-            && run.spec().left_out().is_empty();
+            && run.spec().unsimulated_circumstances().is_empty();
         let wrong_counts = if is_about_counts { run.unmet_expectations() } else { Vec::new() };
 
         let mut reasons = Vec::new();
@@ -202,8 +202,8 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
         report.line(format!("Cause: {}.", culprit.describe(spec)));
     }
     report.lines(assumption::wrongly_assumed(&assumption::shown_by(run)));
-    // If the spec is not plain, `CheckResult::text` has already printed the setup.
-    if spec.is_plain() {
+    // If the spec is more than a scenario, `CheckResult::text` has already printed the setup.
+    if spec.is_scenario_only() {
         report.line(format!("Setup: {}.", spec.setup()));
     }
     report.blank();
@@ -222,14 +222,14 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
 /// A sentence with the `expect` that the file needs, if the corrected run is honest but would still fail `check`.
 /// For example, a client that sends once has no effect if its request is lost, and rightly reports "unknown".
 fn needed_expectation(changes: &Changes, run: &Trace) -> Option<String> {
-    let fixed_spec = changes.client_only().with(|parts| parts.plain.expect.clone_from(&run.scenario().expect));
+    let fixed_spec = changes.client_only().with(|parts| parts.base_scenario.expect.clone_from(&run.scenario().expect));
     let fixed = fixed_spec.simulate().ok()?;
     let outcome = fixed.worst();
     if !outcome.is_honest() || fixed.unmet_expectations().is_empty() {
         return None;
     }
 
-    let result = outcome::words(outcome).result;
+    let result = outcome::words(outcome).noun_phrase;
     Some(format!(
         r#"It then ends in {result}, so the file also needs "expect": {{ "outcome": "{}" }}."#,
         outcome.name()

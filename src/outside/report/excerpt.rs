@@ -15,7 +15,7 @@
 use std::collections::BTreeMap;
 
 use retryscope_core::internal::caveat;
-use retryscope_core::internal::names::named_sentence;
+use retryscope_core::internal::names::screen_sentence;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::model::Time;
@@ -60,7 +60,7 @@ pub(super) fn add_example(report: &mut Outline, failure: &Failure) {
 /// long, it falls back to fewer moments, and then to the harmful event alone.
 pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
     let proof = proof(run, harm);
-    let harm_alone = proof.last().map(|event| format!("  {}  {}", event.at, named_sentence(run, event)));
+    let harm_alone = proof.last().map(|event| format!("  {}  {}", event.at, screen_sentence(run, event)));
     report
         .lines(timeline(run, &proof, MOMENTS_MAX))
         .shortened(Cut::MinorMoments, timeline(run, &proof, MOMENTS_MIN))
@@ -76,7 +76,7 @@ fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     let events = run.events();
     let Some((agent, _)) = run.agents().zip(run.kinds()).find(|(_, kind)| *kind == harm) else {
         // No agent has this outcome by its count of effects, so the harm is an effect with the wrong arguments.
-        let wrong_charge = caveat::other_arguments(run);
+        let wrong_charge = caveat::charge_with_unintended_arguments(run);
         return events
             .iter()
             .filter(|event| matches!(event.what, EventKind::Committed { charge, .. } if Some(charge) == wrong_charge))
@@ -173,7 +173,7 @@ fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
         }
     }
 
-    let sentences: Vec<String> = narrated.into_iter().map(|event| named_sentence(run, event)).collect();
+    let sentences: Vec<String> = narrated.into_iter().map(|event| screen_sentence(run, event)).collect();
     if let Some(decision) = decision {
         return [vec![capital(&decision) + "."], sentences].concat().join(" ");
     }

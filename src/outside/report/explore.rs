@@ -97,7 +97,7 @@ fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
     if too_long > 0 {
         return Some(Gap::RunsTooLong { plans: too_long });
     }
-    if !search.spec().left_out().is_empty() {
+    if !search.spec().unsimulated_circumstances().is_empty() {
         return Some(Gap::CircumstanceLeftOut);
     }
     None
@@ -127,7 +127,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
         report.line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_WORKS}."));
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
-        assumptions::add_claim(report, &claim, &assumed.named);
+        assumptions::add_claim(report, &claim, &assumed.relied_on);
         report.lines(assumed.alternative());
         if search.findings().counts.of(OutcomeKind::HonestUnknown) > 0 {
             report.line(PERSON_WAITS);

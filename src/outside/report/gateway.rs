@@ -21,7 +21,7 @@ pub(super) fn narration(trace: &Trace, event: &Event) -> (Actor, String) {
 /// Like [`narration`], but with the names that the screens give to messages.
 pub(super) fn narration_for_people(trace: &Trace, event: &Event) -> (Actor, String) {
     replacement_narration(trace, event)
-        .unwrap_or_else(|| (story::who(trace, event), names::named_sentence(trace, event)))
+        .unwrap_or_else(|| (story::who(trace, event), names::screen_sentence(trace, event)))
 }
 
 /// `None` if the event has no part in the replacement of a response.

@@ -100,7 +100,7 @@ fn write_events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result 
 
 /// The actor and the sentence of a step. `None` if an event narrates it.
 fn step_narration(run: &Trace, step: &HarnessStep) -> Option<String> {
-    let returns_stored_result = matches!(step.what, StepKind::Answers(_));
+    let returns_stored_result = matches!(step.what, StepKind::ReturnsStoredResult(_));
     if returns_stored_result {
         return None;
     }
@@ -159,7 +159,8 @@ fn write_reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result
 fn write_verdicts(out: &mut impl Write, run: &Trace) -> fmt::Result {
     // A recording of a real client can have more tasks than it lists. One verdict then covers all of them.
     let (each_task, some_task) = if run.has_more_tasks() { ("each task", "a task") } else { ("the task", "the task") };
-    let task_with_other_arguments = caveat::other_arguments(run).map(|id| run.task_of(run.ledger()[id.index()].agent));
+    let task_with_other_arguments =
+        caveat::charge_with_unintended_arguments(run).map(|id| run.task_of(run.ledger()[id.index()].agent));
 
     for task in run.task_results() {
         let has_other_arguments = task_with_other_arguments.is_some_and(|other| other.id == *task.id);

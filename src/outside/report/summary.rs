@@ -143,9 +143,8 @@ const fn total_label(kind: OutcomeKind) -> &'static str {
 
 fn strategy_line(run: &Trace) -> String {
     let strategy = &run.scenario().strategy;
-    // A plain scenario has no circumstances and no hashed or pinned key. It keeps its released wording, because scripts
-    // compare the text of `summary`.
-    let key = if run.spec().is_plain() { strategy.key.words() } else { run.spec().key().phrase() };
+    // A spec that is only a scenario keeps its released wording, because scripts compare the text of `summary`.
+    let key = if run.spec().is_scenario_only() { strategy.key.words() } else { run.spec().key().phrase() };
     format!("{}: {key}, {}", shown(&strategy.title()), strategy.verify.words())
 }
 

@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn the_reply_about_the_background_is_not_read_as_keys() {
-        assert_eq!(events(text(0, "\u{1b}]11;rgb:ffff/ffff/ffff\u{1b}\\")), [InputEvent::Light]);
+        assert_eq!(events(text(0, "\u{1b}]11;rgb:ffff/ffff/ffff\u{1b}\\")), [InputEvent::LightBackground]);
         assert_eq!(events(text(0, "\u{1b}]11;rgb:0c0c/0c0c/0c0c\u{1b}\\")), []);
     }
 }

@@ -504,7 +504,7 @@ mod tests {
             "\x07",
             "x/\x07",
         ];
-        for (colours, right) in [(&light[..], &[InputEvent::Light][..]), (&dark, &[])] {
+        for (colours, right) in [(&light[..], &[InputEvent::LightBackground][..]), (&dark, &[])] {
             for colour in colours {
                 assert_eq!(events(&format!("\x1b]11;rgb:{colour}")), right, "{colour:?}");
             }

@@ -17,7 +17,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Blocks and passes each event to `deliver` until it returns false or reading fails.
 pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()> {
-    // The event `DoubleLines` says that the terminal can draw text in double size. xterm may draw garbage instead, so
+    // `DoubleSizeLines` says that the terminal can draw text in double size. xterm may draw garbage instead, so
     // the event is dropped. The decoder already does that if xterm sends its name, which it cannot before patch 354.
     let is_xterm = std::env::var_os("XTERM_VERSION").is_some();
     let mut decoder = Decoder::default();
@@ -28,7 +28,7 @@ pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Re
             None => &mut decoder.time_out().into_iter(),
         };
         for event in events {
-            if is_xterm && event == InputEvent::DoubleLines {
+            if is_xterm && event == InputEvent::DoubleSizeLines {
                 continue;
             }
             if !deliver(event) {

@@ -56,7 +56,7 @@ impl Replies {
                 self.expected = Expected::EndOfNormalLine;
                 // The character was printed in column 1, so the cursor should be in column 2.
                 let took_two_columns = column == Some(3);
-                took_two_columns.then_some(InputEvent::Ascii)
+                took_two_columns.then_some(InputEvent::AsciiOnly)
             }
             Expected::EndOfNormalLine => {
                 let normal_columns = column?;
@@ -72,7 +72,7 @@ impl Replies {
                     DoubleLineSupport::Supported => true,
                     DoubleLineSupport::Unsupported => false,
                 };
-                has_double_lines.then_some(InputEvent::DoubleLines)
+                has_double_lines.then_some(InputEvent::DoubleSizeLines)
             }
             Expected::Nothing => None,
         }
@@ -107,7 +107,7 @@ mod tests {
     fn has_double_lines(name: &str, columns: &[u16]) -> bool {
         let positions: Vec<String> = columns.iter().map(|column| format!("\x1b[1;{column}R")).collect();
         let replies = format!("\x1b[1;2R\x1bP>|{name}\x1b\\{}", positions.concat());
-        decode_input(replies.as_bytes()) == [InputEvent::DoubleLines]
+        decode_input(replies.as_bytes()) == [InputEvent::DoubleSizeLines]
     }
 
     #[test]

@@ -20,7 +20,7 @@ const BUILT_IN: [(&str, &[usize]); 2] = [
 pub(super) fn question_beats(saved_hash: &str, saved: &Snapshot, lesson: &LessonState) -> Option<QuestionBeats> {
     // Both lessons must have the same number of questions, each with the same number of options.
     let checkpoint = &saved.host;
-    if !checkpoint.has_polls_of(lesson) {
+    if !checkpoint.has_same_option_counts_as(lesson) {
         return None;
     }
 

@@ -127,7 +127,7 @@ impl Screen {
         let SeatFrame { picture, targets, buttons, announcement } = seat.frame(columns, rows);
         Self {
             targets: targets.iter().map(|area| Target::new(*area, &picture)).collect(),
-            picture: stream.next(&picture, rows),
+            picture: stream.encode(&picture, rows),
             buttons,
             announcement,
             is_list: seat.shows_list(),

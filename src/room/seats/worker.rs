@@ -190,7 +190,7 @@ impl SeatSession {
 
         // Skip drawing if the page is up to date, and the screen is not changing by itself, as in an animation.
         let is_only_polling = inputs.is_empty() && turn.size == self.size;
-        if page_has_latest_frame && is_only_polling && self.seat.wake().is_none() {
+        if page_has_latest_frame && is_only_polling && self.seat.time_until_change().is_none() {
             return Reply { count: self.applied_turns, frame: self.frame_number, wake: None, screen: None };
         }
 
@@ -210,7 +210,12 @@ impl SeatSession {
         self.frame_number += 1;
         self.size = turn.size;
         let screen = Screen::new(&mut self.seat, &mut self.stream, turn.size);
-        Reply { count: self.applied_turns, frame: self.frame_number, wake: self.seat.wake(), screen: Some(screen) }
+        Reply {
+            count: self.applied_turns,
+            frame: self.frame_number,
+            wake: self.seat.time_until_change(),
+            screen: Some(screen),
+        }
     }
 }
 

@@ -16,7 +16,10 @@ impl App {
     /// Whether the host has quit after a workshop's second quiz, with all results saved. A signal is not quitting.
     pub(crate) fn has_ended_for_good(&self) -> bool {
         let Some(quiz) = self.workshop_quiz(WorkshopQuiz::After) else { return false };
-        self.exit.is_some() && quiz.is_quiz_finished() && quiz.is_saved_in_full() && self.unsaved_quizzes().is_empty()
+        self.exit.is_some()
+            && quiz.is_quiz_finished()
+            && quiz.is_saved_in_full()
+            && self.unsaved_workshop_quizzes().is_empty()
     }
 
     /// The confirmation or the error of the save that Ctrl-C has caused. No screen has shown it.

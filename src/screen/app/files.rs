@@ -17,7 +17,7 @@ impl App {
     /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
     /// editor can undo the reload.
     pub fn reload(&mut self, scenario: Result<Scenario, String>) {
-        self.reload_spec(scenario.map(RunSpec::of));
+        self.reload_spec(scenario.map(RunSpec::from_scenario));
     }
 
     pub(crate) fn reload_spec(&mut self, spec: Result<RunSpec, String>) {

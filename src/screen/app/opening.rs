@@ -126,7 +126,7 @@ impl App {
         let task = &self.grid().base.task;
         // The lesson's reworded retry changes arguments of its own tool, so it cannot be used for another tool.
         let is_lessons_task = self.lesson_or_quiz.begun && task.tool == self.lesson_or_quiz.beat().scenario.task.tool;
-        let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.suits(task));
+        let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.applies_to(task));
         self.place.questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
         self.analysis.what_if = None;
         self.pause_at(self.end_on_screen());

@@ -60,7 +60,7 @@ impl SeatTemplate {
         Self {
             catalogue: challenges.catalogue(),
             lesson: LessonState::of_talk(Talk::from_json(BLANK_LESSON).expect("a valid lesson")),
-            first_run: RunSpec::of(scenario).simulate().expect("a run of presets"),
+            first_run: RunSpec::from_scenario(scenario).simulate().expect("a run of presets"),
         }
     }
 }
@@ -167,7 +167,7 @@ impl Seat {
 
     /// The time until the picture changes by itself. It is longer than in a terminal, because all seats share one
     /// computer.
-    pub fn wake(&self) -> Option<Duration> {
+    pub fn time_until_change(&self) -> Option<Duration> {
         let soonest = if self.app.player.playing { ANIMATION_FRAME } else { SEARCH_FRAME };
         self.app.wake().map(|wake| wake.max(soonest))
     }

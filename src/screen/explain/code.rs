@@ -86,7 +86,7 @@ impl CodeView {
         let listing = with_flaw(harness::listing(trace.spec(), task), harm::of_harness(trace, snapshot));
         let old = previous.map(|run| harness::listing(run, task));
         let lines = diff(listing, old, harness::current_step(trace, snapshot));
-        Self::generated("Harness code", lines, previous.map(|run| names::of_strategy(&run.plain().strategy)))
+        Self::generated("Harness code", lines, previous.map(|run| names::of_strategy(&run.base_scenario().strategy)))
     }
 
     /// The request handler of the run's contract, as a diff if there is a `previous` one.
@@ -193,10 +193,12 @@ mod tests {
 
     #[test]
     fn a_diff_contains_both_versions() {
-        let first = RunSpec::of(Scenario::presets().next().unwrap());
-        let runs: Vec<RunSpec> =
-            retryscope_core::model::Strategy::all().iter().map(|strategy| first.with_column(strategy)).collect();
-        assert_diffs_are_complete(&runs, |run| harness::listing(run, &first.plain().task));
+        let first = RunSpec::from_scenario(Scenario::presets().next().unwrap());
+        let runs: Vec<RunSpec> = retryscope_core::model::Strategy::all()
+            .iter()
+            .map(|strategy| first.with_summary_strategy(strategy))
+            .collect();
+        assert_diffs_are_complete(&runs, |run| harness::listing(run, &first.base_scenario().task));
         assert_diffs_are_complete(&Contract::all(), service::listing);
     }
 }

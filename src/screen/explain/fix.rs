@@ -37,12 +37,12 @@ pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<F
     }
     let simulated = fix::find(history.trace.spec())?;
 
-    // `later` holds the changes to the service that only other faults would need. They go in the second line, because
+    // Only other faults would need the remaining changes to the service. They go in the second line, because
     // a small window leaves out the third.
     let mut further = simulated.further;
-    if !simulated.later.is_empty() {
+    if !simulated.remaining_service_changes.is_empty() {
         further.push("A risk remains.".to_owned());
-        further.extend(simulated.later);
+        further.extend(simulated.remaining_service_changes);
     }
     Some(Fix::new(simulated.spec, &simulated.needed.join(" "), &further.join(" "), simulated.condition))
 }
@@ -53,7 +53,8 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let recorded = history.trace.scenario();
     let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
     let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::recipe().strategy.clone() };
-    let simulated = fix::find(&RunSpec::of(Scenario { strategy, ..recorded.clone() }).with_record())?;
+    let simulated =
+        fix::find(&RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_intent_key_pinned())?;
 
     // If the service keeps no keys and stays that way, the client must never resend.
     let [_name, _pin, _resend, ask_a_person] = recipe::STEPS;
@@ -88,8 +89,8 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
 
 /// The same run against the default service, which honours keys. The processing time and the initial ledger are kept.
 fn with_standard_service(spec: &RunSpec) -> RunSpec {
-    let recorded = &spec.plain().contract;
+    let recorded = &spec.base_scenario().contract;
     let standard = Contract { processing: recorded.processing, ledger: recorded.ledger.clone(), ..Contract::default() };
     let name = if standard == Contract::default() { standard.name.clone() } else { Text::new("fixed") };
-    spec.with(|parts| parts.plain.contract = Contract { name, ..standard })
+    spec.with(|parts| parts.base_scenario.contract = Contract { name, ..standard })
 }

@@ -22,7 +22,7 @@ pub(crate) const fn outcome(kind: OutcomeKind) -> &'static str {
 /// The outcome of a whole run, or the long label of a reason to doubt it, such as `a request still in flight`.
 pub(crate) fn outcome_of(trace: &Trace) -> &'static str {
     let Some(caveat) = caveat::of_run(trace) else { return outcome(trace.worst()) };
-    let [long_label, _short_label] = caveat.labels();
+    let [long_label, _short_label] = caveat.long_and_short_label();
     long_label
 }
 
@@ -97,7 +97,7 @@ pub(crate) fn circumstances(grid: &Grid) -> Vec<String> {
 
 /// The circumstances of a grid, without any that would add an agent to a run that already has the most agents allowed.
 pub(crate) fn simulated_circumstances(grid: &Grid) -> Vec<Circumstance> {
-    let left_out = grid.current_spec().left_out();
+    let left_out = grid.current_spec().unsimulated_circumstances();
     grid.circumstances().into_iter().filter(|circumstance| !left_out.contains(&circumstance)).collect()
 }
 

@@ -26,9 +26,8 @@ pub(crate) fn status(input: &ViewInput<'_>, columns: u16) -> String {
 
 /// `service: stripe-v1`, unless the contract is the default or unknown.
 pub(crate) fn contract_label(input: &ViewInput<'_>, columns: u16) -> Option<String> {
-    // `plain` is the scenario without its circumstances. One such as "the service ignores keys" is named elsewhere on
-    // the screen, so it must not change this label.
-    let contract = &input.spec().plain().contract;
+    // A circumstance such as "the service ignores keys" is named elsewhere on screen, so it must not change this label.
+    let contract = &input.spec().base_scenario().contract;
     // A lesson describes its service in its own words.
     if input.is_lesson_page() || !input.trace().knows_contract() {
         return None;

@@ -59,8 +59,8 @@ pub struct Checkpoint {
 
 impl Checkpoint {
     /// Whether `lesson` has the same number of questions as the saved lesson, each with the same number of options.
-    pub fn has_polls_of(&self, lesson: &LessonState) -> bool {
-        self.lesson.has_polls_of(lesson)
+    pub fn has_same_option_counts_as(&self, lesson: &LessonState) -> bool {
+        self.lesson.has_same_option_counts_as(lesson)
     }
 
     /// Whether `questions` has one entry for each question that had been asked when the workshop was saved.

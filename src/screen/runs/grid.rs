@@ -13,7 +13,7 @@
 //!
 //! Every cell's outcome is computed at once, and its full trace only when it is shown.
 //!
-//! A `RunSpec` is the complete input of a run: a `Scenario` (its `plain` part), the circumstances, and a hashed or
+//! A `RunSpec` is the complete input of a run: a `Scenario`, the circumstances, and a hashed or
 //! pinned key. The public fields `base`, `own` and `strategies` are published API, and their types cannot hold all of
 //! that. So each is followed by a private field that completes it, and `Grid::spec` combines them for a cell.
 
@@ -102,7 +102,7 @@ pub struct Grid {
 impl Grid {
     /// The standard grid around `own`, which is selected.
     pub fn new(own: Scenario) -> Self {
-        Self::around_spec(&RunSpec::of(own))
+        Self::around_spec(&RunSpec::from_scenario(own))
     }
 
     /// Like [`Self::new`], for a spec.
@@ -112,7 +112,7 @@ impl Grid {
 
     /// The standard grid around an edited scenario.
     pub fn edited(&self, edited: Scenario) -> Self {
-        self.around_edited_spec(&RunSpec::of(edited))
+        self.around_edited_spec(&RunSpec::from_scenario(edited))
     }
 
     /// Like [`Self::edited`], for a spec.
@@ -121,11 +121,11 @@ impl Grid {
         // could not tell two columns or rows with the same name apart.
         let [opened, _] = self.own_specs();
         let opened = opened.with(|opened| {
-            if opened.plain.strategy.name == edited.plain().strategy.name {
+            if opened.base_scenario.strategy.name == edited.base_scenario().strategy.name {
                 opened.set_policy(edited.policy());
             }
-            if opened.plain.fault.name == edited.plain().fault.name {
-                opened.plain.fault = edited.plain().fault.clone();
+            if opened.base_scenario.fault.name == edited.base_scenario().fault.name {
+                opened.base_scenario.fault = edited.base_scenario().fault.clone();
             }
         });
         Self::build(edited, Sets::default(), [opened, edited.clone()], Circumstances::shared_from(edited))
@@ -135,7 +135,7 @@ impl Grid {
     pub(crate) fn replace_opened_scenario(&mut self, opened: RunSpec) {
         let [opened_scenario, _edited] = &mut self.own;
         let [opened_spec, _edited] = &mut self.own_runs;
-        *opened_scenario = opened.plain().clone();
+        *opened_scenario = opened.base_scenario().clone();
         *opened_spec = opened;
     }
 
@@ -162,7 +162,7 @@ impl Grid {
         let (mut strategies, keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
 
-        let own = own_runs.each_ref().map(|run| run.plain().clone());
+        let own = own_runs.each_ref().map(|run| run.base_scenario().clone());
         let mut faults = sets.faults.clone();
         let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
         for fault in extra_presets.iter().chain(own.iter().map(|own| &own.fault)) {
@@ -170,16 +170,16 @@ impl Grid {
         }
 
         let chosen = Cell {
-            strategy: find_or_push(&mut strategies, &base.plain().strategy),
-            fault: find_or_push(&mut faults, &base.plain().fault),
+            strategy: find_or_push(&mut strategies, &base.base_scenario().strategy),
+            fault: find_or_push(&mut faults, &base.base_scenario().fault),
         };
         let cell_count = strategies.len() * faults.len();
         let mut grid = Self {
-            base: base.plain().clone(),
+            base: base.base_scenario().clone(),
             keys,
             // Each cell copies this spec and then replaces its strategy. Dropping the strategy's `drift` (the arguments
             // that a retry changes, which may be large) makes those copies cheap.
-            base_spec: base.with(|parts| parts.plain.strategy.drift = None),
+            base_spec: base.with(|parts| parts.base_scenario.strategy.drift = None),
             own_runs,
             sets,
             own,
@@ -216,7 +216,7 @@ impl Grid {
 
     /// This grid with another contract or other sets. The selection is kept if possible.
     pub fn with(&self, contract: Contract, sets: Sets) -> Self {
-        let base = self.spec_without_circumstances(self.chosen).with(|parts| parts.plain.contract = contract);
+        let base = self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
         let grid = Self::build(&base, sets, self.own_specs(), self.circumstances.clone());
         let choice = self.matching_cell_in(&grid, self.choice);
         Self { choice, shows_seen: self.shows_seen, ..grid }
@@ -282,7 +282,7 @@ impl Grid {
 
     /// The column that a lesson means by this name.
     pub(crate) fn column_named(&self, name: &str) -> Option<usize> {
-        self.strategies.iter().position(|strategy| Policy::names_column(name, strategy))
+        self.strategies.iter().position(|strategy| Policy::name_selects_column(name, strategy))
     }
 
     /// Whether the columns are the talk's four strategies.
@@ -308,11 +308,12 @@ impl Grid {
     }
 
     fn simulate_reworded_retry(&self) -> Option<[(Tally, OutcomeKind); 2]> {
-        let lost_response = self.spec_without_circumstances(self.chosen).under(Fault::preset("lost-ack")?);
-        let reworded = lost_response.with(|parts| parts.add(CircumstanceKind::Rewording.usual(&parts.plain)));
+        let lost_response = self.spec_without_circumstances(self.chosen).with_fault(Fault::preset("lost-ack")?);
+        let reworded = lost_response
+            .with(|parts| parts.add(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
         let hashed = reworded.with(|parts| parts.set_policy(Policy::hashed()));
         let pinned_key_strategy = &Policy::recipe().strategy;
-        let pinned = reworded.with_column(pinned_key_strategy);
+        let pinned = reworded.with_summary_strategy(pinned_key_strategy);
 
         let [hashed, pinned] = [hashed, pinned].map(|run| run.outcome_with(&mut Simulator::default()).ok());
         Some([hashed?, pinned?])
@@ -350,9 +351,9 @@ impl Grid {
         }
 
         // `run` must be one of the cells, and any custom column or row must come from `run`.
-        let Scenario { strategy, fault, .. } = run.plain();
+        let Scenario { strategy, fault, .. } = run.base_scenario();
         let has_same_base =
-            *run.plain() == Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
+            *run.base_scenario() == Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
         let has_cell_for_run = self.strategies.contains(strategy) && self.faults.contains(fault);
         let has_extra_cells = self.own.iter().any(|own| {
             let adds_column = own.strategy != *strategy && !self.sets.strategies.contains(&own.strategy);

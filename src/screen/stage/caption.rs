@@ -199,9 +199,9 @@ fn describe_starting_retry(scene: &Scene<'_>) -> Option<String> {
 /// What happens at the clock's time or, between events, what the agent is doing.
 fn describe_moment(scene: &Scene<'_>) -> String {
     let Scene { trace, snapshot, .. } = scene;
-    let person_decision = trace
-        .agents()
-        .find_map(|agent| steps::decision(trace, agent, snapshot.at).filter(|step| step.at == snapshot.at));
+    let person_decision = trace.agents().find_map(|agent| {
+        steps::latest_person_decision(trace, agent, snapshot.at).filter(|step| step.at == snapshot.at)
+    });
     if let Some(clause) = person_decision.and_then(|step| step.clause(trace)) {
         return format!("{}.", capital(&clause));
     }

@@ -17,7 +17,7 @@ use crate::widgets::lines::{LineBuilder, best_fit};
 /// The title of a run, such as `naive retry × lost-ack`. If the run has circumstances but no fault, it names only the
 /// strategy: `× none` beside "the agent restarts" would seem to say that nothing goes wrong.
 pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
-    let without_circumstances = input.spec().plain();
+    let without_circumstances = input.spec().base_scenario();
     let has_no_fault = without_circumstances.fault.plan == FaultPlan::default();
     if input.grid.has_circumstances() && has_no_fault {
         names::of_client(input.trace())
@@ -38,7 +38,7 @@ pub(crate) fn clause(input: &ViewInput<'_>, columns: usize) -> Option<String> {
     // The same circumstances, in the same order.
     let brief_clauses: Vec<String> = wording::simulated_circumstances(input.grid)
         .iter()
-        .map(|circumstance| circumstance.kind().clauses(&input.grid.base.task))
+        .map(|circumstance| circumstance.kind().long_and_short_clause(&input.grid.base.task))
         .map(|[_long, brief]| brief.to_owned())
         .collect();
 

@@ -23,7 +23,7 @@ use crate::theme::Appearance;
 impl App {
     /// Simulates a scenario and opens it paused at the start, without starting the lesson.
     pub fn new(scenario: &Scenario, lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
-        let mut app = Self::showing(RunSpec::of(scenario.clone()).simulate()?, lesson, appearance);
+        let mut app = Self::showing(RunSpec::from_scenario(scenario.clone()).simulate()?, lesson, appearance);
         app.share_circumstances();
         Ok(app)
     }
@@ -54,7 +54,7 @@ impl Evidence {
     /// Only the map uses the scenario's fault. The other tabs try faults of their own.
     #[expect(deprecated, reason = "the removed tabs still compute their results")]
     pub fn open(&mut self, scenario: &Scenario, appearance: Appearance) {
-        let faultless = without_fault(&RunSpec::of(scenario.clone()));
+        let faultless = without_fault(&RunSpec::from_scenario(scenario.clone()));
         match self.tab {
             Tab::Search => self.search.open_spec(&faultless, &threads()),
             Tab::Map => self.heat.open(scenario, self.size.unwrap_or(USUAL_SIZE), appearance),
@@ -67,14 +67,14 @@ impl Evidence {
 impl Search {
     /// Starts a search, unless its result is cached.
     pub fn open(&mut self, scenario: &Scenario) {
-        self.open_spec(&RunSpec::of(scenario.clone()), &threads());
+        self.open_spec(&RunSpec::from_scenario(scenario.clone()), &threads());
     }
 }
 
 impl HeatMap {
     /// Computes a map that fills the screen.
     pub fn open(&mut self, scenario: &Scenario, screen: Size, appearance: Appearance) {
-        self.open_spec(&RunSpec::of(scenario.clone()), screen, appearance, &threads());
+        self.open_spec(&RunSpec::from_scenario(scenario.clone()), screen, appearance, &threads());
     }
 }
 

@@ -695,8 +695,9 @@ fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restar
         let is_in_time = contract.retention.limit().is_none_or(|kept| lifetime <= kept);
         assert!(is_in_time && lifetime.is_zero() != contract.stores_keys(), "{:?}", advice.scenario);
 
-        let restarted =
-            recipe.under(lost.clone()).with(|parts| parts.add(CircumstanceKind::Restart.usual(&parts.plain)));
+        let restarted = recipe
+            .with_fault(lost.clone())
+            .with(|parts| parts.add(CircumstanceKind::Restart.with_default_options(&parts.base_scenario)));
         let run = restarted.simulate().expect("a short run");
         assert!(recipe.rewording().is_some() && run.ledger().len() == 1, "{:?}", advice.scenario);
         assert!(run.worst().is_honest(), "{:?}", advice.scenario);
@@ -732,14 +733,14 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
         let kept = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
         let lifetime = recipe.key().pin().expect("a pinned key").key_lifetime;
         assert!(kept.is_none_or(|kept| lifetime <= kept) && lifetime.is_zero() != contract.stores_keys(), "{summary}");
-        let strategy = &recipe.plain().strategy;
+        let strategy = &recipe.base_scenario().strategy;
         assert!(strategy.max_attempts == scenario.strategy.max_attempts && !strategy.verify.looks_alike(), "{summary}");
         assert!(!summary.contains("nothing goes wrong") && summary.matches(" runs").count() <= 2, "{summary}");
         let is_never_wrong = advice.meanwhile.as_ref().is_some_and(|today| today.swept.wrong.is_none());
         assert!(is_never_wrong || !matches!(advice.mend, Remedy::None), "{scenario:?}\n{summary}");
 
         let forbid = [&Forbid::USUAL[..], &[Forbid::Kind(OutcomeKind::FalseFailure)]].concat();
-        let mut search = recipe.exploration(advise::bounds(recipe.plain()), forbid);
+        let mut search = recipe.exploration(advise::bounds(recipe.base_scenario()), forbid);
         while search.advance(32, || false) {}
         assert!(!advice.is_recommendation_safe() || search.failure().is_none(), "{summary}");
         confirmed += 1;
@@ -769,7 +770,7 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
         assert_eq!(turns_off_sdk, advice.scenario.strategy.transport.is_some(), "{steps:?}");
         let recipe = recommended_spec(&advice);
         for fault in &faults {
-            let run = recipe.under(fault.clone()).simulate().expect("a short run");
+            let run = recipe.with_fault(fault.clone()).simulate().expect("a short run");
             let requests = run.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
             assert_eq!((requests.count(), run.worst().is_honest()), (1, true), "{:?}", run.scenario());
         }

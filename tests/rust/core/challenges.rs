@@ -38,7 +38,7 @@ fn read(file: &Value) -> ChallengeSpec {
 fn next_runs(challenge: &ChallengeSpec, run: &RunSpec) -> Vec<RunSpec> {
     let trace = run.simulate().unwrap();
     let faults = trace.messages().flat_map(|message| alternatives(&trace, message.id).unwrap());
-    let faults = faults.map(|fault| run.under(fault.scenario.fault.clone()));
+    let faults = faults.map(|fault| run.with_fault(fault.scenario.fault.clone()));
     let circumstances = challenge.rules().circumstances.iter().map(|one| run.with(|parts| parts.add(one.clone())));
     faults.chain(circumstances).collect()
 }
@@ -46,7 +46,7 @@ fn next_runs(challenge: &ChallengeSpec, run: &RunSpec) -> Vec<RunSpec> {
 fn moves_of(challenge: &ChallengeSpec, run: &RunSpec) -> String {
     let mut moves: Vec<String> = challenge.rules().chosen_in(run).map(|one| one.kind().name().to_owned()).collect();
     moves.sort();
-    let plan = &run.plain().fault.plan;
+    let plan = &run.base_scenario().fault.plan;
     moves.extend((!plan.is_empty()).then(|| plan.describe()));
     moves.join(" + ")
 }
@@ -65,7 +65,7 @@ fn assert_harm(challenge: &ChallengeSpec, trace: &Trace) {
 fn best_solutions(challenge: &ChallengeSpec) -> Option<(u32, BTreeSet<String>)> {
     let mut runs = vec![challenge.start()];
     assert_eq!(challenge.judge_run(&runs[0].simulate().unwrap()), None, "it starts unsolved");
-    for moves in 1..=challenge.rules().moves {
+    for moves in 1..=challenge.rules().move_limit {
         runs = runs.iter().flat_map(|run| next_runs(challenge, run)).collect();
         let mut seen = BTreeSet::new();
         runs.retain(|run| seen.insert(moves_of(challenge, run)));
@@ -95,7 +95,7 @@ fn each_earlier_puzzle_has_its_own_solutions_and_four_need_two_moves() {
         let played = best_solutions(challenge);
         let searched = challenge.best_moves().map(|moves| moves.count());
         assert_eq!(played.as_ref().map(|(moves, _)| *moves as usize), searched, "{name}");
-        assert_eq!(challenge.judge_all(&challenge.start()).grade.score.is_some(), played.is_none(), "{name}");
+        assert_eq!(challenge.judge_fix_or_claim(&challenge.start()).grade.score.is_some(), played.is_none(), "{name}");
 
         let (moves, solutions) = played.unwrap_or_default();
         assert!(all.iter().all(|other| other.is_disjoint(&solutions)), "{name} repeats a solution: {solutions:?}");
@@ -128,7 +128,7 @@ fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
             for (attempts, report) in
                 [1, 2, 3].into_iter().flat_map(|n| [(n, OnExhausted::Failed), (n, OnExhausted::Escalate)])
             {
-                let mut strategy = start.plain().strategy.clone();
+                let mut strategy = start.base_scenario().strategy.clone();
                 (strategy.key, strategy.verify) = (policy, verify);
                 (strategy.max_attempts, strategy.on_exhausted) = (Attempts::new(attempts), report);
                 let fix = start.with(|parts| parts.set_policy(Policy { strategy, key: key.clone() }));
@@ -152,17 +152,18 @@ fn every_best_fix_pins_the_key_and_no_two_challenges_share_one() {
 
         let mut best = BTreeSet::new();
         for (words, fix) in fixes(challenge) {
-            let submission = challenge.judge_all(&fix);
+            let submission = challenge.judge_fix_or_claim(&fix);
             if let Some(moves) = &submission.counterexample {
                 let worst = challenge.under(&fix, moves).simulate().unwrap().worst();
                 assert!(!worst.is_honest(), "{name}, {words}: the counterexample ends in {worst}");
             }
             if submission.grade.at_par {
                 // The margin is one timeout here.
-                let timeout = fix.plain().strategy.timeout.as_ms();
-                let retention = fix.plain().contract.retention.limit();
+                let timeout = fix.base_scenario().strategy.timeout.as_ms();
+                let retention = fix.base_scenario().contract.retention.limit();
                 let true_lifetime = retention.map_or(Pin::KEY_LIFETIME, |kept| SimDuration::ms(kept.as_ms() - timeout));
-                let true_lifetime = if fix.plain().contract.stores_keys() { true_lifetime } else { SimDuration::ZERO };
+                let true_lifetime =
+                    if fix.base_scenario().contract.stores_keys() { true_lifetime } else { SimDuration::ZERO };
                 assert_eq!(fix.key().pin().map(|pin| pin.key_lifetime), Some(true_lifetime), "{name}: {words}");
                 best.insert(words);
             }
@@ -187,7 +188,7 @@ fn a_lifetime_without_a_margin_gets_no_best_mark() {
     ] {
         let mut fix = json!(challenge.start());
         fix["strategy"]["keyLifetime"] = lifetime.into();
-        let grade = challenge.judge_all(&RunSpec::from_json(&fix.to_string()).unwrap()).grade;
+        let grade = challenge.judge_fix_or_claim(&RunSpec::from_json(&fix.to_string()).unwrap()).grade;
         assert_eq!((grade.score.is_some(), grade.at_par), (is_solved, at_par), "{lifetime}: {}", grade.told);
         assert!(grade.told.contains(words), "{lifetime}: {}", grade.told);
     }
@@ -198,7 +199,7 @@ fn a_harness_that_sends_once_is_not_said_to_resend() {
     let mut once = file("10-pinned-key");
     once["scenario"]["strategy"]["keyLifetime"] = "0s".into();
     let challenge = read(&once);
-    let told = challenge.judge_all(&challenge.start()).grade.told;
+    let told = challenge.judge_fix_or_claim(&challenge.start()).grade.told;
     assert!(told.ends_with("sends it only once.") && !told.contains("resends"), "{told}");
 }
 
@@ -219,7 +220,11 @@ fn a_copy_with_other_words_has_the_same_rules() {
         copy["hints"][0] = "Try!".into();
         let copy = read(&copy);
         assert_eq!(copy.rules(), original.rules());
-        assert_eq!((copy.best_moves(), copy.par()), (original.best_moves(), original.par()), "{name}");
+        assert_eq!(
+            (copy.best_moves(), copy.best_fix_score()),
+            (original.best_moves(), original.best_fix_score()),
+            "{name}"
+        );
     }
 }
 
@@ -254,10 +259,13 @@ fn the_best_mark_and_the_claim_of_impossibility_follow_the_rules() {
         read(&naive)
     };
     let unreachable = with_rules(json!({"bestWithout": ["faults"]}));
-    assert_eq!((unreachable.best_moves(), unreachable.judge_all(&unreachable.start()).grade.score), (None, None));
+    assert_eq!(
+        (unreachable.best_moves(), unreachable.judge_fix_or_claim(&unreachable.start()).grade.score),
+        (None, None)
+    );
 
     let other_goal = with_rules(json!({"goal": "false-success"}));
-    let claim = other_goal.judge_all(&other_goal.start()).grade;
+    let claim = other_goal.judge_fix_or_claim(&other_goal.start()).grade;
     assert!(
         claim.at_par && claim.told.contains("causes a false report") && claim.told.contains("up to 1 h"),
         "{claim:?}"
@@ -318,12 +326,14 @@ fn an_earlier_file_keeps_the_rules_that_were_in_the_program_unless_it_is_renamed
 fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
     let level = built_in().into_iter().find(|level| level.challenge().kind == Kind::Mend).unwrap();
     let pinned = level.start().with(Parts::pin_key);
-    assert!(level.judge_all(&pinned).grade.at_par);
+    assert!(level.judge_fix_or_claim(&pinned).grade.at_par);
 
-    let grade = level.judge_all(&pinned.with(|parts| parts.plain.strategy.verify = Verify::LookAlike)).grade;
+    let grade =
+        level.judge_fix_or_claim(&pinned.with(|parts| parts.base_scenario.strategy.verify = Verify::LookAlike)).grade;
     assert!(grade.score.is_some() && !grade.at_par && grade.told.contains("buys it again"), "{}", grade.told);
 
-    let hopeful = level.judge_all(&pinned.with(|parts| parts.plain.strategy.on_server_error = Reaction::Completed));
+    let hopeful = level
+        .judge_fix_or_claim(&pinned.with(|parts| parts.base_scenario.strategy.on_server_error = Reaction::Completed));
     assert!(hopeful.grade.score.is_some() && !hopeful.grade.at_par, "{}", hopeful.grade.told);
     assert!(hopeful.failure.unwrap().spec().simulate().unwrap().ledger().is_empty());
 }

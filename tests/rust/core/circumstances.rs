@@ -115,7 +115,7 @@ fn nothing_passes_a_file_that_has_no_room_for_an_agent() {
         let others = vec![json!({ "startsAt": "1m" }); 7];
         let file = json!({ "strategy": { "key": "pinned" }, "fault": "none", "others": others, "whatIf": [word] });
         assert_eq!(judgement::of_run(&run(&file)), None);
-        assert_eq!(spec(&file).flattened().left_out().len(), 1);
+        assert_eq!(spec(&file).flattened().unsimulated_circumstances().len(), 1);
         for (command, expected) in [
             ("run", 0),
             ("check", 1),
@@ -182,7 +182,7 @@ fn the_recipe_keeps_an_argument_material_unless_only_its_words_change() {
             "task": { "id": "t", "tool": "pay", "args": args }, "strategy": { "key": "hashed" }, "fault": "lost-ack",
             "whatIf": [{ "model-rewords": { "retry": retry } }],
         });
-        let trace = spec(&file).with_column(&Policy::recipe().strategy).simulate().unwrap();
+        let trace = spec(&file).with_summary_strategy(&Policy::recipe().strategy).simulate().unwrap();
         let report = if is_rewording { Report::Completed } else { Report::UnknownEscalate };
         assert_eq!((trace.ledger().len(), trace.tally().reports[0]), (1, Some(report)), "{retry}");
     }
@@ -191,18 +191,18 @@ fn the_recipe_keeps_an_argument_material_unless_only_its_words_change() {
 #[test]
 fn an_edit_of_the_scenario_never_drops_the_record() {
     let pinned = spec(&json!({ "strategy": { "key": "pinned" }, "fault": "lost-ack" }));
-    let edited = pinned.with(|parts| parts.plain.strategy = Strategy::preset("naive-retry").unwrap());
+    let edited = pinned.with(|parts| parts.base_scenario.strategy = Strategy::preset("naive-retry").unwrap());
     assert!(edited.key().pin().is_some() && !steps::all(&edited.simulate().unwrap()).is_empty());
 
     let keyless = pinned.with(|parts| parts.set_key(KeySource::None));
-    assert!(keyless.is_plain() && keyless.simulate().unwrap().ledger().len() == 2);
+    assert!(keyless.is_scenario_only() && keyless.simulate().unwrap().ledger().len() == 2);
 }
 
 #[test]
 fn only_a_plain_scenario_gets_a_drift_for_a_hash() {
     let hashed = spec(&json!({ "strategy": { "key": "hashed" }, "fault": "lost-ack", "whatIf": ["model-rewords"] }));
     assert_eq!(hashed.settings().strategy.drift, None);
-    let released = RunSpec::of(hashed.to_scenario());
+    let released = RunSpec::from_scenario(hashed.to_scenario());
     assert_eq!((released.key(), released.simulate().unwrap().ledger().len()), (&KeySource::HashedWithId, 2));
 }
 

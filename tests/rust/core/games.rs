@@ -6,14 +6,16 @@ use retryscope::challenge::Kind;
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Strategy, Task, Time};
 use retryscope::trace::{EventKind, Payload};
-use retryscope_core::internal::challenge::{ChallengeSpec, DeadlineKind, Game, Games, Monitor, Move, Stop, Trick};
+use retryscope_core::internal::challenge::{
+    ChallengeSpec, DeadlineKind, Game, GameSearchResult, Monitor, Move, Stop, Trick,
+};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::support::{self, effort::sampled};
 
 fn levels() -> impl Iterator<Item = ChallengeSpec> {
-    ChallengeSpec::built_in(&Task::default()).into_iter().filter(|one| one.rules().is_level())
+    ChallengeSpec::built_in(&Task::default()).into_iter().filter(|one| one.rules().lists_tricks())
 }
 
 fn level(rules: &Value, scenario: &Value) -> Result<ChallengeSpec, String> {
@@ -47,7 +49,12 @@ fn play(game: &Game, made: Move) -> Game {
     assert!(after.starts_with(&before), "{}\n{before:#?}\n{after:#?}", context());
     assert!(next.is_over() || (next.now() >= game.now() && !next.moves().is_empty()), "{}", context());
     if made == Move::Proceed && !next.is_over() {
-        assert_eq!((next.held().count(), next.tricks()), (game.held().count(), game.tricks()), "{}", context());
+        assert_eq!(
+            (next.held().count(), next.trick_count()),
+            (game.held().count(), game.trick_count()),
+            "{}",
+            context()
+        );
     }
     next
 }
@@ -80,19 +87,19 @@ fn every_game_of_each_level_keeps_the_past_and_none_beats_the_par() {
         let mut wins = BTreeSet::new();
         every_game(&Game::new(&level).unwrap(), &mut |game| {
             games += 1;
-            assert!(game.tricks() <= level.rules().moves as usize && game.held().next().is_none(), "{name}");
+            assert!(game.trick_count() <= level.rules().move_limit as usize && game.held().next().is_none(), "{name}");
             if level.judge_game(game, None).is_some_and(|grade| grade.score.is_some()) {
                 let trace = game.trace();
                 let operations: BTreeSet<_> = trace.agents().map(|agent| trace.task_id_of(agent)).collect();
                 assert_ne!(trace.ledger().len(), operations.len(), "{name}: {}", moves_of(game));
-                wins.insert((game.tricks(), moves_of(game)));
+                wins.insert((game.trick_count(), moves_of(game)));
             }
         });
 
         let par = wins.first().map(|(tricks, _)| *tricks);
         assert_eq!((level.rules().par, level.fewest_tricks()), (par, par), "{name}");
         if level.challenge().kind == Kind::Break {
-            assert_eq!(level.judge_all(&level.start()).grade.score.is_some(), par.is_none(), "{name}");
+            assert_eq!(level.judge_fix_or_claim(&level.start()).grade.score.is_some(), par.is_none(), "{name}");
         }
         table.push(format!("{name}: {} of {games} games win", wins.len()));
         table.extend(wins.iter().filter(|(tricks, _)| Some(*tricks) == par).map(|(_, moves)| format!("  {moves}")));
@@ -156,7 +163,7 @@ fn every_earlier_file_can_be_played_to_its_best_mark() {
     for path in sampled(paths, 9) {
         let challenge = ChallengeSpec::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap();
         if let Some(par) = challenge.fewest_tricks() {
-            assert_eq!(challenge.play_every_game(), Games::Won { tricks: par }, "{}", path.display());
+            assert_eq!(challenge.play_every_game(), GameSearchResult::Won { tricks: par }, "{}", path.display());
         }
     }
 }
@@ -179,9 +186,9 @@ fn running_on_keeps_holding_and_stops_at_the_next_timer() {
     let level = levels().nth(1).unwrap();
     let mut game = play(&Game::new(&level).unwrap(), Move::Trick(Trick::Hold));
     assert_eq!((game.stop(), game.now().as_ms()), (Stop::Timer, 30_000));
-    game = game.after_running_on().unwrap();
+    game = game.after_skipping_to_timer().unwrap();
     assert_eq!((game.stop(), game.now().as_ms(), game.held().count()), (Stop::Timer, 39_000, 1));
-    game = game.after_running_on().unwrap();
+    game = game.after_skipping_to_timer().unwrap();
     assert_eq!((game.stop(), game.moves()), (Stop::Idle, vec![Move::Release(0)]));
 }
 
@@ -190,8 +197,8 @@ fn a_cancelled_search_proves_nothing() {
     let monitor = std::sync::Arc::new(Monitor::default());
     monitor.cancel();
     let level = levels().last().unwrap().watched_by(monitor);
-    assert_eq!(level.play_every_game(), Games::Incomplete);
-    assert_eq!(level.judge_all(&level.start()).grade.score, None);
+    assert_eq!(level.play_every_game(), GameSearchResult::Incomplete);
+    assert_eq!(level.judge_fix_or_claim(&level.start()).grade.score, None);
 }
 
 #[test]

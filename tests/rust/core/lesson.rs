@@ -15,7 +15,7 @@ use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
 use retryscope_core::internal::lesson::{Bar, bars};
-use retryscope_core::internal::lesson::{answer_note, has_lanes, idle_marks, setup, steps, stop};
+use retryscope_core::internal::lesson::{answer_note, has_progress_bar, ineffective_marks, setup, steps, stop};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::json;
@@ -102,7 +102,7 @@ fn the_talk_has_ten_stops_and_no_run_shares_its_page_with_code_or_a_progress_bar
     let pages: Vec<&Staging> = talk.staging.iter().flat_map(|beat| [&beat.page, &beat.answer]).collect();
     assert_eq!(pages.iter().copied().filter_map(stop).count(), 10);
     for page in pages {
-        assert!(!has_lanes(page) && page.code.is_some() == (page.slide == Some(Slide::Code)), "{page:?}");
+        assert!(!has_progress_bar(page) && page.code.is_some() == (page.slide == Some(Slide::Code)), "{page:?}");
     }
 }
 
@@ -120,7 +120,7 @@ fn the_shipped_lessons_have_no_style_warnings() {
         quizzes()[1],
         retryscope::lesson::starter(),
     ] {
-        assert_eq!((warnings(text), idle_marks(text)), (vec![], vec![]));
+        assert_eq!((warnings(text), ineffective_marks(text)), (vec![], vec![]));
     }
 }
 

@@ -1,7 +1,7 @@
 //! Errors and style warnings in lesson files.
 
 use retryscope::lesson::{Finding, Pane, Talk, from_str, warnings};
-use retryscope_core::internal::lesson::idle_marks;
+use retryscope_core::internal::lesson::ineffective_marks;
 use serde_json::{Value, json};
 
 use crate::support;
@@ -275,7 +275,7 @@ fn lesson_check_rejects_a_mark_that_highlights_nothing_but_the_lesson_opens() {
         let beats = json!([{ "run": own, "screen": screen, "say": ["All runs."], "mark": mark }]);
         let text = with(&[("/chapters/0/beats", beats)]).to_string();
         assert_eq!(check(&text), []);
-        let mut found: Vec<String> = idle_marks(&text).into_iter().map(|finding| finding.path).collect();
+        let mut found: Vec<String> = ineffective_marks(&text).into_iter().map(|finding| finding.path).collect();
         found.sort();
         assert_eq!(found, paths.iter().map(|path| format!("chapters[0].beats[0].{path}")).collect::<Vec<_>>());
         std::fs::write(&file, text).unwrap();
@@ -392,7 +392,7 @@ fn the_reworded_retry_suits_the_argument() {
     ] {
         let effect = json!({ "noun": noun, "plural": noun, "verb": "makes", "done": "made" });
         let task = serde_json::from_value(json!({ "id": "a", "tool": "b", "args": args, "effect": effect })).unwrap();
-        assert_eq!(retryscope_core::internal::lesson::reworded_argument(&task), expected);
+        assert_eq!(retryscope_core::internal::lesson::reworded_name_and_value(&task), expected);
     }
 }
 

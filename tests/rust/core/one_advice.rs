@@ -51,7 +51,7 @@ fn any_file() -> impl Strategy<Value = RunSpec> {
 }
 
 fn any_wrong_file() -> impl Strategy<Value = RunSpec> {
-    any_file().prop_filter("ends well", |file| is_wrong(outcome(file, &file.plain().fault)))
+    any_file().prop_filter("ends well", |file| is_wrong(outcome(file, &file.base_scenario().fault)))
 }
 
 fn read(file: &Value) -> RunSpec {
@@ -59,7 +59,7 @@ fn read(file: &Value) -> RunSpec {
 }
 
 fn outcome(run: &RunSpec, fault: &Fault) -> OutcomeKind {
-    run.under(fault.clone()).simulate().expect("a short run").worst()
+    run.with_fault(fault.clone()).simulate().expect("a short run").worst()
 }
 
 fn steps(lines: Vec<FixLine>) -> Vec<String> {
@@ -133,7 +133,7 @@ fn failing_files() -> Vec<RunSpec> {
                     |fault| json!({ "strategy": strategy, "contract": contract, "whatIf": what_if, "fault": fault });
                 let in_turn = faults.iter().cycle().skip(files.len()).take(faults.len());
                 let mut valid = in_turn.filter_map(|fault| RunSpec::from_json(&file(fault).to_string()).ok());
-                files.extend(valid.find(|file| is_unsafe(outcome(file, &file.plain().fault))));
+                files.extend(valid.find(|file| is_unsafe(outcome(file, &file.base_scenario().fault))));
             }
         }
     }
@@ -152,11 +152,11 @@ proptest! {
         prop_assert_eq!((client_only.check(), complete.check()), (Ok(()), Ok(())));
         prop_assert_eq!(&client_only.settings().contract, &file.settings().contract);
 
-        for fault in Fault::presets().iter().chain([&file.plain().fault, &other.fault]) {
+        for fault in Fault::presets().iter().chain([&file.base_scenario().fault, &other.fault]) {
             let after = outcome(&client_only, fault);
-            prop_assert!(!is_wrong(after) || !changes.service_lines().is_empty(), "{after} in {}", json!(client_only.under(fault.clone())));
+            prop_assert!(!is_wrong(after) || !changes.service_lines().is_empty(), "{after} in {}", json!(client_only.with_fault(fault.clone())));
             let after = outcome(&complete, fault);
-            prop_assert!(!is_wrong(after), "{after} in {}", json!(complete.under(fault.clone())));
+            prop_assert!(!is_wrong(after), "{after} in {}", json!(complete.with_fault(fault.clone())));
         }
     }
 
@@ -170,7 +170,7 @@ proptest! {
     #[test]
     fn why_has_the_changes_of_the_file(file in any_wrong_file()) {
         let fix = fix::find(&file).expect("a fix");
-        let [mut said, mut expected] = [[fix.needed, fix.further, fix.later].concat(), all_steps(&Changes::of(&file))];
+        let [mut said, mut expected] = [[fix.needed, fix.further, fix.remaining_service_changes].concat(), all_steps(&Changes::of(&file))];
         // Why starts with the changes that this run needs, but the one that has to wait stays last.
         let waits = |steps: &[String]| steps.iter().position(|step| step.starts_with("Only after that"));
         prop_assert!(waits(&said).is_none_or(|index| index + 1 == said.len()), "{said:?}");
@@ -265,7 +265,7 @@ fn a_changed_amount_stays_material() {
     for key in ["hashed", "pinned"] {
         let file = read(&json!({ "strategy": { "key": key }, "fault": "lost-ack", "whatIf": [rewording] }));
         assert_eq!(
-            outcome(&Changes::of(&file).client_only(), &file.plain().fault),
+            outcome(&Changes::of(&file).client_only(), &file.base_scenario().fault),
             OutcomeKind::HonestUnknown,
             "{key}"
         );

@@ -104,7 +104,7 @@ fn a_cell_of_the_map_has_no_verdict_exactly_if_its_late_request_would_charge_aga
 fn a_fix_does_not_rely_on_the_horizon() {
     let mut run = late_copy("naive-retry", "25h");
     run.fault.plan.calls[0].response = retryscope::model::fault::MessageDelivery::Lost;
-    let fixed = fix::find(&RunSpec::of(run)).expect("a fix").spec;
+    let fixed = fix::find(&RunSpec::from_scenario(run)).expect("a fix").spec;
     let whole = fixed.with_horizon_for("48h".parse().expect("a time")).simulate().expect("a short run");
     assert_eq!(whole.tally().charges, 1);
 }
@@ -113,7 +113,7 @@ fn a_fix_does_not_rely_on_the_horizon() {
 fn the_client_is_only_called_helpless_if_waiting_longer_does_not_help() {
     let condition = |fault: Value, contract: Value| {
         let run = scenario(&json!({ "strategy": "pinned-intent-key", "fault": fault, "contract": contract }));
-        fix::find(&RunSpec::of(run)).expect("a fix").condition
+        fix::find(&RunSpec::from_scenario(run)).expect("a fix").condition
     };
     let slow = json!([{ "call": 1, "request": { "delay": "2m" } }]);
     assert!(condition(slow, json!({ "retention": "70s" })).starts_with("A longer timeout"));

@@ -51,9 +51,9 @@ fn every_earlier_challenge_is_solvable() {
                 let mut fewest: Option<u32> = None;
                 let start = with_every_circumstance(challenge);
                 every_plan(start.settings(), &bounds, |plan, _, _| {
-                    let fault = Fault { plan: plan.clone(), ..start.plain().fault.clone() };
+                    let fault = Fault { plan: plan.clone(), ..start.base_scenario().fault.clone() };
                     if challenge
-                        .judge_run(&start.under(fault).simulate().expect("a short run"))
+                        .judge_run(&start.with_fault(fault).simulate().expect("a short run"))
                         .is_some_and(|judged| judged.score.is_some())
                     {
                         let faults = u32::try_from(plan.len()).expect("few");
@@ -531,7 +531,7 @@ fn only_a_rewording_breaks_the_hashed_key() {
 
 fn judge_hashed(challenge: &Challenge) -> retryscope::challenge::Grade {
     let challenge = ChallengeSpec::of(challenge.clone());
-    challenge.judge_all(&challenge.start().with(|parts| parts.set_policy(Policy::hashed()))).grade
+    challenge.judge_fix_or_claim(&challenge.start().with(|parts| parts.set_policy(Policy::hashed()))).grade
 }
 
 #[test]

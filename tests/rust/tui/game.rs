@@ -397,7 +397,7 @@ fn an_unfinished_game_is_still_there_after_esc() {
     play(&mut app, "Esc Esc j Enter");
     assert_eq!(screen(&app), before);
     let solved = level(1, "deliver lose deliver Esc 1 Enter");
-    assert_eq!(game(&solved).unwrap().tricks(), 0, "a solved challenge starts afresh");
+    assert_eq!(game(&solved).unwrap().trick_count(), 0, "a solved challenge starts afresh");
 }
 
 #[test]

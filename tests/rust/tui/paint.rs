@@ -25,9 +25,9 @@ pub(crate) use crate::support::effort::sampled;
 pub(crate) fn app(strategy: &str, fault: &str, appearance: Appearance) -> App {
     let strategy = Strategy::preset(strategy).expect("a strategy");
     let fault = Fault::preset(fault).expect("a fault");
-    let run = RunSpec::of(Scenario::new(strategy.clone(), fault)).with_column(&strategy);
-    if run.is_plain() {
-        let scenario = run.plain();
+    let run = RunSpec::from_scenario(Scenario::new(strategy.clone(), fault)).with_summary_strategy(&strategy);
+    if run.is_scenario_only() {
+        let scenario = run.base_scenario();
         return open(scenario, appearance);
     }
     App::showing(run.simulate().expect("a short run"), built_in_lesson(), appearance)

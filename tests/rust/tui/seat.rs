@@ -330,7 +330,7 @@ fn equal_submissions_are_graded_once_and_a_cancelled_one_never_counts() {
     first.keys("Esc 4 Enter Enter");
     first.seat.stop_searches();
     assert_eq!(first.search(), 1);
-    assert!(words(&first.text()).contains("The search was stopped") && first.seat.wake().is_none());
+    assert!(words(&first.text()).contains("The search was stopped") && first.seat.time_until_change().is_none());
 
     second.keys("Esc 4 Enter Enter");
     assert_eq!((second.frame().announcement.result.as_str(), second.search()), ("", 1));
@@ -502,7 +502,7 @@ fn a_seat_plays_the_run_of_a_changed_fix_and_then_rests() {
     let mut phone = Phone::upright();
     phone.keys("Esc 4 Enter");
     phone.press("Idempotency key");
-    assert!(phone.seat.wake().is_some() && !phone.text().contains("ch_1"), "{}", phone.text());
+    assert!(phone.seat.time_until_change().is_some() && !phone.text().contains("ch_1"), "{}", phone.text());
     phone.seat.advance(Duration::from_secs(4));
-    assert!(phone.seat.wake().is_none() && phone.text().contains("1 charge"), "{}", phone.text());
+    assert!(phone.seat.time_until_change().is_none() && phone.text().contains("1 charge"), "{}", phone.text());
 }

@@ -30,7 +30,7 @@ fn is_whole(run: &RunSpec) -> bool {
 #[test]
 fn its_settings_alone_would_give_another_result() {
     assert_eq!(spec().simulate().unwrap().ledger().len(), 1);
-    assert_eq!(RunSpec::of(Scenario::clone(spec().settings())).simulate().unwrap().ledger().len(), 3);
+    assert_eq!(RunSpec::from_scenario(Scenario::clone(spec().settings())).simulate().unwrap().ledger().len(), 3);
 }
 
 #[test]
@@ -73,7 +73,7 @@ fn the_editor_saves_it_after_an_edit() {
     assert_eq!(app.take_save(), Some(SaveRequest::Scenario));
     let saved = serde_json::to_string(&retryscope_screen::internal::scenario_to_save(&app).unwrap()).unwrap();
     let saved = RunSpec::from_json(&saved).unwrap();
-    assert!(is_whole(&saved) && saved.plain().strategy.max_attempts.get() == 4, "{saved:?}");
+    assert!(is_whole(&saved) && saved.base_scenario().strategy.max_attempts.get() == 4, "{saved:?}");
 }
 
 fn run(words: &str) -> Output {

@@ -74,7 +74,7 @@ pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fi
     // The search injects two faults, so a policy with three attempts may never have run out of them. If it does run
     // out, the only truthful report is "unknown".
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
-    let swept = safety::sweep::check(&RunSpec::of(scenario.clone()), &bounds, stop, &AtomicU64::default());
+    let swept = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
     Some(with_strategy_name(Fix { strategy: scenario.strategy, swept }))
 }
 

@@ -108,7 +108,9 @@ impl Prevention {
     }
 
     fn describe_other_faults(&self, scenario: &Scenario) -> String {
-        if let Some(harm) = describe_remaining_harm(&RunSpec::of(with_time_to_overlap(scenario)), &self.swept) {
+        if let Some(harm) =
+            describe_remaining_harm(&RunSpec::from_scenario(with_time_to_overlap(scenario)), &self.swept)
+        {
             return harm;
         }
         if self.is_safe() {

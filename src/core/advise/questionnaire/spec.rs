@@ -1,9 +1,9 @@
 //! Reads and applies the answers of `retryscope advise` for a `RunSpec`.
 //!
 //! An answer is a JSON merge patch of a scenario file, such as `{"contract": {"retention": "24h"}}`. A `RunSpec` is a
-//! `Scenario` (its `plain` part) with two additions, and each needs special care here:
+//! `Scenario` with two additions, and each needs special care here:
 //!
-//! - A pinned or hashed key is not in the `plain` part, so its answer is looked up separately.
+//! - A pinned or hashed key is not in the base scenario, so its answer is looked up separately.
 //! - A circumstance overrides fields. So the spec is first *flattened*: `key-expires` becomes a `retention` of 20 s.
 
 use serde_json::{Value, json};
@@ -38,15 +38,15 @@ pub fn retention_answer(text: &str) -> Result<Answer, String> {
 }
 
 /// The index of the answer that describes the run, if any.
-pub fn given_in(question: &Question, run: &RunSpec) -> Option<usize> {
-    pinned_or_hashed_answer(question, run).or_else(|| question.given(run.flattened().plain()))
+pub fn answer_index_in(question: &Question, run: &RunSpec) -> Option<usize> {
+    pinned_or_hashed_answer(question, run).or_else(|| question.given(run.flattened().base_scenario()))
 }
 
 /// The text of the answer that describes the run, or the run's own value if none does.
 pub fn answer_text_in(question: &Question, run: &RunSpec) -> String {
     match pinned_or_hashed_answer(question, run) {
         Some(index) => question.answers[index].say.to_string(),
-        None => question.answer_text(run.flattened().plain()),
+        None => question.answer_text(run.flattened().base_scenario()),
     }
 }
 
@@ -84,19 +84,22 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
     let is_newly_pinned = changed.key().pin().is_some() && run.key().pin().is_none();
     if is_newly_pinned {
         // The patch says only `"key": "pinned"`. Fill in the key's options as the recipe would.
-        changed = changed.with_record();
+        changed = changed.with_intent_key_pinned();
     }
 
     // A strategy or a contract that has changed must not keep the name of its old preset.
     let is_hashed = *changed.key() == KeySource::Hashed;
     Ok(changed.with(|parts| {
-        let plain = &mut parts.plain;
-        // `plain` shows a hashed key as `per-intent`, so comparing it with the presets would mislead.
-        plain.strategy.name =
-            if is_hashed { Text::new(CUSTOM_CLIENT_NAME) } else { preset_name_or(&plain.strategy, CUSTOM_CLIENT_NAME) };
-        if !is_same_service(&plain.contract, &flat.plain().contract) {
-            plain.contract.name = Text::new("your-service");
-            plain.contract.source = None;
+        let scenario = &mut parts.base_scenario;
+        // The base scenario shows a hashed key as `per-intent`, so comparing it with the presets would mislead.
+        scenario.strategy.name = if is_hashed {
+            Text::new(CUSTOM_CLIENT_NAME)
+        } else {
+            preset_name_or(&scenario.strategy, CUSTOM_CLIENT_NAME)
+        };
+        if !is_same_service(&scenario.contract, &flat.base_scenario().contract) {
+            scenario.contract.name = Text::new("your-service");
+            scenario.contract.source = None;
         }
     }))
 }
@@ -116,11 +119,11 @@ fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
 pub fn is_same_spec(one: &RunSpec, other: &RunSpec) -> bool {
     let unnamed = |run: &RunSpec| {
         run.with(|parts| {
-            let plain = &mut parts.plain;
-            plain.name = Text::default();
-            plain.strategy.name = Text::default();
-            plain.contract.name = Text::default();
-            plain.contract.source = None;
+            let scenario = &mut parts.base_scenario;
+            scenario.name = Text::default();
+            scenario.strategy.name = Text::default();
+            scenario.contract.name = Text::default();
+            scenario.contract.source = None;
         })
     };
     unnamed(one) == unnamed(other)

@@ -81,7 +81,7 @@ impl RulesFile {
             return Err(Error::at_path("without", message).into());
         }
         let default_moves = challenge.faults.get() + 1;
-        rules.moves = moves.map_or(default_moves, WholeNumber::get).min(available_moves).min(MOVES_MAX);
+        rules.move_limit = moves.map_or(default_moves, WholeNumber::get).min(available_moves).min(MOVES_MAX);
         Ok(rules)
     }
 
@@ -89,12 +89,14 @@ impl RulesFile {
     fn offered_circumstances(&self, kind: Kind, spec: &RunSpec) -> Result<Vec<Circumstance>, Error> {
         let mut offered = Vec::new();
         for (index, entry) in self.circumstances.iter().enumerate() {
-            let checked = check_offer(entry.resolve(spec.plain()), &offered, kind, spec);
+            let checked = check_offer(entry.resolve(spec.base_scenario()), &offered, kind, spec);
             offered.push(checked.map_err(|message| Error::at_path(format!("circumstances[{index}]"), message))?);
         }
         for (index, trick) in self.tricks.iter().enumerate() {
             // A trick such as `crash` is played as a circumstance. A fault, such as `lose`, has none.
-            let Some(circumstance) = trick.default_circumstance(spec.plain(), self.restart_after) else { continue };
+            let Some(circumstance) = trick.default_circumstance(spec.base_scenario(), self.restart_after) else {
+                continue;
+            };
             let checked = check_offer(circumstance, &offered, kind, spec);
             offered.push(checked.map_err(|message| Error::at_path(format!("tricks[{index}]"), message))?);
         }

@@ -11,7 +11,7 @@ use crate::model::circumstance::Circumstance;
 use crate::model::{AgentId, Time};
 use crate::trace::event::any_event;
 use crate::trace::steps::{self, StepKind};
-use crate::trace::story::locked_until;
+use crate::trace::story::lock_expiry;
 use crate::trace::{Event, EventKind, Payload, Trace};
 
 /// What happens at a time, unless something else comes first.
@@ -158,7 +158,7 @@ fn service_deadlines(trace: &Trace, past: &[Event]) -> Vec<Deadline> {
         match event.what {
             EventKind::Began { request, until: work_end } => {
                 deadlines.push(Deadline { at: work_end, kind: DeadlineKind::WorkEnds });
-                if let Some(expiry) = locked_until(trace, event.at, request)
+                if let Some(expiry) = lock_expiry(trace, request, event.at)
                     && expiry < work_end
                 {
                     deadlines.push(Deadline { at: expiry, kind: DeadlineKind::LockExpires });

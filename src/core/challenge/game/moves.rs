@@ -11,7 +11,7 @@
 //! | `Release(0)` at 00:36 | The hand is free again. The request needs 1 s more, so its fate is a delay of 37 s. |
 
 use super::slot::{Fate, Slot};
-use super::{Game, HANDS, Move, Played, Stop};
+use super::{Game, HANDS, Move, PlayedMove, Stop};
 use crate::challenge::rules::{Exclusion, LATENCY_MIN};
 use crate::challenge::trick::Trick;
 use crate::model::circumstance::Circumstance;
@@ -43,7 +43,7 @@ impl Game {
             Move::Proceed => game.decline_tricks(),
             Move::Trick(trick) => game.make_trick(trick),
             Move::Release(hand) => {
-                game.played.push(Played { at: game.now, made, slot: game.hands[hand] });
+                game.played.push(PlayedMove { at: game.now, made, slot: game.hands[hand] });
                 game.release(hand);
             }
             Move::Switch(index) => game.toggle_circumstance(index),
@@ -58,7 +58,7 @@ impl Game {
     }
 
     /// Proceeds until a timer has fired or an agent has reported.
-    pub fn after_running_on(&self) -> Result<Self, TooManyEvents> {
+    pub fn after_skipping_to_timer(&self) -> Result<Self, TooManyEvents> {
         let mut game = self.clone();
         while game.moves().first() == Some(&Move::Proceed) {
             game = game.after(Move::Proceed)?;
@@ -74,14 +74,14 @@ impl Game {
     /// The moves that turn a circumstance on or off before the run. Turning one off needs no trick.
     fn switches(&self) -> impl Iterator<Item = Move> {
         let rules = self.challenge.rules();
-        let can_turn_on = self.tricks() < rules.moves as usize;
+        let can_turn_on = self.trick_count() < rules.move_limit as usize;
         (0..rules.circumstances.len()).map(Move::Switch).filter(move |switch| can_turn_on || self.has_played(*switch))
     }
 
     /// Whether the rules offer a trick, and the player has one left.
     fn has_trick_left(&self, trick: Trick) -> bool {
         let rules = self.challenge.rules();
-        if !rules.offers_trick(trick) || self.tricks() >= rules.moves as usize {
+        if !rules.offers_trick(trick) || self.trick_count() >= rules.move_limit as usize {
             return false;
         }
         // A trick that adds a circumstance, such as a crash, can be played once.
@@ -194,7 +194,7 @@ impl Game {
             _ => self.circumstances.extend(self.circumstance_starting_now(trick)),
         }
         self.has_decided_rewording |= trick == Trick::Reword;
-        self.played.push(Played { at: self.now, made: Move::Trick(trick), slot });
+        self.played.push(PlayedMove { at: self.now, made: Move::Trick(trick), slot });
     }
 
     /// The circumstance of a trick, as early as it can happen without changing what the player has seen.
@@ -257,7 +257,7 @@ impl Game {
             self.played.retain(|played| played.made != made);
             self.circumstances.retain(|other| *other != circumstance);
         } else {
-            self.played.push(Played { at: self.now, made, slot: None });
+            self.played.push(PlayedMove { at: self.now, made, slot: None });
             self.circumstances.push(circumstance);
         }
     }

@@ -10,7 +10,7 @@ const GAMES_MAX: u64 = 200_000;
 
 /// The result of playing every game.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Games {
+pub enum GameSearchResult {
     /// The fewest tricks that win.
     Won { tricks: usize },
     /// None of this many games wins.
@@ -21,19 +21,19 @@ pub enum Games {
 
 impl ChallengeSpec {
     /// Plays every game without a trick, then every game with up to one, and so on, until one wins.
-    pub fn play_every_game(&self) -> Games {
-        let Ok(start) = Game::new(self) else { return Games::Incomplete };
-        let most_tricks = self.rules.moves as usize;
+    pub fn play_every_game(&self) -> GameSearchResult {
+        let Ok(start) = Game::new(self) else { return GameSearchResult::Incomplete };
+        let most_tricks = self.rules.move_limit as usize;
         for trick_limit in 0..most_tricks {
             let result = self.play_within_limit(&start, trick_limit);
-            if !matches!(result, Games::Lost { .. }) {
+            if !matches!(result, GameSearchResult::Lost { .. }) {
                 return result;
             }
         }
         self.play_within_limit(&start, most_tricks)
     }
 
-    fn play_within_limit(&self, start: &Game, trick_limit: usize) -> Games {
+    fn play_within_limit(&self, start: &Game, trick_limit: usize) -> GameSearchResult {
         let mut finished_games = 0;
         // A long run has thousands of stops, which is too deep for recursion.
         let mut positions = vec![start.clone()];
@@ -42,22 +42,22 @@ impl ChallengeSpec {
                 finished_games += 1;
                 self.monitor.add_runs(1);
                 if self.monitor.is_cancelled() || finished_games > GAMES_MAX {
-                    return Games::Incomplete;
+                    return GameSearchResult::Incomplete;
                 }
                 // A game with fewer tricks has already lost under a lower limit.
-                if game.tricks() == trick_limit && self.is_win(&game) {
-                    return Games::Won { tricks: trick_limit };
+                if game.trick_count() == trick_limit && self.is_win(&game) {
+                    return GameSearchResult::Won { tricks: trick_limit };
                 }
             }
 
             for next_move in game.moves() {
                 if is_worth_trying(&game, next_move, trick_limit) {
-                    let Ok(next_position) = game.after(next_move) else { return Games::Incomplete };
+                    let Ok(next_position) = game.after(next_move) else { return GameSearchResult::Incomplete };
                     positions.push(next_position);
                 }
             }
         }
-        Games::Lost { games: finished_games }
+        GameSearchResult::Lost { games: finished_games }
     }
 
     /// Whether a finished game meets the goal and every side condition, such as "without late requests".
@@ -70,13 +70,13 @@ impl ChallengeSpec {
 fn is_worth_trying(game: &Game, next_move: Move, trick_limit: usize) -> bool {
     match next_move {
         Move::Proceed | Move::Release(_) => true,
-        Move::Trick(_) => game.tricks() < trick_limit,
+        Move::Trick(_) => game.trick_count() < trick_limit,
         // A switch turns a circumstance on before the run, and counts as a trick. Switching 0 and then 1 gives the same
         // game as 1 and then 0, so only ascending order is tried.
         Move::Switch(index) => {
             let is_ascending =
                 game.played().iter().all(|played| matches!(played.made, Move::Switch(earlier) if earlier < index));
-            game.tricks() < trick_limit && is_ascending
+            game.trick_count() < trick_limit && is_ascending
         }
     }
 }

@@ -155,7 +155,7 @@ impl Game {
     /// request 1 by 90 s, and the player holds that request. The game then stops when a release gives exactly 90 s.
     fn release_times_matching_target(&self) -> impl Iterator<Item = Time> {
         let is_read = self.challenge.challenge().kind == Kind::Read;
-        let target_plan = &self.challenge.spec().plain().fault.plan;
+        let target_plan = &self.challenge.spec().base_scenario().fault.plan;
         // Each hand is empty, or has the slot of a held message in a fault plan, such as `Request(1)`.
         let hands = if is_read { self.hands.as_slice() } else { &[] };
         hands.iter().flatten().filter_map(move |slot| {

@@ -5,7 +5,7 @@
 //! trick such as a crash. So a second search plays every possible game.
 
 use super::{Grade, Score};
-use crate::challenge::game::search::Games;
+use crate::challenge::game::search::GameSearchResult;
 use crate::challenge::search::MoveSearch;
 use crate::challenge::spec::ChallengeSpec;
 use crate::model::number::{counted, thousands};
@@ -14,18 +14,22 @@ use crate::model::spec::{KeySource, Pin, RunSpec};
 impl ChallengeSpec {
     pub(super) fn judge_claim(&self, spec: &RunSpec) -> Grade {
         let by_plans = self.judge_claim_by_plans(spec);
-        if !self.rules.is_level() {
+        if !self.rules.lists_tricks() {
             return by_plans;
         }
 
         let is_rejected_by_plans = by_plans.score.is_none();
         match self.play_every_game() {
-            Games::Won { tricks } => Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick"))),
-            Games::Incomplete | Games::Lost { .. } if is_rejected_by_plans => by_plans,
-            Games::Incomplete => Grade::unsolved("Unknown: there are too many games to try them all.".to_owned()),
-            Games::Lost { games } => {
+            GameSearchResult::Won { tricks } => {
+                Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")))
+            }
+            GameSearchResult::Incomplete | GameSearchResult::Lost { .. } if is_rejected_by_plans => by_plans,
+            GameSearchResult::Incomplete => {
+                Grade::unsolved("Unknown: there are too many games to try them all.".to_owned())
+            }
+            GameSearchResult::Lost { games } => {
                 let games = thousands(games);
-                let limit = counted(self.rules.moves, "trick");
+                let limit = counted(self.rules.move_limit, "trick");
                 let feedback = format!("None of the {games} games with up to {limit} wins. {}", by_plans.told);
                 Grade { told: feedback, ..by_plans }
             }
@@ -45,7 +49,7 @@ impl ChallengeSpec {
         let bounds = if self.rules.circumstances.is_empty() {
             self.search_bounds().brief(scenario)
         } else {
-            format!("at most {}", self.counted_moves(self.rules.moves as usize))
+            format!("at most {}", self.counted_moves(self.rules.move_limit as usize))
         };
         let does_harm = match self.rules.goal {
             Some(goal) => format!("causes {}", goal.describe()),

@@ -12,7 +12,7 @@ use std::cmp::Reverse;
 
 use rayon::prelude::*;
 
-use super::{Grade, Score, Submission, harm};
+use super::{Grade, GradedSubmission, Score, harm};
 use crate::challenge::search::MoveSearch;
 use crate::challenge::spec::ChallengeSpec;
 use crate::model::Strategy;
@@ -35,7 +35,7 @@ struct RatedFix {
 }
 
 impl ChallengeSpec {
-    pub(super) fn judge_fix(&self, submitted: &RunSpec) -> Submission {
+    pub(super) fn judge_fix(&self, submitted: &RunSpec) -> GradedSubmission {
         // Start from only the circumstances that always hold. The search adds the others.
         let spec = &self.in_circumstances(submitted, &[]);
         if !self.keeps_given_crash(spec) {
@@ -44,9 +44,10 @@ impl ChallengeSpec {
 
         let MoveSearch { totals, shortest_failure } = self.search_all_moves(spec);
         if let Some((moves, outcome)) = shortest_failure {
-            let feedback = format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.plain().task));
+            let feedback =
+                format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.base_scenario().task));
             let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
-            return Submission { grade, counterexample: Some(moves), failure: None };
+            return GradedSubmission { grade, counterexample: Some(moves), failure: None };
         }
         if totals.too_long > 0 {
             return Grade::inconclusive(&totals).into();
@@ -60,7 +61,7 @@ impl ChallengeSpec {
             Some(crash) if is_crash(&crash) => {
                 let outcome = harm(crash.counterexample.kind);
                 let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
-                return Submission { grade, counterexample: None, failure: Some(crash) };
+                return GradedSubmission { grade, counterexample: None, failure: Some(crash) };
             }
             // Failing every attempt can take more faults than the challenge allows, so this only adds to the feedback.
             Some(exhaustion) => Some(exhaustion),
@@ -80,7 +81,12 @@ impl ChallengeSpec {
     }
 
     /// Decides whether a fix that solves the challenge also earns the best mark, and writes its feedback.
-    fn grade_correct_fix(&self, spec: &RunSpec, run_count: u64, exhaustion_failure: Option<Failure>) -> Submission {
+    fn grade_correct_fix(
+        &self,
+        spec: &RunSpec,
+        run_count: u64,
+        exhaustion_failure: Option<Failure>,
+    ) -> GradedSubmission {
         let score = self.score(spec);
         let best = self.best_standard_fix();
         // A lower score is better.
@@ -107,7 +113,7 @@ impl ChallengeSpec {
 
         let at_par = better_score.is_none() && !lacks_margin && ordinary_failure.is_none();
         let grade = Grade { score: Some(score), at_par, told: feedback.join(" "), counterexample: None };
-        Submission { grade, counterexample: None, failure: ordinary_failure }
+        GradedSubmission { grade, counterexample: None, failure: ordinary_failure }
     }
 
     /// Whether a pinned key is resent too close to its expiry, although the player could have chosen a safe lifetime.
@@ -136,7 +142,7 @@ impl ChallengeSpec {
     }
 
     /// The best score among the standard policy variants. `None` if none of them is correct.
-    pub fn par(&self) -> Option<Score> {
+    pub fn best_fix_score(&self) -> Option<Score> {
         self.best_standard_fix().map(|best| best.score)
     }
 
@@ -159,7 +165,7 @@ impl ChallengeSpec {
 
     /// Rates a standard policy. `None` if a quick check shows that it cannot be the best fix.
     fn rate(&self, policy: &RunSpec) -> Option<RatedFix> {
-        let strategy = &policy.plain().strategy;
+        let strategy = &policy.base_scenario().strategy;
         // One challenge of version 0.1.1 sets its best score without policies that look up a charge by its arguments.
         let has_excluded_lookup = self.rules.best_has_no_lookup && strategy.verify.looks_alike();
         if has_excluded_lookup || !ends_by_asking_person(strategy) {

@@ -1,7 +1,7 @@
 //! Validates *marks*: the cells that a beat (one step of a lesson) highlights in the summary of strategies and faults.
 //!
 //! The summary shows the four standard strategies and faults, and those of the beat's run. A mark that names another
-//! preset, such as the fault `outage`, highlights nothing. It is reported as *idle*, and the lesson still opens. An
+//! preset, such as the fault `outage`, highlights nothing. It is *ineffective*, but the lesson still opens. An
 //! unknown name, such as `lost-akc`, is an error.
 
 use super::{Resolver, RunIndex};
@@ -18,7 +18,7 @@ impl Resolver {
         }
         if screen != ScreenName::Summary {
             let message = format!("found mark on the screen {screen}, allowed: if screen is summary");
-            self.idle_marks.push(Finding::at_path(format!("{path}.mark"), message));
+            self.ineffective_marks.push(Finding::at_path(format!("{path}.mark"), message));
         }
 
         for (index, mark) in marks.iter().enumerate() {
@@ -30,16 +30,16 @@ impl Resolver {
     fn check_marked_strategy(&mut self, path: String, name: &str, run: RunIndex) {
         let [naive, verifying, per_attempt, _] = Strategy::presets();
         let pinned_key = &Policy::recipe().strategy;
-        let beat_strategy = &self.runs[run].spec.plain().strategy;
+        let beat_strategy = &self.runs[run].spec.base_scenario().strategy;
         let shown = [&naive, &verifying, &per_attempt, pinned_key, beat_strategy];
-        if shown.iter().any(|strategy| Policy::names_column(name, strategy)) {
+        if shown.iter().any(|strategy| Policy::name_selects_column(name, strategy)) {
             return;
         }
 
         let finding = not_shown(path, name, &shown.map(Strategy::name));
         let is_preset = Policy::named(name).is_some();
         if is_preset {
-            self.idle_marks.push(finding);
+            self.ineffective_marks.push(finding);
         } else {
             self.errors.push(finding);
         }
@@ -47,7 +47,7 @@ impl Resolver {
 
     fn check_marked_fault(&mut self, path: String, name: &str, run: RunIndex) {
         let standard_faults = Fault::presets();
-        let beat_fault = &self.runs[run].spec.plain().fault;
+        let beat_fault = &self.runs[run].spec.base_scenario().fault;
         let shown: Vec<&str> = standard_faults.iter().chain([beat_fault]).map(Fault::name).collect();
         if shown.contains(&name) {
             return;
@@ -56,7 +56,7 @@ impl Resolver {
         let finding = not_shown(path, name, &shown);
         let is_preset = Fault::preset(name).is_some();
         if is_preset {
-            self.idle_marks.push(finding);
+            self.ineffective_marks.push(finding);
         } else {
             self.errors.push(finding);
         }

@@ -85,7 +85,7 @@ impl Resolver {
             fix: beat.fix.clone(),
             setup: beat.setup.clone(),
             stop: None,
-            lanes: beat.lanes,
+            has_progress_bar: beat.lanes,
         }
     }
 
@@ -104,7 +104,7 @@ impl Resolver {
             focus: reveal.focus.clone(),
             versus: reveal.versus.clone(),
             code: reveal.code.clone(),
-            lanes: reveal.lanes,
+            has_progress_bar: reveal.lanes,
             ..Staging::default()
         };
         if reveal.run.is_some() {

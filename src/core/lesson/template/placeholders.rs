@@ -211,7 +211,7 @@ fn pinned_key(subject: &Subject<'_>) -> Placeholders {
 
     // The preset assumes that the model rewords the task's longest free text. If the author chose another argument,
     // the strategy is written out with its own list of material arguments.
-    let rewords_default_argument = subject.rewording.name == Wordings::name_for(subject.task);
+    let rewords_default_argument = subject.rewording.name == Wordings::free_text_argument(subject.task);
     let strategy = if rewords_default_argument {
         json!(preset.name)
     } else {

@@ -12,7 +12,7 @@ use serde_json::{Map, Value};
 use strum::VariantNames as _;
 
 use super::{Circumstance, CircumstanceKind, Rewording};
-use crate::model::by_name::{is_usual, schema};
+use crate::model::by_name::{is_default, schema};
 use crate::model::json::{Error, one_of};
 use crate::model::strategy::{Crash, Survival};
 use crate::model::{Scenario, SimDuration};
@@ -42,7 +42,7 @@ pub(crate) enum Detailed {
         #[serde(default = "lost")]
         progress: Survival,
         /// Whether the agents that share its strategy restart too.
-        #[serde(default, skip_serializing_if = "is_usual")]
+        #[serde(default, skip_serializing_if = "is_default")]
         #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
         all_agents: bool,
     },
@@ -97,15 +97,15 @@ const fn lost() -> Survival {
 
 impl WhatIfEntry {
     /// The shortest entry that [`Self::resolve`] turns into this circumstance.
-    pub(in crate::model) fn of(circumstance: &Circumstance, base: &Scenario) -> Self {
+    pub(in crate::model) fn shortest_for(circumstance: &Circumstance, base: &Scenario) -> Self {
         let word = Self::Word(circumstance.kind());
-        let has_default_options = circumstance.kind().usual(base) == *circumstance;
+        let has_default_options = circumstance.kind().with_default_options(base) == *circumstance;
         if has_default_options {
             return word;
         }
         Self::Detailed(match circumstance.clone() {
-            Circumstance::Restart { crash: Crash { at, resume_after, key, progress }, hits_all } => {
-                Detailed::AgentRestarts { at, resume_after, key, progress, all_agents: hits_all }
+            Circumstance::Restart { crash: Crash { at, resume_after, key, progress }, all_agents } => {
+                Detailed::AgentRestarts { at, resume_after, key, progress, all_agents }
             }
             Circumstance::SlowService(processing) => Detailed::SlowService { processing },
             Circumstance::Rewording(Rewording { first, retry }) => Detailed::ModelRewords { first, retry },
@@ -126,17 +126,17 @@ impl WhatIfEntry {
     /// The circumstance that this entry stands for. It depends only on `base`, and not on the other entries.
     pub(crate) fn resolve(&self, base: &Scenario) -> Circumstance {
         let detailed = match self {
-            Self::Word(kind) => return kind.usual(base),
+            Self::Word(kind) => return kind.with_default_options(base),
             Self::Detailed(detailed) => detailed.clone(),
         };
         match detailed {
             Detailed::AgentRestarts { at, resume_after, key, progress, all_agents } => {
-                Circumstance::Restart { crash: Crash { at, resume_after, key, progress }, hits_all: all_agents }
+                Circumstance::Restart { crash: Crash { at, resume_after, key, progress }, all_agents }
             }
             Detailed::SlowService { processing } => Circumstance::SlowService(processing),
             Detailed::ModelRewords { first, retry } => {
                 // The first call has the task's own words, unless the entry overrides them.
-                let mut rewording = Rewording::to(&base.task, retry);
+                let mut rewording = Rewording::with_retry_args(&base.task, retry);
                 rewording.first.extend(first);
                 Circumstance::Rewording(rewording)
             }

@@ -46,7 +46,7 @@ impl CircumstanceKind {
     }
 
     /// The words after "What if", in a long form and in one of at most 24 columns.
-    pub fn clauses(self, task: &Task) -> [&'static str; 2] {
+    pub fn long_and_short_clause(self, task: &Task) -> [&'static str; 2] {
         let is_payment = task.effect().is_charge();
         match self {
             Self::Restart => ["the agent restarts"; 2],
@@ -73,7 +73,7 @@ impl CircumstanceKind {
 
     /// The circumstance with the times that suit this scenario. The comments give them for a timeout of 30 s and a
     /// latency of 2 s.
-    pub fn usual(self, scenario: &Scenario) -> Circumstance {
+    pub fn with_default_options(self, scenario: &Scenario) -> Circumstance {
         let timeout = scenario.strategy.timeout;
         // Some times below are multiples of the latency. If that is zero, use the ratio of 2 s to 30 s instead.
         let latency = if scenario.network.latency.is_zero() { timeout.scaled(1, 15) } else { scenario.network.latency };
@@ -84,7 +84,7 @@ impl CircumstanceKind {
                 let at = latency.scaled(3, 2);
                 let resume_after = latency.scaled(5, 2);
                 let crash = Crash { at, resume_after, key: Survival::Lost, progress: Survival::Lost };
-                Circumstance::Restart { crash, hits_all: false }
+                Circumstance::Restart { crash, all_agents: false }
             }
             // 45 s
             Self::SlowService => Circumstance::SlowService(timeout.scaled(3, 2)),
@@ -98,7 +98,7 @@ impl CircumstanceKind {
             Self::SecondOperation => Circumstance::SecondOperation(timeout.scaled(4, 1)),
             Self::LongerTimeout => Circumstance::LongerTimeout(timeout.scaled(4, 1)),
             Self::TurnRepeats => Circumstance::TurnRepeats(timeout.scaled(4, 1)),
-            Self::Rewording => Circumstance::Rewording(Rewording::of(&scenario.task)),
+            Self::Rewording => Circumstance::Rewording(Rewording::default_for(&scenario.task)),
             Self::IgnoredKeys => Circumstance::IgnoredKeys,
             Self::ErrorAfterEffect => Circumstance::ErrorAfterEffect,
             Self::NoRetry => Circumstance::NoRetry,

@@ -15,13 +15,13 @@ use super::Circumstance;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{Scenario, SimDuration, Strategy};
 
-/// Crashes the first agent. With `hits_all`, also crashes every agent that has started by then, unless the file gives
+/// Crashes the first agent. With `all_agents`, also crashes every agent that has started by then, unless the file gives
 /// it a strategy of its own. `original` is the scenario as that file states it.
-pub(super) fn apply_restart(scenario: &mut Scenario, original: &Scenario, crash: &Crash, hits_all: bool) {
+pub(super) fn apply_restart(scenario: &mut Scenario, original: &Scenario, crash: &Crash, all_agents: bool) {
     for (index, other) in scenario.others.iter_mut().enumerate() {
         // `other.strategy` cannot tell this: an agent that `second-worker` added may hold a copy of the first strategy.
         let has_strategy_in_file = original.others.get(index).is_some_and(|agent| agent.strategy.is_some());
-        let must_crash = hits_all && !has_strategy_in_file && other.starts_at <= crash.at;
+        let must_crash = all_agents && !has_strategy_in_file && other.starts_at <= crash.at;
 
         if let Some(strategy) = &mut other.strategy {
             if must_crash {
@@ -52,9 +52,9 @@ impl Circumstance {
     ///
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
     pub(crate) fn second_crash_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
-        let Self::Restart { crash, hits_all } = self else { return None };
-        // A restart always hits the first agent. With `hits_all`, it also hits those that inherit its strategy.
-        let is_hit = agent == 0 || (*hits_all && settings.others[agent - 1].strategy.is_none());
+        let Self::Restart { crash, all_agents } = self else { return None };
+        // A restart always hits the first agent. With `all_agents`, it also hits those that inherit its strategy.
+        let is_hit = agent == 0 || (*all_agents && settings.others[agent - 1].strategy.is_none());
 
         let (_task, strategy, _starts_at) = settings.agent_settings(agent);
         let is_stored_or_merged = strategy.crash.as_ref()?.overlaps(crash);

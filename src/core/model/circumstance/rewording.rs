@@ -19,10 +19,10 @@ pub struct Rewording {
 
 impl Rewording {
     /// Rewords the task's free text. A task without any gets a description.
-    pub fn of(task: &Task) -> Self {
+    pub fn default_for(task: &Task) -> Self {
         let is_payment = task.effect().is_charge() && task.args.customer().is_some();
         let words = Wordings::of(task, is_payment);
-        let mut rewording = Self::to(task, words.patch(&words.retry));
+        let mut rewording = Self::with_retry_args(task, words.patch(&words.retry));
 
         // A task without the argument needs generated words for its first call too. Any other keeps its exact text.
         let task_lacks_argument = rewording.first.is_empty();
@@ -33,7 +33,7 @@ impl Rewording {
     }
 
     /// Changes the task's own words to those of `retry`.
-    pub(in crate::model) fn to(task: &Task, retry: Map<String, Value>) -> Self {
+    pub(in crate::model) fn with_retry_args(task: &Task, retry: Map<String, Value>) -> Self {
         let args = task.args.map();
         let first = retry.keys().filter_map(|name| Some((name.clone(), args.get(name)?.clone()))).collect();
         Self { first, retry }
@@ -50,7 +50,7 @@ impl Rewording {
     }
 
     /// Whether this rewording can be applied to `task`: each argument of `first` is either equal or missing there.
-    pub fn suits(&self, task: &Task) -> bool {
+    pub fn applies_to(&self, task: &Task) -> bool {
         self.first.iter().all(|(name, value)| task.args.map().get(name).is_none_or(|in_task| in_task == value))
     }
 

@@ -32,7 +32,7 @@ impl Circumstance {
             Self::Rewording(ref rewording) => rewording.add_first_words(scenario),
             Self::SecondWorker(starts_at) => add_worker(scenario, starts_at)?,
             Self::SecondOperation(starts_at) => add_operation(scenario, starts_at)?,
-            Self::Restart { ref crash, hits_all } => apply_restart(scenario, original, crash, hits_all),
+            Self::Restart { ref crash, all_agents } => apply_restart(scenario, original, crash, all_agents),
             Self::IgnoredKeys => scenario.contract.keys = Keys::Ignored,
             Self::KeyExpiry(retention) => {
                 let current = scenario.contract.retention.limit().unwrap_or(retention);
@@ -50,7 +50,7 @@ impl Circumstance {
     }
 
     /// Whether the simulator must apply this circumstance. `settings` is the scenario with all circumstances applied.
-    pub(in crate::model) fn is_rule(&self, settings: &Scenario) -> bool {
+    pub(in crate::model) fn needs_simulator_rule(&self, settings: &Scenario) -> bool {
         match self {
             Self::Rewording(_)
             | Self::TurnRepeats(_)

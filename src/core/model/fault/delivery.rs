@@ -120,7 +120,7 @@ fn retry_after<'de, D: Deserializer<'de>>(deserializer: D) -> Result<SimDuration
 
 #[cfg(feature = "schema")]
 fn retry_after_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-    SimDuration::schema_of(0, ServiceOutcome::RETRY_AFTER_MAX)
+    SimDuration::schema_of(SimDuration::ZERO, ServiceOutcome::RETRY_AFTER_MAX)
 }
 
 impl ServiceOutcome {

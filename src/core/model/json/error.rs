@@ -221,7 +221,7 @@ impl de::Error for Error {
 ///
 /// `allowed` describes the valid values at the error's path, if the schema has that path. `home` says where a field of
 /// this name belongs, for a mistake such as writing `maxAttempts` outside `strategy`.
-pub fn explained(mut error: Error, allowed: Option<&str>, home: Option<&str>) -> Error {
+pub fn with_schema_hints(mut error: Error, allowed: Option<&str>, home: Option<&str>) -> Error {
     error.message = match (&error.kind, allowed, home) {
         (ErrorKind::MissingField, Some(allowed), _) => format!("{}, allowed: {allowed}", error.message),
         (ErrorKind::NotAnArray { found }, Some(allowed), _) => Error::found(found, allowed).message,

@@ -25,7 +25,7 @@ pub(crate) struct RunRules<'a> {
     args: Vec<(TaskId, Args)>,
     /// Whether some agent derives its key by hashing the operation ID and the call. A pinned key is usually that same
     /// hash, so it must then be made differently, or the service would take the two agents' requests for repeats.
-    pub(crate) has_derived_key: bool,
+    pub(crate) is_intent_key_taken: bool,
     /// Every response is lost.
     pub(crate) loses_responses: bool,
     /// The first request that takes effect gets HTTP 500.
@@ -42,7 +42,7 @@ pub(crate) struct RunRules<'a> {
 pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
     /// `agent-restarts` normally sets `strategy.crash`. If that holds a crash at another time, the restart goes here.
-    pub(crate) second_crash: Option<&'a Crash>,
+    pub(crate) circumstance_crash: Option<&'a Crash>,
     /// The first attempt to which the strategy's own `drift` applies.
     drifts_from: Option<u32>,
     before_drift: Wordings,
@@ -66,12 +66,12 @@ impl<'a> RunRules<'a> {
             .enumerate()
             .map(|(index, spec)| AgentRules::new(parts, settings, index, spec, table))
             .collect();
-        let has_derived_key = agents
+        let is_intent_key_taken = agents
             .iter()
             .any(|agent| matches!(agent.key, KeySource::PerIntent | KeySource::HashedWithId | KeySource::AfterFirst));
 
         let mut rules = Self {
-            has_derived_key,
+            is_intent_key_taken,
             agents,
             args: table.args.clone(),
             loses_responses: false,
@@ -111,7 +111,7 @@ impl<'a> RunRules<'a> {
         self.person_waits.is_some() && self.agents.iter().any(|agent| agent.key.pin().is_some())
     }
 
-    pub(crate) fn of(&self, agent: AgentId) -> AgentRules<'a> {
+    pub(crate) fn for_agent(&self, agent: AgentId) -> AgentRules<'a> {
         self.agents[agent.index()]
     }
 
@@ -130,7 +130,9 @@ impl<'a> AgentRules<'a> {
         // `per-intent` alone does not say whether new words change the key, so `RunSpec::check` rejects it under a
         // rewording. If such a run is simulated anyway, the agent keeps its first arguments.
         let reworded = match parts.rewording() {
-            Some(rewording) if key.decides_rewording(strategy) => table.intern_patched(spec.args, rewording.retry()),
+            Some(rewording) if key.defines_reworded_retry(strategy) => {
+                table.intern_patched(spec.args, rewording.retry())
+            }
             _ => spec.args,
         };
         // The drift is applied last, so that a rewording of the same argument does not cancel it.
@@ -141,7 +143,7 @@ impl<'a> AgentRules<'a> {
 
         Self {
             key,
-            second_crash: parts
+            circumstance_crash: parts
                 .circumstances
                 .iter()
                 .find_map(|circumstance| circumstance.second_crash_of(index, settings)),
@@ -153,7 +155,7 @@ impl<'a> AgentRules<'a> {
 
     /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent
     /// has called this operation before.
-    pub(crate) fn written(self, nth: u32, is_repeat: bool) -> ArgsId {
+    pub(crate) fn args_for_attempt(self, nth: u32, is_repeat: bool) -> ArgsId {
         let has_drifted = self.drifts_from.is_some_and(|from| nth >= from);
         let wordings = if has_drifted { self.after_drift } else { self.before_drift };
         if is_repeat { wordings.later } else { wordings.first }

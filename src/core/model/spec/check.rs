@@ -1,6 +1,5 @@
 //! The errors and warnings of a `RunSpec`: a scenario plus its circumstances and its pinned or hashed keys.
-//! `parts.plain` is the scenario as its file states it, and `settings()` has the circumstances applied. A spec without
-//! `parts()` is only a scenario.
+//! `settings()` is the base scenario with the circumstances applied. A spec without `parts()` is only a scenario.
 
 use super::file::short_strategy_json;
 use super::{KeySource, Parts, Pin, RunSpec};
@@ -18,7 +17,7 @@ impl RunSpec {
     pub fn check(&self) -> Result<(), Errors> {
         let Some(parts) = self.parts() else { return self.settings().check() };
         // `expect` may list agents that a circumstance adds, so it is checked only below, with the settings.
-        Scenario { expect: None, ..parts.plain.clone() }.check()?;
+        Scenario { expect: None, ..parts.base_scenario.clone() }.check()?;
 
         let mut errors = parts.circumstance_errors();
         errors.extend(parts.material_errors(self.settings()));
@@ -29,7 +28,7 @@ impl RunSpec {
         // A file with one agent and `second-worker` may expect one outcome or two. `Scenario::check` would insist on
         // two, so a list that omits only added agents is cleared from this copy.
         let mut settings = Scenario::clone(self.settings());
-        let agents_in_file = 1 + parts.plain.others.len();
+        let agents_in_file = 1 + parts.base_scenario.others.len();
         let agents_in_run = 1 + settings.others.len();
         if let Some(expect) = &mut settings.expect
             && (agents_in_file..agents_in_run).contains(&expect.agents.len())
@@ -57,7 +56,7 @@ impl Parts {
     /// keys, to avoid the false warning "The strategy sends an idempotency key, but the service ignores it."
     fn scenario_without_unsent_keys(&self) -> Scenario {
         let mut parts = self.clone();
-        if !parts.plain.contract.stores_keys() {
+        if !parts.base_scenario.contract.stores_keys() {
             parts.change_policies(|strategy, key| {
                 if key.pin().is_some_and(Pin::sends_once) {
                     *key = KeySource::None;
@@ -66,7 +65,7 @@ impl Parts {
                 }
             });
         }
-        parts.plain
+        parts.base_scenario
     }
 
     fn circumstance_errors(&self) -> Vec<Error> {
@@ -93,13 +92,13 @@ impl Parts {
         if rewording.retry().is_empty() {
             return Some("without new words, allowed: at least one argument in retry".to_owned());
         }
-        if let Some(error) = self.plain.tasks().into_iter().find_map(|task| rewording.check(&task.args).err()) {
+        if let Some(error) = self.base_scenario.tasks().into_iter().find_map(|task| rewording.check(&task.args).err()) {
             return Some(format!("with an invalid argument: {error}"));
         }
 
         // The key `per-intent` is ambiguous: the harness could resend its first key, or compute one from the new words.
-        let ambiguous_agent = (0..=self.plain.others.len())
-            .find(|&agent| !self.key_of(agent).decides_rewording(self.strategy_of(agent)))?;
+        let ambiguous_agent = (0..=self.base_scenario.others.len())
+            .find(|&agent| !self.key_of(agent).defines_reworded_retry(self.strategy_of(agent)))?;
         let strategy = self.strategy_of(ambiguous_agent);
         Some(format!(
             "with the key per-intent of the strategy {}, which does not say what becomes of new words; allowed: a \

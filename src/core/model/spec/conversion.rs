@@ -25,9 +25,9 @@ use crate::model::{Fault, Scenario, Strategy, Text};
 const FIRST_RETRY: u32 = 2;
 
 /// The rewording and the restart in a scenario's strategy, as circumstances that can be applied to other strategies.
-pub fn found_in(scenario: &Scenario) -> Vec<Circumstance> {
+pub fn circumstances_stated_in(scenario: &Scenario) -> Vec<Circumstance> {
     let rewording = rewording_in(scenario).map(Circumstance::Rewording);
-    let restart = scenario.strategy.crash.clone().map(|crash| Circumstance::Restart { crash, hits_all: true });
+    let restart = scenario.strategy.crash.clone().map(|crash| Circumstance::Restart { crash, all_agents: true });
     rewording.into_iter().chain(restart).collect()
 }
 
@@ -36,7 +36,7 @@ pub fn found_in(scenario: &Scenario) -> Vec<Circumstance> {
 pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
     let drift = scenario.strategy.drift.as_ref()?;
     let is_rewording = drift.from_attempt.get() == FIRST_RETRY && changes_only_prose(drift);
-    is_rewording.then(|| Rewording::to(&scenario.task, drift.args.clone()))
+    is_rewording.then(|| Rewording::with_retry_args(&scenario.task, drift.args.clone()))
 }
 
 /// Whether a drift says the same in other words.

@@ -21,7 +21,7 @@ pub struct Setup {
     pub service: String,
     /// One clause for each simulated circumstance, with the value that was used.
     pub circumstances: Vec<String>,
-    /// One clause for each circumstance that is [left out](RunSpec::left_out), with the reason.
+    /// One clause for each circumstance that is [left out](RunSpec::unsimulated_circumstances), with the reason.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
 }
@@ -44,7 +44,7 @@ impl RunSpec {
             .map(|agent| format!(", {agent}: {}", self.key_of(agent).phrase_with_lifetime()))
             .collect();
 
-        let left_out = self.left_out();
+        let left_out = self.unsimulated_circumstances();
         let simulated = self.circumstances().iter().filter(|circumstance| !left_out.contains(circumstance));
         Setup {
             key: self.key().phrase_with_lifetime() + &other_keys.concat(),

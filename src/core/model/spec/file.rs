@@ -4,7 +4,7 @@
 //! { "strategy": { "key": "pinned", "material": ["amountCents"] }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
 //! ```
 //!
-//! The *plain* scenario is the part without those three additions. A [`Policy`] is a strategy with its key's source.
+//! The base scenario has none of those three additions. A [`Policy`] is a strategy with its key's source.
 //!
 //! The structs here repeat the fields of the public ones. With `#[serde(flatten)]`, errors would lose their positions
 //! and their suggestions.
@@ -201,12 +201,12 @@ impl SpecFile {
     /// Builds the spec, with `default_task` if the file has no task. Returns it even if it is invalid, together with
     /// the result of its validation.
     pub(crate) fn resolve(&self, default_task: &Task) -> (RunSpec, Result<(), Errors>) {
-        let mut parts = Parts::of(self.plain_scenario(default_task));
+        let mut parts = Parts::of(self.base_scenario(default_task));
 
         // A file with too many agents or entries is refused anyway, and resolving all of it could take long.
         if self.others.len() < Scenario::AGENTS_MAX {
             let entries = self.what_if.iter().take(ENTRIES_MAX);
-            parts.circumstances = entries.map(|entry| entry.resolve(&parts.plain)).collect();
+            parts.circumstances = entries.map(|entry| entry.resolve(&parts.base_scenario)).collect();
         }
 
         // The keys come after the circumstances, because a rewording affects a preset's material arguments.
@@ -222,7 +222,7 @@ impl SpecFile {
         (spec, checked)
     }
 
-    fn plain_scenario(&self, default_task: &Task) -> Scenario {
+    fn base_scenario(&self, default_task: &Task) -> Scenario {
         let Self { name, task, strategy, fault, contract, network, horizon, seed, others, what_if: _, about, expect } =
             self.clone();
         let others = others.into_iter().map(|other| Agent {
@@ -265,7 +265,7 @@ const ENTRIES_MAX: usize = <crate::model::circumstance::CircumstanceKind as stru
 impl RunSpec {
     /// Parses a scenario file and [validates](RunSpec::check) it.
     pub fn from_json(text: &str) -> Result<Self, Errors> {
-        json::converted(text, |file: SpecFile| {
+        json::parse_and_convert(text, |file: SpecFile| {
             let (spec, checked) = file.resolve(&Task::default());
             checked.map(|()| spec)
         })

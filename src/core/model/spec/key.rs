@@ -6,7 +6,7 @@
 //! |---|---|---|
 //! | `Hashed` | This call's tool and arguments | Another key |
 //! | `HashedWithId` | The operation ID, and this call's tool and arguments | Another key |
-//! | `PerIntent` | The operation ID, and the first call's tool and arguments | See [`KeySource::decides_rewording`] |
+//! | `PerIntent` | The operation ID, and the first call's tool and arguments | [`KeySource::defines_reworded_retry`] |
 //! | `Pinned` | The record under the operation ID | The first key, with the first words |
 //!
 //! The `key` field of a [`Strategy`] is a [`KeyPolicy`], a released enum that calls all four `PerIntent`. So a
@@ -137,7 +137,7 @@ impl KeySource {
 
     /// Whether it is known what a harness with this key sends after the model rewords its call. `per-intent` without a
     /// `drift` leaves that open: the harness could resend its first key, or compute another from the new words.
-    pub fn decides_rewording(&self, strategy: &Strategy) -> bool {
+    pub fn defines_reworded_retry(&self, strategy: &Strategy) -> bool {
         *self != Self::PerIntent || strategy.drift.is_some()
     }
 }
@@ -153,19 +153,19 @@ impl Pin {
     pub const KEY_LIFETIME: SimDuration = SimDuration::hours(23);
 
     /// The options that the recipe gives this run: every argument is material, except for the model's own words.
-    /// An amount stays material even if a rewording changes it. `parts.plain` is the scenario before circumstances.
+    /// An amount stays material even if a rewording changes it.
     ///
     /// For example, of `customer`, `amountCents` and `description: "March invoice"`, the first two are material.
     pub fn for_run(parts: &Parts) -> Self {
-        let task = &parts.plain.task;
-        let free_text_name = Wordings::name_for(task);
+        let task = &parts.base_scenario.task;
+        let free_text_name = Wordings::free_text_argument(task);
         let names = task.args.map().keys().filter(|name| *name != free_text_name && !parts.is_reworded_on_retry(name));
         let mut material: BTreeSet<String> = names.cloned().collect();
 
         // Another agent's task may have extra arguments. They are material too, except for either task's free text.
-        for other_task in parts.plain.others.iter().filter_map(|other| other.task.as_ref()) {
+        for other_task in parts.base_scenario.others.iter().filter_map(|other| other.task.as_ref()) {
             let extra_names = other_task.args.map().keys().filter(|name| !task.args.map().contains_key(*name));
-            let free_text_names = [free_text_name, Wordings::name_for(other_task)];
+            let free_text_names = [free_text_name, Wordings::free_text_argument(other_task)];
             material.extend(extra_names.filter(|name| !free_text_names.contains(&name.as_str())).cloned());
         }
         Self { material: Some(material), ..Self::default() }
@@ -191,7 +191,7 @@ impl Pin {
 impl RunSpec {
     /// A copy in which the first agent pins its key as the recipe says, if that key is `per-intent`, hashed or already
     /// pinned. With any other key, such as `per-attempt`, the copy is unchanged.
-    pub fn with_record(&self) -> Self {
+    pub fn with_intent_key_pinned(&self) -> Self {
         if self.key().to_key_policy() != KeyPolicy::PerIntent {
             return self.clone();
         }
@@ -208,8 +208,8 @@ impl Parts {
     /// Whether a retry gives this argument of the first task other words with the same meaning. The new words come
     /// from the strategy's `drift`, or from the circumstance `model-rewords`.
     fn is_reworded_on_retry(&self, name: &str) -> bool {
-        let task = &self.plain.task;
-        let is_drifted = self.plain.strategy.drift.as_ref().is_some_and(|drift| drift.args.contains_key(name));
+        let task = &self.base_scenario.task;
+        let is_drifted = self.base_scenario.strategy.drift.as_ref().is_some_and(|drift| drift.args.contains_key(name));
         if is_drifted && !task.is_material(name) {
             return true;
         }

@@ -18,7 +18,7 @@ use crate::model::{Scenario, Strategy};
 pub struct Parts {
     /// The scenario without the circumstances. Editing it never removes a pinned or hashed key: only
     /// [`Parts::set_key`] and [`Parts::set_policy`] do.
-    pub plain: Scenario,
+    pub base_scenario: Scenario,
     /// In the order in which they were added, which does not affect the run.
     pub circumstances: Vec<Circumstance>,
     /// By the index of the agent that owns the policy. Any other kind of key is only in the agent's strategy.
@@ -33,8 +33,8 @@ pub(super) struct AppliedCircumstances<'a> {
 }
 
 impl Parts {
-    pub(super) const fn of(plain: Scenario) -> Self {
-        Self { plain, circumstances: Vec::new(), pinned_or_hashed_keys: BTreeMap::new() }
+    pub(super) const fn of(base_scenario: Scenario) -> Self {
+        Self { base_scenario, circumstances: Vec::new(), pinned_or_hashed_keys: BTreeMap::new() }
     }
 
     /// Where the first agent gets its key.
@@ -49,7 +49,7 @@ impl Parts {
 
     /// Replaces the first agent's strategy and its key.
     pub fn set_policy(&mut self, policy: Policy) {
-        self.plain.strategy = policy.strategy;
+        self.base_scenario.strategy = policy.strategy;
         self.set_key(policy.key);
     }
 
@@ -87,12 +87,12 @@ impl Parts {
 
     /// The indices of the agents that own a policy.
     pub(super) fn policy_owners(&self) -> Vec<usize> {
-        (0..=self.plain.others.len()).filter(|agent| self.owns_policy(*agent)).collect()
+        (0..=self.base_scenario.others.len()).filter(|agent| self.owns_policy(*agent)).collect()
     }
 
-    /// An agent that a circumstance adds is not in `plain.others`, and shares the first agent's policy.
+    /// An agent that a circumstance adds is not in `base_scenario.others`, and shares the first agent's policy.
     fn owns_policy(&self, agent: usize) -> bool {
-        agent == 0 || self.plain.others.get(agent - 1).is_some_and(|other| other.strategy.is_some())
+        agent == 0 || self.base_scenario.others.get(agent - 1).is_some_and(|other| other.strategy.is_some())
     }
 
     fn policy_owner_of(&self, agent: usize) -> usize {
@@ -117,13 +117,13 @@ impl Parts {
 
     /// An agent's strategy without the circumstances.
     pub(super) fn strategy_of(&self, agent: usize) -> &Strategy {
-        let (_, strategy, _) = self.plain.agent_settings(self.policy_owner_of(agent));
+        let (_, strategy, _) = self.base_scenario.agent_settings(self.policy_owner_of(agent));
         strategy
     }
 
     /// An agent without a strategy of its own first gets a copy of the first agent's.
     fn own_strategy_mut(&mut self, agent: usize) -> &mut Strategy {
-        let Scenario { strategy: first, others, .. } = &mut self.plain;
+        let Scenario { strategy: first, others, .. } = &mut self.base_scenario;
         if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }
     }
 
@@ -134,7 +134,7 @@ impl Parts {
         })
     }
 
-    /// Writes the pinned and hashed keys into their strategies again, because an edit of `plain` may have replaced
+    /// Writes the pinned and hashed keys into their strategies again, because an edit of the scenario may have replaced
     /// those. Drops the key of an agent that was removed, or no longer owns a policy.
     pub(super) fn reapply_keys(&mut self) {
         for (agent, key) in std::mem::take(&mut self.pinned_or_hashed_keys) {
@@ -148,15 +148,15 @@ impl Parts {
         self.circumstances.is_empty() && self.pinned_or_hashed_keys.is_empty()
     }
 
-    /// Applies the circumstances to a copy of `plain`. They are sorted first, so that the user's order has no effect.
+    /// Applies the circumstances to a copy of the base scenario. They are sorted first, so their order has no effect.
     pub(super) fn apply_circumstances(&self) -> AppliedCircumstances<'_> {
         let mut in_order: Vec<&Circumstance> = self.circumstances.iter().collect();
         in_order.sort_by_key(|circumstance| circumstance.kind());
 
-        let mut scenario = self.plain.clone();
+        let mut scenario = self.base_scenario.clone();
         let mut left_out = Vec::new();
         for circumstance in in_order {
-            if circumstance.apply_settings(&mut scenario, &self.plain).is_err() {
+            if circumstance.apply_settings(&mut scenario, &self.base_scenario).is_err() {
                 left_out.push(circumstance);
             }
         }

@@ -76,7 +76,7 @@ impl Policy {
     }
 
     /// Whether `name` selects the column of `strategy`, as `pinned-key` selects that of `pinned-intent-key`.
-    pub fn names_column(name: &str, strategy: &Strategy) -> bool {
+    pub fn name_selects_column(name: &str, strategy: &Strategy) -> bool {
         *name == *strategy.name
             || Self::named(name).is_some_and(|named| Self::is_same_column(&named.strategy, strategy))
     }
@@ -90,22 +90,22 @@ impl RunSpec {
     /// The run of a scenario whose strategy was chosen by name, as on the command line.
     pub fn of_presets(scenario: Scenario) -> Self {
         let strategy = scenario.strategy.clone();
-        Self::of(scenario).with_preset(&strategy)
+        Self::from_scenario(scenario).with_preset(&strategy)
     }
 
     /// The same run with another preset.
     pub fn with_preset(&self, strategy: &Strategy) -> Self {
         let preset = Policy::of_preset(strategy);
         self.with(|parts| {
-            parts.plain.strategy = preset.strategy.clone();
+            parts.base_scenario.strategy = preset.strategy.clone();
             parts.set_key(parts.key_of_preset(&preset));
         })
     }
 
     /// The same run with another column of a comparison. The recipe has its record under either name.
-    pub fn with_column(&self, strategy: &Strategy) -> Self {
+    pub fn with_summary_strategy(&self, strategy: &Strategy) -> Self {
         let spec = self.with_preset(strategy);
-        if Policy::stands_for_recipe(strategy) { spec.with_record() } else { spec }
+        if Policy::stands_for_recipe(strategy) { spec.with_intent_key_pinned() } else { spec }
     }
 }
 

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::model::by_name::{is_usual, schema};
+use crate::model::by_name::{is_default, schema};
 use crate::model::json;
 use crate::model::number::WholeNumber;
 use crate::model::time::SimDuration;
@@ -102,7 +102,7 @@ struct Fields {
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     cap: SimDuration,
     /// How each delay is randomised.
-    #[serde(default, skip_serializing_if = "is_usual")]
+    #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     jitter: Jitter,
 }

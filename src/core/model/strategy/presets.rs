@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use serde_json::{Map, Value};
 
 use super::Strategy;
-use crate::model::by_name::{Preset, presets};
+use crate::model::by_name::{Preset, parse_presets};
 
 struct Presets {
     strategies: Vec<Strategy>,
@@ -17,10 +17,10 @@ struct Presets {
 }
 
 static PRESETS: LazyLock<Presets> = LazyLock::new(|| {
-    let mut entries: Vec<Map<String, Value>> = presets(include_str!("../../assets/presets/strategies.json"));
+    let mut entries: Vec<Map<String, Value>> = parse_presets(include_str!("../../assets/presets/strategies.json"));
     // A `Strategy` rejects unknown fields, so the titles are removed before the entries are parsed as strategies.
     let titles = entries.iter_mut().map(take_title).collect();
-    Presets { strategies: presets(&Value::from(entries).to_string()), titles }
+    Presets { strategies: parse_presets(&Value::from(entries).to_string()), titles }
 });
 
 fn take_title(entry: &mut Map<String, Value>) -> Option<String> {

@@ -87,7 +87,7 @@ impl Changes {
         names.retain(|name| before[name] != after[name]);
 
         if let Some(pin) = fixed.key().pin() {
-            after["strategy"] = short_strategy_json(&fixed.plain().strategy, pin.clone());
+            after["strategy"] = short_strategy_json(&fixed.base_scenario().strategy, pin.clone());
         }
         names.into_iter().map(|name| (name, after[name].take())).collect()
     }

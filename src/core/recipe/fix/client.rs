@@ -22,7 +22,7 @@ pub(crate) enum ClientChange {
     /// Pins the key with a lifetime of zero. The *lifetime* is how long the harness may resend the key.
     SendOnce,
     /// Shortens the lifetime to this, so that the last resend arrives before the service forgets the key.
-    StateLifetime(SimDuration),
+    ShortenLifetime(SimDuration),
     /// Ends [`Self::SendOnce`] with this lifetime, once the service has changed.
     Resend(SimDuration),
     /// Raises the timeout to this, because even a request without faults outlasts the current one.
@@ -104,9 +104,9 @@ fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
 
 /// The recipe for a service that keeps keys long enough for a resend. `lifetime` is `None` if they never expire.
 fn recipe_for_resending(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> {
-    use ClientChange::{EscalateAtEnd, PinKey, RepeatKeyInSdk, StateLifetime, StateMaterial, StopIfRefused};
+    use ClientChange::{EscalateAtEnd, PinKey, RepeatKeyInSdk, ShortenLifetime, StateMaterial, StopIfRefused};
     let mut changes = vec![PinKey];
-    changes.extend(lifetime.map(StateLifetime));
+    changes.extend(lifetime.map(ShortenLifetime));
     changes.extend([StateMaterial, RepeatKeyInSdk]);
 
     let pinned = with_changes(run, &changes);
@@ -184,7 +184,7 @@ impl ClientChange {
         match self {
             Self::PinKey => pin_keys(parts),
             Self::SendOnce => send_once(parts),
-            Self::StateLifetime(lifetime) => {
+            Self::ShortenLifetime(lifetime) => {
                 change_pins(parts, |pin| pin.key_lifetime = pin.key_lifetime.min(lifetime));
             }
             Self::Resend(lifetime) => change_pins(parts, |pin| {
@@ -241,7 +241,7 @@ impl ClientChange {
                 let [.., ask_step] = recipe::STEPS;
                 return format!("Save the call under its operation ID, and send it once. {ask_step}");
             }
-            Self::StateLifetime(lifetime) => {
+            Self::ShortenLifetime(lifetime) => {
                 return format!(
                     "State the key lifetime: after {}, the harness asks a person instead.",
                     lifetime.human()
@@ -346,18 +346,18 @@ fn reworded_arguments(parts: &Parts) -> Vec<String> {
     // that last error, and concludes that nothing has happened. If the model's words are material, a reworded retry
     // then gets a new key and charges again. So with an SDK, allow for a rewording even if the file has none.
     if parts.policies().any(|(strategy, _)| strategy.transport.is_some()) {
-        names.extend(Rewording::of(&parts.plain.task).retry().keys().cloned());
+        names.extend(Rewording::default_for(&parts.base_scenario.task).retry().keys().cloned());
     }
     names
 }
 
 /// Removes every material argument from each strategy's `drift`, which lists the arguments that change in a retry.
 fn keep_arguments(parts: &mut Parts) {
-    let tasks: Vec<Task> = parts.plain.tasks().into_iter().cloned().collect();
+    let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     let is_material_change = |name: &str, value: &Value| {
         tasks.iter().any(|task| task.is_material(name) && task.args.map().get(name).is_some_and(|first| first != value))
     };
-    for strategy in parts.plain.strategies_mut() {
+    for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
         let had_arguments = !drift.args.is_empty();
         drift.args.retain(|name, value| !is_material_change(name, value));

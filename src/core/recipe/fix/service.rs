@@ -13,7 +13,7 @@ use crate::search::extra::ordinary::slow_processing;
 use crate::trace::OutcomeKind;
 
 /// The least processing time that is assumed for a service without a lock. Otherwise two requests could never overlap.
-pub(crate) const OVERLAP: SimDuration = SimDuration::secs(2);
+pub(crate) const UNLOCKED_PROCESSING_MIN: SimDuration = SimDuration::secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ServiceChange {
@@ -49,7 +49,11 @@ impl ServiceChange {
             }
             // An expiring lock is a risk only if a slow request can outlast it.
             Self::HoldLock => {
-                let minimum = if contract.in_progress == InProgress::BothRun { OVERLAP } else { SimDuration::ZERO };
+                let minimum = if contract.in_progress == InProgress::BothRun {
+                    UNLOCKED_PROCESSING_MIN
+                } else {
+                    SimDuration::ZERO
+                };
                 let longest_processing = slow_processing(fixed.settings()).max(minimum);
                 !contract.lock.holds(longest_processing)
             }
@@ -103,7 +107,7 @@ impl ServiceChange {
     pub(crate) fn apply(self, parts: &mut Parts) {
         parts.circumstances.retain(|circumstance| Self::remedy_for(circumstance) != Some(self));
 
-        let contract = &mut parts.plain.contract;
+        let contract = &mut parts.base_scenario.contract;
         match self {
             Self::HonourKeys if !contract.stores_keys() => contract.keys = Keys::Stored,
             Self::KeepKeys => contract.retention = Retention::Forever,
@@ -138,7 +142,7 @@ fn can_outlast_retention(fixed: &RunSpec, retention: SimDuration) -> bool {
     let longest = without_faults(fixed).with(|parts| {
         ClientChange::Resend(Pin::KEY_LIFETIME).apply(parts);
         parts.add(Circumstance::NoResponses);
-        for strategy in parts.plain.strategies_mut() {
+        for strategy in parts.base_scenario.strategies_mut() {
             strategy.on_timeout = Reaction::Retry;
             strategy.on_unverified = Reaction::Retry;
             strategy.backoff.jitter = Jitter::None;
@@ -151,5 +155,5 @@ fn can_outlast_retention(fixed: &RunSpec, retention: SimDuration) -> bool {
 }
 
 fn without_faults(run: &RunSpec) -> RunSpec {
-    run.with(|parts| parts.plain.fault.plan = FaultPlan::default())
+    run.with(|parts| parts.base_scenario.fault.plan = FaultPlan::default())
 }

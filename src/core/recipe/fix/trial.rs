@@ -75,7 +75,7 @@ pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
 pub(super) fn with_fix(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
     run.with(|parts| {
         // The file's expected result describes the run before the fix.
-        parts.plain.expect = None;
+        parts.base_scenario.expect = None;
         let before = parts.clone();
         for change in changes {
             match change {
@@ -89,10 +89,10 @@ pub(super) fn with_fix(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
 
 /// Renames the contract and each strategy that has changed, so that a fixed policy is not still called `naive-retry`.
 fn rename_changed(parts: &mut Parts, before: &Parts) {
-    if parts.plain.contract != before.plain.contract {
+    if parts.base_scenario.contract != before.base_scenario.contract {
         // It is no longer the service that the name and the source describe.
-        parts.plain.contract.name = Text::new("fixed");
-        parts.plain.contract.source = None;
+        parts.base_scenario.contract.name = Text::new("fixed");
+        parts.base_scenario.contract.source = None;
     }
     let mut old_policies = before.policies();
     parts.change_policies(|strategy, key| {

@@ -29,7 +29,7 @@ pub(in crate::search) struct Cause {
 }
 
 /// The `assumptions` that a run with the outcome `harm` contradicts, beginning with the cause of its first harm.
-pub(in crate::search) fn all_in(run: &Trace, harm: OutcomeKind, assumptions: &[Assumption]) -> Vec<Cause> {
+pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumptions: &[Assumption]) -> Vec<Cause> {
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
     let by_trial = Trial { run: run.spec().flattened(), harm, assumptions }.causes();
 
@@ -145,7 +145,7 @@ impl Trial<'_> {
                 .into_iter()
                 .all(|duplicate| !blamed_by_origin(duplicate, self.assumptions).is_empty())
         } else {
-            !JudgedRun::with_arguments(run).kinds.contains(&self.harm)
+            !JudgedRun::by_count_and_arguments(run).outcomes.contains(&self.harm)
         }
     }
 }
@@ -176,7 +176,7 @@ impl AssumptionKind {
     /// Whether the policy broke in a `witness`: a run that was built so that this assumption does not hold.
     pub(super) fn is_broken_in(self, witness: &JudgedRun) -> bool {
         // `RequestsAccepted` is listed only for a client that never takes effect, which is broken even without harm.
-        self == Self::RequestsAccepted || witness.kinds.iter().any(|kind| self.can_cause(*kind))
+        self == Self::RequestsAccepted || witness.outcomes.iter().any(|kind| self.can_cause(*kind))
     }
 
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it.
@@ -206,26 +206,26 @@ impl AssumptionKind {
             }),
             Self::ResendsConnect => {
                 // A record takes a refused connection as proof of no effect, but a reset leaves the outcome open.
-                let faults = parts.plain.fault.plan.calls.iter_mut();
+                let faults = parts.base_scenario.fault.plan.calls.iter_mut();
                 for fault in faults.filter(|fault| fault.request == RequestDelivery::Refused) {
                     fault.request = RequestDelivery::Once(MessageDelivery::Reset);
                 }
             }
             Self::FailedIsFinal | Self::OneKeySource => remove_workers(parts),
             Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
-            Self::RequestTime | Self::KeyRetention => parts.plain.contract.retention = Retention::Forever,
+            Self::RequestTime | Self::KeyRetention => parts.base_scenario.contract.retention = Retention::Forever,
             Self::NoOverlap => {
-                parts.plain.contract.in_progress = InProgress::Conflict;
-                parts.plain.contract.lock = Retention::Forever;
+                parts.base_scenario.contract.in_progress = InProgress::Conflict;
+                parts.base_scenario.contract.lock = Retention::Forever;
             }
-            Self::LockHolds => parts.plain.contract.lock = Retention::Forever,
-            Self::NoServiceCrash => parts.plain.contract.recorded = KeyRecording::WithEffect,
+            Self::LockHolds => parts.base_scenario.contract.lock = Retention::Forever,
+            Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
         }
     }
 }
 
 fn change_strategies(parts: &mut Parts, change: impl Fn(&mut Strategy)) {
-    parts.plain.strategies_mut().for_each(change);
+    parts.base_scenario.strategies_mut().for_each(change);
 }
 
 fn remove_circumstance(parts: &mut Parts, kind: CircumstanceKind) {
@@ -235,7 +235,7 @@ fn remove_circumstance(parts: &mut Parts, kind: CircumstanceKind) {
 /// If two agents share a task, removes all but the first agent. Keys are stored by agent index, so removing only some
 /// agents would give the rest the wrong keys.
 fn remove_workers(parts: &mut Parts) {
-    let scenario = &mut parts.plain;
+    let scenario = &mut parts.base_scenario;
     let agent_count = 1 + scenario.others.len();
     let agents_share_task = scenario.tasks().len() < agent_count;
     if agents_share_task {

@@ -136,7 +136,7 @@ impl Profile {
             client: Client::of(strategy, &service, key_scope),
             service,
             key_scope,
-            crash: strategy.crash.clone().unwrap_or(crash::ASSUMED),
+            crash: strategy.crash.clone().unwrap_or(crash::DEFAULT_CRASH),
             rewording: file.rewording().cloned(),
             person_waits: if source.pin().is_some() { file.person_waits() } else { None },
             has_rival_key: file.agents().any(is_rival),
@@ -175,7 +175,7 @@ impl Profile {
 
     /// The file's own rewording, or else one that is generated from the task.
     pub(super) fn rewording_or_default(&self) -> Rewording {
-        self.rewording.clone().unwrap_or_else(|| Rewording::of(&self.alone.settings().task))
+        self.rewording.clone().unwrap_or_else(|| Rewording::default_for(&self.alone.settings().task))
     }
 
     /// The arguments that the file changes in a retry.
@@ -211,10 +211,11 @@ fn run_of_one_agent(file: &RunSpec, agent: AgentId) -> RunSpec {
     let settings = file.settings();
     let (task, strategy, _) = settings.agent_settings(agent.index());
     file.with(|parts| {
-        parts.plain = Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
+        parts.base_scenario =
+            Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
         let strategy = Strategy { crash: None, ..strategy.clone() };
         parts.set_policy(Policy { strategy, key: file.key_of(agent).clone() });
-        rename_changed_presets(&mut parts.plain);
+        rename_changed_presets(&mut parts.base_scenario);
         // `settings` already has the values that circumstances set, such as a shorter retention. If a witness needs an
         // event, such as a restart, it adds that itself.
         parts.circumstances.clear();

@@ -16,7 +16,7 @@ use crate::model::strategy::Crash;
 use crate::model::{Fault, FaultPlan, SimDuration};
 use crate::search::bounds::{Bounds, FaultKind};
 use crate::search::extra::exhaustion::MessageCount;
-use crate::search::extra::{Trigger, under};
+use crate::search::extra::{Trigger, with_fault_plan};
 use crate::search::fix::is_wrong;
 use crate::sim::TooManyEvents;
 use crate::trace::{OutcomeKind, Trace};
@@ -122,8 +122,8 @@ impl Witness {
 
     pub(super) fn with_crash(self, crash: Crash) -> Self {
         let spec = self.spec.with(|parts| {
-            parts.plain.strategy.crash = Some(crash);
-            rename_changed_presets(&mut parts.plain);
+            parts.base_scenario.strategy.crash = Some(crash);
+            rename_changed_presets(&mut parts.base_scenario);
         });
         Self { spec, ..self }
     }
@@ -180,7 +180,7 @@ impl Witness {
         if self.spec.rewording().is_some() && self.spec.check().is_err() {
             return None;
         }
-        match under(&self.spec, self.plan).simulate().map(JudgedRun::with_arguments) {
+        match with_fault_plan(&self.spec, self.plan).simulate().map(JudgedRun::by_count_and_arguments) {
             // A wrong run may be shown to the user, so drop its faults on calls that were never made.
             Ok(run) if run.is_wrong() => Some(without_unused_faults(&run.trace)),
             result => Some(result),
@@ -191,10 +191,10 @@ impl Witness {
 fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
     let sent = MessageCount::of(run);
     let shortened = run.spec().with(|parts| {
-        parts.plain.fault.plan.calls.retain(|fault| fault.call.get() <= sent.calls);
-        parts.plain.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
+        parts.base_scenario.fault.plan.calls.retain(|fault| fault.call.get() <= sent.calls);
+        parts.base_scenario.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
     });
-    shortened.simulate().map(JudgedRun::with_arguments)
+    shortened.simulate().map(JudgedRun::by_count_and_arguments)
 }
 
 /// A simulated run of the check.
@@ -202,33 +202,33 @@ fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
 pub(in crate::search) struct JudgedRun {
     pub(in crate::search) trace: Trace,
     /// The outcome of each agent.
-    pub(in crate::search) kinds: Vec<OutcomeKind>,
+    pub(in crate::search) outcomes: Vec<OutcomeKind>,
 }
 
 impl JudgedRun {
     /// Judges each agent by its report and the number of effects, whatever their arguments.
-    pub(in crate::search) fn counted(trace: Trace) -> Self {
-        Self { kinds: trace.kinds(), trace }
+    pub(in crate::search) fn by_effect_count(trace: Trace) -> Self {
+        Self { outcomes: trace.kinds(), trace }
     }
 
-    /// Like [`Self::counted`], but "completed" is a false success if the effect differs from its task in more than
+    /// Like [`Self::by_effect_count`], but "completed" is a false success if effect and task differ in more than
     /// wording. For example, the only charge is for $59.00, but the task was to charge $49.00.
-    pub(in crate::search) fn with_arguments(trace: Trace) -> Self {
-        let wrong_effect = caveat::other_arguments(&trace);
+    pub(in crate::search) fn by_count_and_arguments(trace: Trace) -> Self {
+        let wrong_effect = caveat::charge_with_unintended_arguments(&trace);
         let affected_task = wrong_effect.and_then(|effect| trace.ledger()[effect.index()].task);
 
-        let mut kinds = trace.kinds();
-        for (agent, kind) in trace.agents().zip(&mut kinds) {
+        let mut outcomes = trace.kinds();
+        for (agent, kind) in trace.agents().zip(&mut outcomes) {
             if *kind == OutcomeKind::Right && affected_task == Some(trace.task_id_of(agent)) {
                 *kind = OutcomeKind::FalseSuccess;
             }
         }
-        Self { trace, kinds }
+        Self { trace, outcomes }
     }
 
     /// Whether any agent has caused a duplicate or made a false report.
     pub(in crate::search) fn is_wrong(&self) -> bool {
-        self.kinds.iter().copied().any(is_wrong)
+        self.outcomes.iter().copied().any(is_wrong)
     }
 
     pub(in crate::search) fn has_no_effect(&self) -> bool {

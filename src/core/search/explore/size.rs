@@ -27,7 +27,7 @@ const EVENTS_PER_CRITICAL_DELAY: u64 = 4;
 
 /// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
-    is_spec_affordable(&RunSpec::of(scenario.clone()), bounds)
+    is_spec_affordable(&RunSpec::from_scenario(scenario.clone()), bounds)
 }
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
@@ -41,7 +41,7 @@ pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> 
 /// Estimates an upper bound on the number of plans from the critical delays of the first call. Stops counting above
 /// [`Bounds::PLANS_MAX`].
 pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
-    estimate_for(&RunSpec::of(scenario.clone()).participants(), bounds)
+    estimate_for(&RunSpec::from_scenario(scenario.clone()).participants(), bounds)
 }
 
 fn estimate_for(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
@@ -132,7 +132,7 @@ fn plans_at_most(participants: &Participants<'_>, bounds: &Bounds, critical_dela
 pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
     let repeats_turn = participants.rules().is_some_and(|rules| rules.turn_repeats_at.is_some());
     let calls = participants.agents().zip((0..).map(AgentId)).map(|(agent, id)| {
-        let crashes_again = participants.rules().is_some_and(|rules| rules.of(id).second_crash.is_some());
+        let crashes_again = participants.rules().is_some_and(|rules| rules.for_agent(id).circumstance_crash.is_some());
         let strategy = agent.strategy;
         let resends = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get());
         // After each crash or repeated turn, the agent may use all its attempts again.

@@ -6,7 +6,7 @@
 //! restart takes. The time in that field is ignored here, because nobody chooses when to crash. If the strategy has no
 //! such field, nothing survives.
 
-use super::under;
+use super::with_fault_plan;
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
 use crate::model::spec::RunSpec;
@@ -17,7 +17,7 @@ use crate::sim::TooManyEvents;
 use crate::trace::{EventKind, Payload, Trace};
 
 /// The crash of a strategy that states none.
-pub(in crate::search) const ASSUMED: Crash =
+pub(in crate::search) const DEFAULT_CRASH: Crash =
     Crash { at: SimDuration::ZERO, resume_after: SimDuration::secs(5), key: Survival::Lost, progress: Survival::Lost };
 
 /// One run for each agent that commits an effect when nothing goes wrong.
@@ -25,14 +25,14 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
     // Flattening turns the circumstance `agent-restarts` into a `crash` field, so both are handled alike.
     let spec = &spec.flattened();
     let scenario = spec.settings();
-    let faultless = under(spec, FaultPlan::default());
+    let faultless = with_fault_plan(spec, FaultPlan::default());
 
     let mut runs = Vec::new();
     for agent in spec.agents() {
         let uninterrupted = with_crash(&faultless, agent, None).simulate()?;
         let Some((committed_at, call)) = first_commit(&uninterrupted, agent) else { continue };
 
-        let stated = strategy_of(scenario, agent).crash.clone().unwrap_or(ASSUMED);
+        let stated = strategy_of(scenario, agent).crash.clone().unwrap_or(DEFAULT_CRASH);
         let mut crash = Crash { at: committed_at.since(Time::ZERO), ..stated };
         let mut plan = FaultPlan::default();
         // Without latency there is no moment between the commit and its response, so the response is lost.
@@ -40,7 +40,7 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
             crash.at = SimDuration::ms(crash.at.as_ms() + 1).min(SimDuration::MAX);
             plan.calls.push(CallFault { response: MessageDelivery::Lost, ..CallFault::none(call) });
         }
-        runs.push((agent, with_crash(&under(spec, plan), agent, Some(crash)).simulate()?));
+        runs.push((agent, with_crash(&with_fault_plan(spec, plan), agent, Some(crash)).simulate()?));
     }
     Ok(runs)
 }
@@ -61,7 +61,7 @@ fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
 
 /// Replaces one agent's crash. Agents that shared its strategy keep the original.
 fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
-    let original = strategy_of(spec.plain(), agent);
+    let original = strategy_of(spec.base_scenario(), agent);
     let mut strategy = Strategy { crash, ..original.clone() };
     // A preset's name on other settings would be misleading.
     if original.known_as().is_some() && strategy != *original {
@@ -72,7 +72,7 @@ fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
         // Other agents can inherit the first agent's strategy, so give them their own copies before it changes.
         let is_first_agent = agent == AgentId::default();
         if is_first_agent {
-            for other in 1..=parts.plain.others.len() {
+            for other in 1..=parts.base_scenario.others.len() {
                 parts.unshare(other);
             }
         }
@@ -84,7 +84,7 @@ fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
 /// The crash of a run from [`runs`], as a clause.
 pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String {
     let strategy = strategy_of(scenario, agent);
-    let crash = strategy.crash.as_ref().unwrap_or(&ASSUMED);
+    let crash = strategy.crash.as_ref().unwrap_or(&DEFAULT_CRASH);
     let restart = match (strategy.key, crash.key, crash.progress) {
         (KeyPolicy::PerRun, Survival::Lost, _) => "restarts with a new key",
         (_, _, Survival::Lost) => "starts over",
@@ -96,7 +96,7 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
 
 /// The crash of an agent that restarts after the service has forgotten its key, as a clause.
 pub(in crate::search) fn describe_late_restart(scenario: &Scenario, agent: AgentId) -> String {
-    let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&ASSUMED).resume_after.human();
+    let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&DEFAULT_CRASH).resume_after.human();
     let agent_name = agent_name(scenario, agent);
     format!("{agent_name} crashes after its first request, and resends an expired key {downtime} later")
 }

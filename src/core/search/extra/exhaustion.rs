@@ -4,7 +4,7 @@
 //! grow exponentially. So these runs follow a [`Pattern`], which works for any number of attempts. For example, the
 //! first response is lost, and so is every later request. An agent that then reports "failed" is wrong.
 
-use super::under;
+use super::with_fault_plan;
 use crate::model::fault::{Call, MessageDelivery};
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, SimDuration, Time};
@@ -76,9 +76,9 @@ impl Pattern {
         let mut covered = 4;
         loop {
             let trial_plan = self.plan(MessageCount { calls: covered, lookups: covered });
-            let sent = MessageCount::of(&under(spec, trial_plan).simulate()?);
+            let sent = MessageCount::of(&with_fault_plan(spec, trial_plan).simulate()?);
             if sent.calls.max(sent.lookups) <= covered {
-                return under(spec, self.plan(sent)).simulate();
+                return with_fault_plan(spec, self.plan(sent)).simulate();
             }
             covered *= 2;
         }

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 use strum::VariantArray as _;
 
-use super::{priority, under};
+use super::{priority, with_fault_plan};
 use crate::model::circumstance::{Circumstance, CircumstanceKind};
 use crate::model::fault::Call;
 use crate::model::spec::RunSpec;
@@ -58,13 +58,13 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
             coverage.hazards.extend(Hazard::all_in(plan));
 
             // Keep separate examples of harm that the client can prevent, and of harm that only the service can.
-            let needs_service = priority::needs_service(settings, plan);
+            let needs_service_change = priority::needs_service_change(settings, plan);
             let mut has_new_outcome = false;
             for kind in tally.kinds(&participants) {
-                has_new_outcome |= seen_outcomes.insert((kind, needs_service));
+                has_new_outcome |= seen_outcomes.insert((kind, needs_service_change));
             }
             if has_new_outcome {
-                examples.extend(under(&variant, plan.clone()).trace_with(&mut simulator));
+                examples.extend(with_fault_plan(&variant, plan.clone()).trace_with(&mut simulator));
             }
         }
         coverage.circumstances.extend(variant.circumstances().iter().map(Circumstance::kind));
@@ -75,10 +75,11 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
 /// The run as it is, with a slow service, and with a second operation unless that exceeds the limit on agents.
 fn variants(spec: &RunSpec) -> Vec<RunSpec> {
     let slow = spec.with(|parts| parts.add(Circumstance::SlowService(slow_processing(spec.settings()))));
-    let two_operations = spec.with(|parts| parts.add(CircumstanceKind::SecondOperation.usual(spec.settings())));
+    let two_operations =
+        spec.with(|parts| parts.add(CircumstanceKind::SecondOperation.with_default_options(spec.settings())));
 
     let mut variants = vec![spec.clone(), slow];
-    let fits_agent_limit = two_operations.left_out().is_empty();
+    let fits_agent_limit = two_operations.unsimulated_circumstances().is_empty();
     if fits_agent_limit {
         variants.push(two_operations);
     }

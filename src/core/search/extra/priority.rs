@@ -11,22 +11,22 @@ use crate::trace::OutcomeKind;
 /// The rank of a failing run. The lowest is shown: the fields are compared in order, and `false` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::search) struct Rank {
-    needs_service: bool,
+    needs_service_change: bool,
     /// A false failure does less harm than a duplicate or a false success.
     is_minor: bool,
 }
 
 impl Rank {
     pub(in crate::search) fn of(settings: &Scenario, plan: &FaultPlan, kind: OutcomeKind) -> Self {
-        Self { needs_service: needs_service(settings, plan), is_minor: !is_unsafe(kind) }
+        Self { needs_service_change: needs_service_change(settings, plan), is_minor: !is_unsafe(kind) }
     }
 }
 
 /// Whether only a change to the service can make this run safe, because even a pinned key does not help.
-pub(crate) fn needs_service(settings: &Scenario, plan: &FaultPlan) -> bool {
+pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> bool {
     let contract = &settings.contract;
     let retries_during_work = contract.processing > settings.strategy.timeout;
-    if retries_during_work && runs_repeats_at_once(contract) {
+    if retries_during_work && runs_repeats_concurrently(contract) {
         return true;
     }
     // Only the service can keep an effect and its key together through its own crash.
@@ -38,7 +38,7 @@ pub(crate) fn needs_service(settings: &Scenario, plan: &FaultPlan) -> bool {
         // The network or a queue delivers the request again, so only the service can recognise the repeat.
         RequestDelivery::Copied { apart: delay, .. } | RequestDelivery::Leased { lease: delay, .. } => {
             let remembers_key = contract.stores_keys() && contract.retention.holds(delay);
-            !remembers_key || runs_repeats_at_once(contract) || can_outlive_key(settings, delay)
+            !remembers_key || runs_repeats_concurrently(contract) || can_outlive_key(settings, delay)
         }
         RequestDelivery::Once(MessageDelivery::Delayed(delay)) => can_outlive_key(settings, delay),
         RequestDelivery::Once(_) | RequestDelivery::Refused => false,
@@ -46,7 +46,7 @@ pub(crate) fn needs_service(settings: &Scenario, plan: &FaultPlan) -> bool {
 }
 
 /// Whether a service with keys can work on two requests with one key at the same time.
-pub(crate) fn runs_repeats_at_once(contract: &Contract) -> bool {
+pub(crate) fn runs_repeats_concurrently(contract: &Contract) -> bool {
     let is_locked = contract.locks_keys() && contract.lock.holds(contract.processing);
     contract.stores_keys() && !contract.processing.is_zero() && !is_locked
 }
@@ -55,7 +55,7 @@ pub(crate) fn runs_repeats_at_once(contract: &Contract) -> bool {
 /// longer. With keys kept for 24 h, the recipe resends for 23 h, which leaves 1 h for the last request to arrive.
 ///
 /// `None` if the service has no keys that expire.
-pub(crate) fn margin(settings: &Scenario) -> Option<SimDuration> {
+pub(crate) fn key_expiry_margin(settings: &Scenario) -> Option<SimDuration> {
     if !settings.contract.stores_keys() {
         return None;
     }
@@ -68,7 +68,7 @@ pub(crate) fn margin(settings: &Scenario) -> Option<SimDuration> {
 
 /// Whether a resend with this delay can arrive after the service has forgotten its key.
 fn can_outlive_key(settings: &Scenario, delay: SimDuration) -> bool {
-    let Some(margin) = margin(settings) else { return false };
+    let Some(margin) = key_expiry_margin(settings) else { return false };
     // If the margin takes up the whole retention, the recipe sends only once, and a late request is harmless.
     let recipe_resends = settings.contract.retention.holds(margin);
     recipe_resends && delay > margin

@@ -35,7 +35,7 @@ pub fn harm_of(failure: &Failure) -> &'static str {
     if failure.has_other_arguments {
         return "take effect with other arguments than intended, and report \"completed\"";
     }
-    words(failure.counterexample.kind).action
+    words(failure.counterexample.kind).verb_phrase
 }
 
 /// The assumptions of a policy, grouped by what its check has found.
@@ -44,7 +44,7 @@ pub struct Assumptions {
     /// Those that a run has broken, beginning with the cause of the example. Empty if the check passes.
     pub failed: Vec<FailedAssumption>,
     /// The others. A pass depends on them.
-    pub named: Vec<Assumption>,
+    pub relied_on: Vec<Assumption>,
 }
 
 /// An assumption that a run of the check has broken.
@@ -65,13 +65,13 @@ impl Assumptions {
     /// A sentence that recommends `pinned-key`, if the policy reuses its key but does not save the first arguments.
     /// Such a policy is safe only while no retry changes them.
     pub fn alternative(&self) -> Option<String> {
-        self.named.iter().any(Assumption::is_for_lack_of_record).then(|| PINNED_KEY_NEEDS_LESS.to_owned())
+        self.relied_on.iter().any(Assumption::is_for_lack_of_record).then(|| PINNED_KEY_NEEDS_LESS.to_owned())
     }
 
     /// Whether the client never takes effect, even without a fault. Only a client whose requests the service refuses
     /// has the assumption `RequestsAccepted`, such as one that sends no key although keys are required.
     pub fn never_works(&self) -> bool {
-        let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.named);
+        let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
     }
 }
@@ -84,7 +84,9 @@ impl ExtraRuns {
         forbid: &[Forbid],
         example: Option<&Failure>,
     ) -> Assumptions {
-        let Some(example) = example else { return Assumptions { failed: Vec::new(), named: self.assumptions.clone() } };
+        let Some(example) = example else {
+            return Assumptions { failed: Vec::new(), relied_on: self.assumptions.clone() };
+        };
         let file_failure = failure_under_file_fault(file_run, forbid);
         let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
@@ -109,7 +111,7 @@ impl ExtraRuns {
             }
             match self.failing_witness(index, forbid) {
                 Some(failure) => judged.failed.push(FailedAssumption { assumption, failure }),
-                None => judged.named.push(assumption),
+                None => judged.relied_on.push(assumption),
             }
         }
         judged
@@ -118,7 +120,7 @@ impl ExtraRuns {
     /// The assumptions that explain a failure.
     fn causes_of(&self, failure: &Failure) -> Vec<Cause> {
         let Ok(run) = failure.spec().simulate() else { return Vec::new() };
-        cause::all_in(&run, failure.counterexample.kind, &self.assumptions)
+        cause::causes_of_harm(&run, failure.counterexample.kind, &self.assumptions)
     }
 
     /// A witness that fails for the same reason as the run under the file's fault.
@@ -131,7 +133,7 @@ impl ExtraRuns {
     ///
     /// That is neither a duplicate nor a false report, but a search of such a client has tested nothing. So it fails
     /// every check that forbids at least the usual outcomes. A check that forbids less lets it pass.
-    pub(crate) fn failure_to_work(&self, forbid: &[Forbid]) -> Option<Failure> {
+    pub(crate) fn failure_if_never_works(&self, forbid: &[Forbid]) -> Option<Failure> {
         if !Forbid::USUAL.iter().all(|usual| forbid.contains(usual)) {
             return None;
         }
@@ -145,7 +147,7 @@ impl ExtraRuns {
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let kind = self.assumptions[index].kind;
         if kind == AssumptionKind::RequestsAccepted {
-            return self.failure_to_work(forbid);
+            return self.failure_if_never_works(forbid);
         }
         let witnesses = self.runs.iter().filter(|extra| extra.assumption_index == Some(index));
         let mut failures = witnesses.filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid));
@@ -156,8 +158,8 @@ impl ExtraRuns {
 
 /// The run of the file as it is, if that has a fault and ends in a forbidden outcome.
 fn failure_under_file_fault(file_run: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
-    if file_run.plain().fault.plan.is_empty() {
+    if file_run.base_scenario().fault.plan.is_empty() {
         return None;
     }
-    failure_of(Trigger::Faults, &JudgedRun::with_arguments(file_run.simulate().ok()?), forbid)
+    failure_of(Trigger::Faults, &JudgedRun::by_count_and_arguments(file_run.simulate().ok()?), forbid)
 }

@@ -11,7 +11,7 @@ use crate::model::spec::RunSpec;
 use crate::search::assumption::witness::JudgedRun;
 use crate::search::bounds::{Bounds, Forbid};
 use crate::search::extra::priority::Rank;
-use crate::search::extra::{exhaustion, under};
+use crate::search::extra::{exhaustion, with_fault_plan};
 use crate::search::fix::{self, Fix, SweepResult, is_wrong};
 use crate::trace::OutcomeKind;
 
@@ -22,8 +22,7 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
         progress.fetch_add(1, Ordering::Relaxed);
         stop.load(Ordering::Relaxed)
     };
-    let fail_fast = false;
-    let mut swept = fix::run_ranked_plans(spec, bounds, is_wrong, fail_fast, should_stop, |plan, kind| {
+    let mut swept = fix::run_ranked_plans(spec, bounds, is_wrong, fix::Until::End, should_stop, |plan, kind| {
         Rank::of(spec.settings(), plan, kind)
     });
     if !stop.load(Ordering::Relaxed) {
@@ -47,7 +46,7 @@ pub(crate) fn safe_policies(
         if stop.load(Ordering::Relaxed) {
             return false;
         }
-        let variant = RunSpec::of(Scenario { strategy: policy.strategy.clone(), ..scenario.clone() });
+        let variant = RunSpec::from_scenario(Scenario { strategy: policy.strategy.clone(), ..scenario.clone() });
         let mut extra = ExtraRuns::crashes_and_exhaustion(&variant, bounds).with_witnesses(&variant, bounds);
         // A *witness* is a run that tests an assumption. Keep only those with a specific trigger, such as `Rewording`.
         extra.runs.retain(|run| run.trigger != Trigger::Witness);
@@ -61,10 +60,10 @@ pub(crate) fn safe_policies(
 ///
 /// That public field holds a fault plan, which cannot express a crash or a circumstance. If the plan alone does not
 /// give the outcome, the run is one of the [`ExtraRuns`].
-pub(crate) fn failure_behind(spec: &RunSpec, bounds: &Bounds, swept: &SweepResult) -> Option<Failure> {
+pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, swept: &SweepResult) -> Option<Failure> {
     let (plan, kind) = swept.wrong.as_ref()?;
     let forbid = [Forbid::Kind(*kind)];
-    let run = JudgedRun::counted(under(spec, plan.clone()).simulate().ok()?);
+    let run = JudgedRun::by_effect_count(with_fault_plan(spec, plan.clone()).simulate().ok()?);
     // The trigger chooses the wording. A long plan is described in brief, as one in which every attempt fails.
     let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };
     failure_of(trigger, &run, &forbid).or_else(|| ExtraRuns::all(spec, bounds).failure(&forbid))
@@ -89,7 +88,7 @@ impl ExtraRuns {
             let plan = &scenario.fault.plan;
 
             // `swept.wrong` is the failing run to show. Any failing run with a lower rank replaces it.
-            let forbidden = run.kinds.iter().copied().filter(|kind| is_forbidden(*kind));
+            let forbidden = run.outcomes.iter().copied().filter(|kind| is_forbidden(*kind));
             let harm = forbidden.map(|kind| (Rank::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
             if let Some((rank, kind)) = harm
                 && shown_rank.is_none_or(|shown| rank < shown)
@@ -105,10 +104,10 @@ impl ExtraRuns {
             }
             swept.plans += 1;
             swept.calls = swept.calls.max(exhaustion::MessageCount::of(&run.trace).calls);
-            if run.kinds.contains(&OutcomeKind::HonestUnknown) {
+            if run.outcomes.contains(&OutcomeKind::HonestUnknown) {
                 swept.escalations += 1;
             }
-            if run.kinds.contains(&OutcomeKind::FalseFailure) {
+            if run.outcomes.contains(&OutcomeKind::FalseFailure) {
                 swept.false_failures += 1;
             }
             if harm.is_some() {

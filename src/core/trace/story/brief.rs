@@ -62,7 +62,7 @@ const fn importance(event: &Event) -> u8 {
 
 /// Narrates an event with the names that screens use, such as "conflict" for a 409 and "unavailable" for a 503.
 /// [`sentence`](super::sentence) calls both "refused", and cannot change, because its text is part of the JSON output.
-pub fn named_sentence(trace: &Trace, event: &Event) -> String {
+pub fn screen_sentence(trace: &Trace, event: &Event) -> String {
     sentence_in(trace, event, &DefaultVocabulary)
 }
 

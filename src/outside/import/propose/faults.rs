@@ -107,7 +107,7 @@ pub(super) fn add_stale_lookups(task: &Task, scenario: &mut Scenario) {
 /// Simulates the scenario. If it has too few attempts, returns a fault that makes stale the first lookup that
 /// found the effect.
 fn next_stale_lookup(scenario: &Scenario, logged_attempts: usize) -> Option<LookupFault> {
-    let trace = RunSpec::of(scenario.clone()).simulate().ok()?;
+    let trace = RunSpec::from_scenario(scenario.clone()).simulate().ok()?;
     let attempts = trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));
     if attempts.count() >= logged_attempts {
         return None;

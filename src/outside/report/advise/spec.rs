@@ -6,7 +6,9 @@
 use std::fmt::{self, Write};
 
 use retryscope_core::advise::Remedy;
-use retryscope_core::internal::advise::{CiSearch, SpecAdvice, all_questions, answer_text_in, given_in, is_relevant};
+use retryscope_core::internal::advise::{
+    CiSearch, SpecAdvice, all_questions, answer_index_in, answer_text_in, is_relevant,
+};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use serde_json::{Value, json};
@@ -28,7 +30,7 @@ pub fn text(advice: &SpecAdvice, file: &str, length: Length) -> String {
     add_fix(&mut report, advice);
 
     report.blank();
-    let own_fault = if advice.spec().plain().fault.plan.is_empty() { "" } else { ", and the file's own fault" };
+    let own_fault = if advice.spec().base_scenario().fault.plan.is_empty() { "" } else { ", and the file's own fault" };
     report.line(format!("Bounds: {}{own_fault}.", advice.describe_bounds()));
     // If a new policy is enough, the remarks of the fix above already say what was not tested.
     if !matches!(advice.results().mend, Remedy::Policy(_)) {
@@ -49,11 +51,11 @@ pub fn text(advice: &SpecAdvice, file: &str, length: Length) -> String {
 fn add_verdict(report: &mut Outline, advice: &SpecAdvice) {
     let assumed = advice.assumptions();
     if advice.results().is_safe() {
-        assumptions::add_claim(report, "Safe", &assumed.named);
+        assumptions::add_claim(report, "Safe", &assumed.relied_on);
         report.lines(assumed.alternative());
         report.line(advice.meaning_of_safe());
     } else {
-        report.line(advice.objection());
+        report.line(advice.negative_verdict());
         assumptions::add_failed(report, &assumed);
     }
     report.line(format!("Setup: {}.", advice.spec().setup()));
@@ -175,7 +177,7 @@ fn answers(run: &RunSpec) -> Vec<(String, String)> {
 /// The advice as JSON. `assumed` means that the user gave no answers.
 pub fn json(advice: &SpecAdvice, file: &str, assumed: bool) -> String {
     let answer_ids = all_questions().into_iter().map(|question| {
-        let answer_id = given_in(&question, advice.spec()).map(|index| question.answers[index].id.clone());
+        let answer_id = answer_index_in(&question, advice.spec()).map(|index| question.answers[index].id.clone());
         (question.id, answer_id)
     });
     let current_policy = &advice.results().now;

@@ -33,7 +33,7 @@ fn step_json(run: &Trace, step: &HarnessStep) -> Value {
         StepKind::Saves(key) => json!({ "key": run.key_text(key) }),
         StepKind::Sends(key, args) => json!({ "key": run.key_text(key), "args": run.args(args) }),
         StepKind::Waits(until) | StepKind::PersonWaits(until) => json!({ "untilMs": until }),
-        StepKind::Answers(state) => json!({ "state": state }),
+        StepKind::ReturnsStoredResult(state) => json!({ "state": state }),
         StepKind::Stores(response, state) => {
             let is_unsent = matches!(response, Some(Response::Broken { refused: true }));
             json!({ "status": response.and_then(status), "notSent": is_unsent.then_some(true), "state": state })

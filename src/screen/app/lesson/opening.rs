@@ -90,7 +90,7 @@ impl App {
         let page = self.lesson_or_quiz.page_index();
         // Paging out of an answer puts the lesson on its summary page. That only means "done", so the speaker returns
         // to the screen from which they opened the answer. Any other page is the target of a jump, as by Home.
-        let has_jumped = !self.lesson_or_quiz.is_on_summary_page();
+        let has_jumped = !self.lesson_or_quiz.is_on_summary_or_last_page();
         self.pop();
 
         if has_jumped {

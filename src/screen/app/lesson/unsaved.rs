@@ -61,7 +61,7 @@ impl App {
     }
 
     fn has_unsaved_workshop_quiz(&self) -> bool {
-        !self.unsaved_quizzes().is_empty()
+        !self.unsaved_workshop_quizzes().is_empty()
     }
 
     pub(in crate::app) fn is_on_unsaved_quiz(&self) -> bool {

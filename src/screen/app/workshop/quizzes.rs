@@ -47,7 +47,7 @@ impl App {
     }
 
     /// The quizzes that have answers which no file holds.
-    pub(crate) fn unsaved_quizzes(&self) -> Vec<(WorkshopQuiz, &LessonState)> {
+    pub(crate) fn unsaved_workshop_quizzes(&self) -> Vec<(WorkshopQuiz, &LessonState)> {
         let opened = WorkshopQuiz::BOTH.into_iter().filter_map(|which| Some((which, self.workshop_quiz(which)?)));
         opened.filter(|(_, quiz)| quiz.has_unsaved_results()).collect()
     }
@@ -68,7 +68,7 @@ impl App {
     }
 
     pub(in crate::app) fn reason_not_to_save(&self) -> Option<&'static str> {
-        self.unsaved_quizzes().is_empty().then_some("There are no new results of a room's quiz to save.")
+        self.unsaved_workshop_quizzes().is_empty().then_some("There are no new results of a room's quiz to save.")
     }
 }
 

@@ -11,7 +11,7 @@ impl CodeView {
     /// The code for every circumstance that a trick can add, with the line marked that is executing at this time.
     pub(crate) fn of_game(game: &Game, at: Time) -> Self {
         let trace = game.trace();
-        let mut listing = harness::listing(&game.fullest_run(), &trace.scenario().task);
+        let mut listing = harness::listing(&game.run_for_code_listing(), &trace.scenario().task);
 
         // The usual line, `if attempt >= 2: args = new_args()`, says that every retry is reworded. In a game, the
         // player decides that.

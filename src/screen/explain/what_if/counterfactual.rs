@@ -37,7 +37,7 @@ impl Facts<'_> {
         let with_one_key = |parts: &mut Parts| {
             // Remove both ways in which a retry's arguments can change, and derive the key from the first arguments.
             parts.circumstances.retain(|one| one.kind() != CircumstanceKind::Rewording);
-            parts.plain.strategy.drift = None;
+            parts.base_scenario.strategy.drift = None;
             parts.set_key(KeySource::PerIntent);
         };
         self.holds_after(with_one_key, |keyed| keyed.effect_count() < self.effect_count())
@@ -98,12 +98,11 @@ impl Facts<'_> {
         self.simulate_with(change).is_some_and(|run| claim(Facts { trace: &run }))
     }
 
-    /// Simulates the run again with changed inputs. `Parts` holds them: the scenario as its file states it (`plain`),
-    /// and the circumstances that are applied to it.
+    /// Simulates the run again with changed inputs. `Parts` holds them: the base scenario and the circumstances.
     fn simulate_with(self, change: impl FnOnce(&mut Parts)) -> Option<Trace> {
         let spec = self.trace.spec().with(|parts| {
             // The result that the file expects is that of the unchanged run.
-            parts.plain.expect = None;
+            parts.base_scenario.expect = None;
             change(parts);
         });
         spec.check().ok()?;

@@ -118,7 +118,7 @@ impl<'a> Facts<'a> {
 
     /// The verb that goes with the noun: a retry `makes` a charge, but `sends` an e-mail.
     pub(super) fn verb(self) -> &'a str {
-        names::of_making(self.trace.scenario().task.effect())
+        names::verb_for_effect(self.trace.scenario().task.effect())
     }
 
     /// The number of effects of the agent's operation.

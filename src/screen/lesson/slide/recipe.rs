@@ -137,7 +137,7 @@ fn draw_decisions(
 /// One row for each decision. As the box gets narrower, the results are shortened first. Then the responses lose their
 /// details, and last of all the responses are truncated.
 fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Line<'static>> {
-    let result_labels = decisions.iter().map(|decision| decision.then.labels());
+    let result_labels = decisions.iter().map(|decision| decision.then.long_and_short_label());
     let long_result_columns = widest(result_labels.clone().map(|[long, _]| width(long)));
     let short_result_columns = widest(result_labels.map(|[_, short]| width(short)));
     let detailed_columns = widest(decisions.iter().map(|decision| width(&decision.after) + width(&decision.detail)));
@@ -153,7 +153,7 @@ fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns:
     let result_start = response_columns + GAP + (spare_columns / 2).min(EXTRA_GAP_MAX);
 
     let lines = decisions.iter().map(|decision| {
-        let [long_label, short_label] = decision.then.labels();
+        let [long_label, short_label] = decision.then.long_and_short_label();
         let label = if has_long_results { long_label } else { short_label };
         let (role, glyph) = result_style(decision.then);
         let line = LineBuilder::new(appearance)

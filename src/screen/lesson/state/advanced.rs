@@ -47,7 +47,7 @@ impl LessonState {
     /// Whether the list of advanced chapters comes next: in the main lesson's last chapter, and on its summary.
     pub(crate) fn leads_to_advanced_chapters(&self) -> bool {
         let is_last_main_chapter = self.beat().chapter + 1 == self.advanced_chapters().start;
-        self.first_advanced_page.is_some() && (is_last_main_chapter || self.is_on_summary_page())
+        self.first_advanced_page.is_some() && (is_last_main_chapter || self.is_on_summary_or_last_page())
     }
 
     /// The keys that the page offers. Only the last page of the main lesson has one, which lists the advanced chapters.

@@ -34,7 +34,7 @@ struct PollCheckpoint {
 
 impl LessonCheckpoint {
     /// Whether `lesson` has the same number of questions as this checkpoint, each with the same number of options.
-    pub(crate) fn has_polls_of(&self, lesson: &LessonState) -> bool {
+    pub(crate) fn has_same_option_counts_as(&self, lesson: &LessonState) -> bool {
         let saved_option_counts = self.polls.iter().map(|poll| poll.hands.len());
         let option_counts = lesson.items().map(|(.., poll)| poll.hands.len());
         saved_option_counts.eq(option_counts)
@@ -69,7 +69,7 @@ impl LessonState {
         if checkpoint.shows_answers && self.is_quiz() {
             self.start_quiz_review();
         }
-        if checkpoint.page >= self.pages.len() || !checkpoint.has_polls_of(&self) {
+        if checkpoint.page >= self.pages.len() || !checkpoint.has_same_option_counts_as(&self) {
             return None;
         }
         self.page_index = checkpoint.page;

@@ -44,7 +44,7 @@ impl LessonState {
 
     /// Whether the page asks for the progress bar, which a lesson file calls `lanes`.
     pub(crate) fn has_progress_bar(&self) -> bool {
-        lesson::has_lanes(self.staging())
+        lesson::has_progress_bar(self.staging())
     }
 
     /// The simulated time from which the page plays. If the previous page showed the same run up to 00:30, this page

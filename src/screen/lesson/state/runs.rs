@@ -24,7 +24,7 @@ impl LessonState {
         let staged_run = self.staging.get(page.beat).and_then(lesson::answer_run);
         let answer_run = match (staged_run, &question.reveal_run) {
             (Some(run), _) => run.clone(),
-            (None, Some(scenario)) => RunSpec::of(scenario.clone()),
+            (None, Some(scenario)) => RunSpec::from_scenario(scenario.clone()),
             (None, None) => self.run_of_beat(page.beat),
         };
         (answer_run, question.reveal_at)
@@ -45,7 +45,7 @@ impl LessonState {
     /// used.
     pub(super) fn run_of_beat(&self, beat: usize) -> RunSpec {
         let spec = self.staging.get(beat).and_then(lesson::run);
-        spec.cloned().unwrap_or_else(|| RunSpec::of(self.lesson.beats[beat].scenario.clone()))
+        spec.cloned().unwrap_or_else(|| RunSpec::from_scenario(self.lesson.beats[beat].scenario.clone()))
     }
 
     /// The earlier pages that name a fix and show their ledger, in order: the name, the run and its moment.
@@ -67,7 +67,7 @@ impl LessonState {
         let tool = &self.beat().scenario.task.tool;
         let mut runs_of_tool = (0..self.lesson.beats.len())
             .map(|beat| self.run_of_beat(beat))
-            .filter(|run| run.plain().task.tool == *tool);
-        runs_of_tool.find_map(|run| run.rewording().cloned().or_else(|| rewording_in(run.plain())))
+            .filter(|run| run.base_scenario().task.tool == *tool);
+        runs_of_tool.find_map(|run| run.rewording().cloned().or_else(|| rewording_in(run.base_scenario())))
     }
 }

@@ -17,7 +17,7 @@ impl LessonState {
     }
 
     /// Whether [`Self::go_to_summary_page`] leads here. In a lesson without a summary, this is true on the last page.
-    pub(crate) fn is_on_summary_page(&self) -> bool {
+    pub(crate) fn is_on_summary_or_last_page(&self) -> bool {
         self.page_index == self.summary_index()
     }
 

@@ -7,10 +7,10 @@
 //! - It is *stated*: the user's strategy has a `crash` setting. For a fair comparison, the grid *shares* it, so that
 //!   the other strategies crash too. A setting that rewords retries is shared in the same way.
 //!
-//! A `RunSpec` is the complete input of a run, `Parts` is its editable form, and `plain` is the scenario inside both.
+//! A `RunSpec` is the complete input of a run, and `Parts` is its editable form.
 
 use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, found_in as stated_in};
+use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, circumstances_stated_in};
 use retryscope_core::internal::what_if::RunChange;
 use retryscope_core::model::{Scenario, SimDuration};
 
@@ -34,12 +34,12 @@ impl Circumstances {
 
     /// The listed circumstances of `spec`, and its timeout.
     pub(super) fn with_timeout_of(spec: &RunSpec) -> Self {
-        Self { timeout: Some(spec.plain().strategy.timeout), ..Self::of(spec) }
+        Self { timeout: Some(spec.base_scenario().strategy.timeout), ..Self::of(spec) }
     }
 
     /// The listed and the stated circumstances of `spec`, and its timeout.
     pub(super) fn shared_from(spec: &RunSpec) -> Self {
-        Self { stated: stated_in(spec.plain()), ..Self::with_timeout_of(spec) }
+        Self { stated: circumstances_stated_in(spec.base_scenario()), ..Self::with_timeout_of(spec) }
     }
 
     /// The circumstances in force: the shared ones, and then the listed ones.
@@ -78,7 +78,7 @@ impl Circumstances {
     pub(super) fn add_to(&self, parts: &mut Parts) {
         let mut shared: Vec<Circumstance> = self.shared().cloned().collect();
         if !shared.is_empty() {
-            for setting in stated_in(&parts.plain) {
+            for setting in circumstances_stated_in(&parts.base_scenario) {
                 shared.retain(|circumstance| !is_same_event(&setting, circumstance));
             }
         }
@@ -87,7 +87,7 @@ impl Circumstances {
 
         if self.has_what_if_change {
             // A file's `expect` says how the original run ends, which may no longer be true.
-            parts.plain.expect = None;
+            parts.base_scenario.expect = None;
         }
     }
 }
@@ -120,7 +120,7 @@ impl Grid {
     /// to change.
     pub(crate) fn with_stated_circumstances(&self) -> Option<Self> {
         let spec = self.spec_without_circumstances(self.chosen);
-        let stated = stated_in(spec.plain());
+        let stated = circumstances_stated_in(spec.base_scenario());
         let has_recorded_run = self.seen.is_some();
         let is_already_shared = !self.circumstances.stated.is_empty();
         if has_recorded_run || is_already_shared || stated.is_empty() {
@@ -149,7 +149,7 @@ impl Grid {
         let spec = self.spec_without_circumstances(self.chosen);
         let mut circumstances = Circumstances { has_what_if_change: true, ..self.circumstances.clone() };
         match change {
-            RunChange::Fault(fault) => (spec.under(fault.clone()), circumstances),
+            RunChange::Fault(fault) => (spec.with_fault(fault.clone()), circumstances),
             RunChange::Circumstance(added) => {
                 circumstances.listed.retain(|listed| listed.kind() != added.kind());
                 circumstances.listed.push(added.clone());
@@ -170,14 +170,14 @@ impl Grid {
         let [opened, mut edited] = self.own_specs();
         if let RunChange::Fault(fault) = change {
             // A grid always has a row for the edited run's fault, so the new fault stays selectable from now on.
-            edited = edited.under(fault.clone());
+            edited = edited.with_fault(fault.clone());
         }
         Self::build(&spec, self.sets.clone(), [opened, edited], circumstances)
     }
 
     /// The cell that has exactly this run.
     pub(crate) fn cell_of(&self, spec: &RunSpec) -> Option<Cell> {
-        let Scenario { fault, .. } = spec.plain();
+        let Scenario { fault, .. } = spec.base_scenario();
         self.cells().filter(|cell| self.faults[cell.fault] == *fault).find(|cell| self.spec(*cell) == *spec)
     }
 

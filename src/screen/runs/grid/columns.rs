@@ -120,6 +120,6 @@ impl Column {
     /// Whether the strategy leaves open which key a reworded retry carries. With a bare `per-intent` key, the harness
     /// could resend its first key, or compute another from the new words.
     fn is_ambiguous_under_rewording(&self) -> bool {
-        matches!(&self.key, ColumnKey::Given(key) if !key.decides_rewording(&self.strategy))
+        matches!(&self.key, ColumnKey::Given(key) if !key.defines_reworded_retry(&self.strategy))
     }
 }

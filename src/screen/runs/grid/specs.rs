@@ -1,6 +1,6 @@
 //! Builds the *spec* of a cell: the complete input of its run.
 //!
-//! A spec is a `Scenario`, called its `plain` part, plus the circumstances and a hashed or pinned key. For example,
+//! A spec is a `Scenario` plus the circumstances and a hashed or pinned key. For example,
 //! the cell "pinned key, lost-ack" is the grid's base scenario with that column's strategy and key, that row's fault,
 //! and the circumstances of the whole grid. `spec.with(|parts| …)` returns a changed copy.
 //!
@@ -37,7 +37,7 @@ impl Grid {
         self.base_spec.with(|parts| {
             // `..self.base.clone()` would also copy the base's strategy, which may be large.
             let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
-            parts.plain = Scenario {
+            parts.base_scenario = Scenario {
                 strategy: self.strategies[cell.strategy].clone(),
                 fault: self.faults[cell.fault].clone(),
                 name: name.clone(),
@@ -54,12 +54,12 @@ impl Grid {
 
             match self.keys.get(cell.strategy) {
                 Some(ColumnKey::PinnedPerRun) => parts.pin_key(),
-                Some(ColumnKey::Given(key)) if key.to_key_policy() == parts.plain.strategy.key => {
+                Some(ColumnKey::Given(key)) if key.to_key_policy() == parts.base_scenario.strategy.key => {
                     parts.set_key(key.clone());
                 }
                 // A user of the library has changed or extended the public field `strategies`, so `keys` is out of
                 // date. Use the key that the strategy itself names.
-                Some(ColumnKey::Given(_)) | None => parts.set_policy(Policy::of(parts.plain.strategy.clone())),
+                Some(ColumnKey::Given(_)) | None => parts.set_policy(Policy::of(parts.base_scenario.strategy.clone())),
             }
         })
     }
@@ -69,9 +69,9 @@ impl Grid {
         self.spec_without_circumstances(Cell { strategy, ..self.chosen }).policy()
     }
 
-    /// The specs of the user's scenario, as opened and as last edited. `own_runs` holds both, but their plain parts
+    /// The specs of the user's scenario, as opened and as last edited. `own_runs` holds both, but their scenarios
     /// come from the public field `own`, which a user of the library may have changed.
     pub(super) fn own_specs(&self) -> [RunSpec; 2] {
-        [0, 1].map(|index| self.own_runs[index].with(|parts| parts.plain = self.own[index].clone()))
+        [0, 1].map(|index| self.own_runs[index].with(|parts| parts.base_scenario = self.own[index].clone()))
     }
 }

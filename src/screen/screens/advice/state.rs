@@ -6,14 +6,14 @@
 //! 4. The user can apply that fix to the answers as a *preview*, or save it as a checklist.
 //!
 //! The public types `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key. So some methods have
-//! a twin for `RunSpec` and `SpecAdvice`, which can. A spec's `plain` part is its `Scenario`.
+//! a twin for `RunSpec` and `SpecAdvice`, which can.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use retryscope_core::advise::{self, Advice, Answer, Question};
 use retryscope_core::internal::advise::{
-    RETENTION, SpecAdvice, all_questions, answered_spec, faultless, given_in, is_relevant, is_same_spec,
+    RETENTION, SpecAdvice, all_questions, answer_index_in, answered_spec, faultless, is_relevant, is_same_spec,
     retention_answer, usual_task,
 };
 use retryscope_core::internal::circumstance::CircumstanceKind;
@@ -96,14 +96,14 @@ pub struct Assessment {
 
 impl Assessment {
     fn of(advice: SpecAdvice) -> Self {
-        let shown = advice.proof().simulate().ok();
+        let shown = advice.example_run().simulate().ok();
         Self { advice: advice.into_advice(), shown }
     }
 }
 
 impl AdviceState {
     pub fn new(scenario: Scenario) -> Self {
-        Self::of(&RunSpec::of(scenario))
+        Self::of(&RunSpec::from_scenario(scenario))
     }
 
     /// Prefills the answers from a run.
@@ -111,12 +111,12 @@ impl AdviceState {
         Self {
             questions: all_questions().into_iter().filter(|question| is_relevant(question, run.settings())).collect(),
             // A strategy that matches no preset is the user's own, so it already describes their client.
-            knows_client: run.plain().strategy.known_as().is_none(),
+            knows_client: run.base_scenario().strategy.known_as().is_none(),
             cursor: 0,
             source_run: faultless(run),
             starting_contract: run.settings().contract.clone(),
             // A file's `expect` states how the original run ends, which an answer may change.
-            answered: run.with(|parts| parts.plain.expect = None),
+            answered: run.with(|parts| parts.base_scenario.expect = None),
             scenario: advise::without_fault(&run.to_scenario()),
             typed_retention: None,
             told: Task::default(),
@@ -229,7 +229,7 @@ impl AdviceState {
 
     /// Whether this questionnaire belongs to `run`, whatever its fault.
     pub fn is_about(&self, run: &Scenario) -> bool {
-        self.is_about_run(&RunSpec::of(run.clone()))
+        self.is_about_run(&RunSpec::from_scenario(run.clone()))
     }
 
     pub(crate) fn is_about_run(&self, run: &RunSpec) -> bool {
@@ -245,7 +245,7 @@ impl AdviceState {
     /// user comes back from watching it.
     pub(crate) fn open_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
-            Some(assessment) => self.spec_advice_from(&assessment.advice).proof(),
+            Some(assessment) => self.spec_advice_from(&assessment.advice).example_run(),
             None => faultless(&self.answered),
         };
         self.source_run = faultless(&run);
@@ -339,7 +339,7 @@ impl AdviceState {
     pub fn cycle_answer(&mut self, way: StepDirection) {
         let question = self.question();
         let count = question.answers.len();
-        let current = given_in(question, &self.answered);
+        let current = answer_index_in(question, &self.answered);
         let first = current.map_or(0, |index| wrapping_step(index, count, way));
         let candidates = std::iter::successors(Some(first), |index| Some(wrapping_step(*index, count, way)));
         self.choose_first_valid(candidates.take(count));
@@ -375,14 +375,14 @@ impl AdviceState {
         let next = &presets[next_index];
 
         // Not every service takes payments, so each has a usual task, which changes with it. A custom task stays,
-        // and so does the task of a run that has more than its plain part.
-        let has_usual_task =
-            self.answered.is_plain() && self.answered.plain().task == usual_task(&self.starting_contract);
+        // and so does the task of a run that is more than a scenario.
+        let has_usual_task = self.answered.is_scenario_only()
+            && self.answered.base_scenario().task == usual_task(&self.starting_contract);
         // `flattened` turns circumstances such as `key-expires` into settings, which the new contract then replaces.
         let answered = self.answered.flattened().with(|parts| {
-            parts.plain.contract.clone_from(next);
+            parts.base_scenario.contract.clone_from(next);
             if has_usual_task {
-                parts.plain.task = usual_task(next);
+                parts.base_scenario.task = usual_task(next);
             }
         });
 
@@ -467,7 +467,7 @@ impl AdviceState {
         // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
         // in the contract. They are not the user's answers, so take them out again.
         self.set_answers(&advice.recommended().with(|parts| {
-            parts.plain.contract.clone_from(&self.answered.plain().contract);
+            parts.base_scenario.contract.clone_from(&self.answered.base_scenario().contract);
             if !answers_have_rewording {
                 parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
             }
@@ -479,8 +479,8 @@ impl AdviceState {
     fn set_answers(&mut self, answered: &RunSpec) {
         // Restore the contract's name if the answers match it again.
         let answered = answered.with(|parts| {
-            if advise::is_same_service(&parts.plain.contract, &self.starting_contract) {
-                parts.plain.contract.clone_from(&self.starting_contract);
+            if advise::is_same_service(&parts.base_scenario.contract, &self.starting_contract) {
+                parts.base_scenario.contract.clone_from(&self.starting_contract);
             }
         });
 

@@ -18,7 +18,7 @@ pub(crate) fn clipboard_text(advising: &AdviceState) -> Option<String> {
     checklist.extend(advice.precautions().iter().map(|item| format!("[ ] {item}")));
     let answers = advising.questions.iter().map(|question| {
         // The questions are written about a charge. `reword` puts in the effect of the user's task, such as an email.
-        let question_text = spec.plain().task.effect().reword(&question.ask);
+        let question_text = spec.base_scenario().task.effect().reword(&question.ask);
         format!("{question_text}\n  {}", answer_text_in(question, spec))
     });
 

@@ -7,7 +7,7 @@
 //! The player can also *submit* a fix, or the claim that no moves can win a game. A background search grades those.
 
 use retryscope_core::challenge::{Grade, Kind};
-use retryscope_core::internal::challenge::Submission;
+use retryscope_core::internal::challenge::GradedSubmission;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::strategy::Verify;
 use retryscope_core::search::safety::Failure;
@@ -72,7 +72,9 @@ pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'stati
     let state = challenges.game()?;
     match action {
         // A *level* allows only the tricks that it lists, so it has no field editor.
-        Action::Tab(_) if challenges.chosen_spec().rules().is_level() => Some("This level is played with its buttons."),
+        Action::Tab(_) if challenges.chosen_spec().rules().lists_tricks() => {
+            Some("This level is played with its buttons.")
+        }
         Action::Check if challenges.chosen().kind == Kind::Read => Some("A diagnosis always has a solution."),
         Action::Hint if challenges.chosen().hints.is_empty() => Some("This challenge has no hints."),
         _ => game::refusal(state, action),
@@ -94,7 +96,7 @@ fn grade_game(challenges: &mut Challenges) -> Reply {
 
 /// Switches between the challenge's own view and the field editor, which takes over the moves of a game.
 fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
-    let game_with_tricks = challenges.game().filter(|state| state.game().tricks() > 0);
+    let game_with_tricks = challenges.game().filter(|state| state.game().trick_count() > 0);
     let played_run = game_with_tricks.map(|state| state.game().scenario());
     challenges.toggle_field_editor();
 
@@ -153,7 +155,7 @@ fn change_setting(edit: &mut Edit, changed: RunSpec) -> Reply {
         edit.replace_spec(changed);
         return Reply::Edited;
     };
-    edit.refused = Some(if changed.plain().strategy.verify == Verify::ByKey {
+    edit.refused = Some(if changed.base_scenario().strategy.verify == Verify::ByKey {
         "A lookup by key needs a key, and a service that supports it.".to_owned()
     } else {
         errors.without_lines().to_string()
@@ -195,8 +197,8 @@ pub(crate) fn apply_finished_search(
     }
 }
 
-fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Submission) -> Graded {
-    let Submission { grade, counterexample, failure } = submission;
+fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: GradedSubmission) -> Graded {
+    let GradedSubmission { grade, counterexample, failure } = submission;
     let is_solved = grade.score.is_some();
     if let Some(moves) = &counterexample {
         let failing_run = challenges.chosen_spec().under(edit.spec(), moves);

@@ -1,7 +1,7 @@
 //! The settings that the player can change in a fix-it challenge, whose goal is to repair a retry strategy.
 //!
 //! A `Setting` is a row on screen, such as "Attempts", and a `Value` is one of its options, such as 3. The choices are
-//! stored in a `RunSpec`: a scenario (its `plain` part), plus the kind of key and the circumstances.
+//! stored in a `RunSpec`: a scenario, plus the kind of key and the circumstances.
 
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::recipe;
@@ -57,7 +57,7 @@ impl Setting {
     }
 
     pub(crate) fn value_in(self, challenge: &ChallengeSpec, run: &RunSpec) -> Value {
-        let strategy = &run.plain().strategy;
+        let strategy = &run.base_scenario().strategy;
         match self {
             Self::Key => match run.key() {
                 KeySource::Pinned(pin) if pin.sends_once() && offers_send_once(challenge) => Value::SendOnce,
@@ -140,7 +140,7 @@ impl Setting {
                 // A strategy's `drift` says how a retry changes the arguments, and whether the key changes with them.
                 // Setting a key can modify `drift`. Restore the challenge's original first, so that the result does not
                 // depend on which keys the player tried before.
-                parts.plain.strategy.drift.clone_from(&challenge.spec().plain().strategy.drift);
+                parts.base_scenario.strategy.drift.clone_from(&challenge.spec().base_scenario().strategy.drift);
             }
             value.apply_to(parts);
         }))
@@ -180,9 +180,9 @@ impl Value {
                     parts.set_key(KeySource::Pinned(Pin { key_lifetime, ..pin.clone() }));
                 }
             }
-            Self::Lookup(verify) => parts.plain.strategy.verify = verify,
-            Self::Attempts(attempts) => parts.plain.strategy.max_attempts = attempts,
-            Self::Exhausted(report) => parts.plain.strategy.on_exhausted = report,
+            Self::Lookup(verify) => parts.base_scenario.strategy.verify = verify,
+            Self::Attempts(attempts) => parts.base_scenario.strategy.max_attempts = attempts,
+            Self::Exhausted(report) => parts.base_scenario.strategy.on_exhausted = report,
         }
     }
 

@@ -250,7 +250,7 @@ impl Challenges {
     fn new_tricks(&self) -> Vec<Trick> {
         let rules = self.chosen_spec().rules();
         let earlier = &self.all[..self.choice.min(self.all.len())];
-        let lists_its_tricks = rules.is_level();
+        let lists_its_tricks = rules.lists_tricks();
         let offered = if lists_its_tricks { &rules.tricks[..] } else { &[Trick::Lose, Trick::Hold, Trick::Copy] };
 
         let mut new_tricks = offered.to_vec();

@@ -193,7 +193,7 @@ fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, row
 /// The faults and circumstances with which a fix is tested.
 fn rules_of_fix(spec: &ChallengeSpec) -> String {
     let tested = format!("Your fix is tested with {}.", allowed_faults(spec));
-    let task = &spec.spec().plain().task;
+    let task = &spec.spec().base_scenario().task;
     let clauses: Vec<String> =
         spec.circumstances().iter().map(|circumstance| format!("if {}", circumstance.describe(task))).collect();
     if clauses.is_empty() { tested } else { format!("{tested} It also has to hold {}.", clauses.join(", or ")) }
@@ -202,9 +202,9 @@ fn rules_of_fix(spec: &ChallengeSpec) -> String {
 /// The moves that the player has.
 fn rules_of_game(spec: &ChallengeSpec) -> String {
     let rules = spec.rules();
-    let tricks = counted(rules.moves, "trick");
+    let tricks = counted(rules.move_limit, "trick");
     // A *level* is a challenge that lists the tricks that the player may use.
-    if rules.is_level() {
+    if rules.lists_tricks() {
         let par = rules.par.map(|par| format!(" The best solution needs {par} (par).")).unwrap_or_default();
         return format!("You have {tricks}.{par}");
     }
@@ -214,7 +214,7 @@ fn rules_of_game(spec: &ChallengeSpec) -> String {
 /// A phrase such as "up to 2 faults", with the kinds of fault that the challenge excludes.
 fn allowed_faults(spec: &ChallengeSpec) -> String {
     let rules = spec.rules();
-    let limit = match spec.challenge().faults.get().min(rules.moves) {
+    let limit = match spec.challenge().faults.get().min(rules.move_limit) {
         1 => "one fault".to_owned(),
         most => format!("up to {most} faults"),
     };

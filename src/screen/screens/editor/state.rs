@@ -1,6 +1,6 @@
 //! The state of the scenario editor. Every change is validated and simulated immediately.
 //!
-//! The edited run is a `RunSpec`: a scenario (its `plain` part), plus the kind of key and the circumstances. To change
+//! The edited run is a `RunSpec`: a scenario, plus the kind of key and the circumstances. To change
 //! a field, the editor writes the run as a JSON *document*, sets the value at a pointer such as
 //! `/strategy/maxAttempts`, and parses the document again. If it is invalid, the run stays as it was, and `refused`
 //! holds the error.
@@ -50,12 +50,12 @@ pub struct Edit {
 
 impl Edit {
     pub fn new(scenario: &Scenario) -> Self {
-        Self::from_spec(&RunSpec::of(scenario.clone()), "")
+        Self::from_spec(&RunSpec::from_scenario(scenario.clone()), "")
     }
 
     /// Edits only the fields below the JSON pointer `part`, excluding its name.
     pub fn within(scenario: &Scenario, part: &'static str) -> Self {
-        Self::from_spec(&RunSpec::of(scenario.clone()), part)
+        Self::from_spec(&RunSpec::from_scenario(scenario.clone()), part)
     }
 
     pub(crate) fn from_spec(spec: &RunSpec, part: &'static str) -> Self {
@@ -270,7 +270,7 @@ impl Edit {
 
     /// Replaces the fault plan without adding an undo step.
     pub fn show_under(&mut self, plan: FaultPlan) {
-        self.replace_without_undo(self.spec().with(|parts| parts.plain.fault.plan = plan));
+        self.replace_without_undo(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
     }
 
     /// Replaces the run without adding an undo step.
@@ -281,12 +281,12 @@ impl Edit {
 
     /// Replaces the fault plan as one undo step.
     pub fn set_plan(&mut self, plan: FaultPlan) {
-        self.apply(self.spec().with(|parts| parts.plain.fault.plan = plan));
+        self.apply(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
     }
 
     /// Replaces the whole scenario as one undo step.
     pub fn replace(&mut self, scenario: Scenario) {
-        self.replace_spec(RunSpec::of(scenario));
+        self.replace_spec(RunSpec::from_scenario(scenario));
     }
 
     pub(crate) fn replace_spec(&mut self, spec: RunSpec) {

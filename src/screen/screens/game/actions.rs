@@ -23,7 +23,7 @@ pub(crate) fn context(state: &GameState) -> Context {
 pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
     match action {
         Action::Open | Action::Nth(_) => return make_move(state, action),
-        Action::JumpToEvent(Forward) => return advance(state, state.game().after_running_on(), None),
+        Action::JumpToEvent(Forward) => return advance(state, state.game().after_skipping_to_timer(), None),
         Action::Undo | Action::Remove => state.undo(),
         Action::Redo => state.redo(),
         Action::Start => state.restart(),

@@ -129,7 +129,7 @@ fn move_label(game: &Game, game_move: Move) -> String {
 /// The circumstance that a switch turns on, such as "the agent restarts".
 pub(super) fn switch_clause(game: &Game, index: usize) -> &'static str {
     let kind = game.challenge().rules().circumstances[index].kind();
-    let [_long, short] = kind.clauses(&game.trace().scenario().task);
+    let [_long, short] = kind.long_and_short_clause(&game.trace().scenario().task);
     short
 }
 

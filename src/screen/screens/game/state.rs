@@ -136,7 +136,7 @@ impl GameState {
         } else {
             Phase::Lost
         };
-        self.may_claim_impossible |= game.is_over() && game.tricks() >= self.tricks_before_claim;
+        self.may_claim_impossible |= game.is_over() && game.trick_count() >= self.tricks_before_claim;
 
         // There is something to fix only if the run has a duplicate or a false report.
         let has_harm = self.phase == Phase::Won && !game.trace().worst().is_honest();

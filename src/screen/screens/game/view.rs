@@ -116,9 +116,9 @@ pub(crate) fn content_area(body: Rect) -> Rect {
 /// The right side of the title bar: `tricks ●○  par 1  00:34`.
 fn score(input: &GameInput<'_>, area: Rect) -> String {
     let game = input.state.game();
-    let tricks_allowed = game.challenge().rules().moves as usize;
-    let tricks_left = tricks_allowed.saturating_sub(game.tricks());
-    let tricks = input.view.appearance.trick_marks(game.tricks(), tricks_left);
+    let tricks_allowed = game.challenge().rules().move_limit as usize;
+    let tricks_left = tricks_allowed.saturating_sub(game.trick_count());
+    let tricks = input.view.appearance.trick_marks(game.trick_count(), tricks_left);
     let par = input.par.map_or_else(|| "?".to_owned(), |par| par.to_string());
     let gap = if area.width < SHORT_TITLES_BELOW { " " } else { "  " };
     format!("tricks {tricks}{gap}par {par}{gap}{}", input.now())
@@ -176,7 +176,7 @@ fn defeat_message(game: &Game) -> String {
     };
     let reason = match words::result::near_miss(trace) {
         Some(near_miss) => near_miss,
-        None if game.tricks() == 0 => "You made no trick.".to_owned(),
+        None if game.trick_count() == 0 => "You made no trick.".to_owned(),
         None => String::new(),
     };
     format!("Not this time: {result}. {reason}").trim_end().to_owned()

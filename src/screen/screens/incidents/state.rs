@@ -21,7 +21,7 @@ pub struct Cases {
 impl Default for Cases {
     fn default() -> Self {
         let all: Vec<Trace> =
-            gallery::cases().filter_map(|(_, scenario)| RunSpec::of(scenario).simulate().ok()).collect();
+            gallery::cases().filter_map(|(_, scenario)| RunSpec::from_scenario(scenario).simulate().ok()).collect();
         let mut kinds: Vec<Text> = Vec::new();
         for kind in all.iter().flat_map(kinds_of) {
             if !kinds.contains(kind) {

@@ -157,7 +157,9 @@ fn legend_row(
     gap: &str,
 ) -> LineBuilder {
     let mut line = LineBuilder::new(appearance).text(StyleRole::Text, " ");
-    for group in kinds.chunk_by(|one, other| outcome::words(*one).labels == outcome::words(*other).labels) {
+    for group in kinds
+        .chunk_by(|one, other| outcome::words(*one).long_and_short_label == outcome::words(*other).long_and_short_label)
+    {
         for OutcomeStyle { role, glyph } in group.iter().map(|kind| outcome_style(*kind)) {
             line = line.glyph(role, glyph);
         }
@@ -167,12 +169,12 @@ fn legend_row(
 }
 
 fn full_label(kind: OutcomeKind) -> &'static str {
-    let [full, _short] = outcome::words(kind).labels;
+    let [full, _short] = outcome::words(kind).long_and_short_label;
     full
 }
 
 fn compact_label(kind: OutcomeKind) -> &'static str {
-    let [full, short] = outcome::words(kind).labels;
+    let [full, short] = outcome::words(kind).long_and_short_label;
     // The short labels would not tell a false success from a false failure.
     if is_wrong(kind) { full } else { short }
 }

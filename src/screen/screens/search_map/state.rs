@@ -123,6 +123,7 @@ impl Evidence {
 
 /// A search is about a policy, so the run's own fault plan, name and story do not matter.
 pub(crate) fn without_fault(spec: &RunSpec) -> RunSpec {
-    // `parts.plain` is the `Scenario` inside the spec. The other parts, such as the key and circumstances, are kept.
-    spec.with(|parts| parts.plain = Scenario { name: Text::new(""), ..advise::without_fault(&parts.plain) })
+    spec.with(|parts| {
+        parts.base_scenario = Scenario { name: Text::new(""), ..advise::without_fault(&parts.base_scenario) }
+    })
 }

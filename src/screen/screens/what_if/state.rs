@@ -94,7 +94,7 @@ fn original_with_same_task(variation: &Variation, original: &Trace) -> Option<Ar
     if *task == original.scenario().task {
         return None;
     }
-    let run = original.spec().with(|parts| parts.plain.task = task.clone()).simulate().ok()?;
+    let run = original.spec().with(|parts| parts.base_scenario.task = task.clone()).simulate().ok()?;
     let has_same_outcomes = run.kinds() == original.kinds();
     has_same_outcomes.then(|| Arc::new(run))
 }

@@ -86,10 +86,10 @@ impl Stage<'_> {
 pub(super) const fn step_words(step: StepKind) -> &'static [&'static str] {
     match step {
         StepKind::Waits(_) => &["finds it in flight, and waits", "finds it, waits", "waits"],
-        StepKind::Answers(RecordState::Completed) | StepKind::Stores(_, RecordState::Completed) => {
+        StepKind::ReturnsStoredResult(RecordState::Completed) | StepKind::Stores(_, RecordState::Completed) => {
             &["finds it done, sends nothing", "finds it done", "is done"]
         }
-        StepKind::Answers(_) => &["finds it failed, sends nothing", "finds it failed", "failed"],
+        StepKind::ReturnsStoredResult(_) => &["finds it failed, sends nothing", "finds it failed", "failed"],
         StepKind::Blocks => &["finds it, and BLOCKS the repeat", "BLOCKS the repeat", "BLOCKS it", "BLOCKS"],
         StepKind::Refuses(_) => &["BLOCKS the change", "BLOCKS it", "BLOCKS"],
         StepKind::Called(_)

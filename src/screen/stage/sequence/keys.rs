@@ -156,9 +156,3 @@ impl Stage<'_> {
         })
     }
 }
-
-/// The middle item, or the later of the two middle ones. It centres a text among the free rows between two arrows.
-pub(super) fn middle<T>(items: impl Iterator<Item = T>) -> Option<T> {
-    let mut items: Vec<T> = items.collect();
-    if items.is_empty() { None } else { Some(items.swap_remove(items.len() / 2)) }
-}

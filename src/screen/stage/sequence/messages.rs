@@ -151,12 +151,12 @@ impl Stage<'_> {
     pub(super) fn message_words(&self, message: &Message) -> Vec<String> {
         let trace = self.scene.trace;
         if is_lost(trace, message) {
-            return names::lost(trace, message).into();
+            return names::loss_captions(trace, message).into();
         }
         let effect = trace.task_of(message.agent).effect();
         let Names { long, short, .. } = names::of_message(message.payload);
         match message.payload {
-            Payload::Request { .. } | Payload::Lookup { .. } => names::numbered(trace, message),
+            Payload::Request { .. } | Payload::Lookup { .. } => names::label_forms(trace, message),
             Payload::Response { answer: Response::Success { charge: Some(charge), replayed }, .. } => {
                 let id = trace.effect_id(charge);
                 if replayed {

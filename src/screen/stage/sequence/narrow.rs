@@ -232,7 +232,7 @@ fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String>
     // `1 charge` looks right even if the agent reported "failed", so such an outcome is named too.
     if kind != OutcomeKind::Right && !scene.snapshot.is_duplicate() {
         let longest = &forms[0];
-        let labelled = outcome::words(kind).labels.map(|label| format!("{longest}: {label}"));
+        let labelled = outcome::words(kind).long_and_short_label.map(|label| format!("{longest}: {label}"));
         forms.splice(..0, labelled);
     }
 
@@ -242,7 +242,7 @@ fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String>
 
 /// A *caveat* says why a count that looks right misleads, as in `1 charge: not the one intended`.
 fn count_forms_with_caveat(scene: &Scene<'_>, longest_count: &str, caveat: Caveat) -> Vec<String> {
-    let [long, short] = caveat.labels();
+    let [long, short] = caveat.long_and_short_label();
     let forms = [
         format!("{longest_count}: {long}"),
         format!("{longest_count}: {short}"),

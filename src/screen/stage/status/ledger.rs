@@ -137,7 +137,7 @@ fn settled_texts(scene: &Scene<'_>) -> Vec<String> {
 /// The count with what it hides, from `1 charge, not the one intended` down to `differs`.
 fn caveat_texts(scene: &Scene<'_>, caveat: Caveat) -> Vec<String> {
     let [long_count, _, number] = count_texts(scene);
-    let [long_label, short_label] = caveat.labels();
+    let [long_label, short_label] = caveat.long_and_short_label();
     vec![
         format!("{long_count}, {long_label}"),
         format!("{long_count}, {short_label}"),

@@ -34,7 +34,7 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
     // Only a false "failed" is flagged here. A duplicate or a missing effect is flagged in the ledger's bar.
     let is_wrong = scene.outcome() == Some(OutcomeKind::FalseFailure) && !scene.staging.hide.contains(&Pane::Ledger);
     let (role, texts) = if is_wrong {
-        let [label, short_label] = outcome::words(OutcomeKind::FalseFailure).labels;
+        let [label, short_label] = outcome::words(OutcomeKind::FalseFailure).long_and_short_label;
         let texts = vec![
             format!("Reported: {short}, {label}"),
             format!("{short}, {label}"),
@@ -112,7 +112,7 @@ fn named_reports(scene: &Scene<'_>, missing: &str) -> Option<Vec<String>> {
 fn choice_of_person(scene: &Scene<'_>) -> Option<&'static str> {
     for agent in scene.trace.agents() {
         if let Some((reported_at, Report::UnknownEscalate)) = scene.snapshot.report_of(agent)
-            && let Some(decision) = steps::decision(scene.trace, agent, scene.settled_until())
+            && let Some(decision) = steps::latest_person_decision(scene.trace, agent, scene.settled_until())
             && let StepKind::PersonDecides { found: effect_in_ledger, is_accepted: true } = decision.what
             && reported_at <= decision.at
         {

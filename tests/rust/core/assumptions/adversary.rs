@@ -228,7 +228,7 @@ impl Attack {
 fn approval(policy: &Value) -> Option<Vec<(&'static str, Option<u64>)>> {
     let spec = RunSpec::from_json(&policy.to_string()).ok().filter(SpecAdvice::is_affordable)?;
     let advice = SpecAdvice::judge(&spec, &NEVER);
-    let named = advice.results().is_safe().then(|| advice.assumptions().named)?;
+    let named = advice.results().is_safe().then(|| advice.assumptions().relied_on)?;
     Some(named.iter().map(|one| (one.kind.name(), one.limit.map(retryscope::model::SimDuration::as_ms))).collect())
 }
 

@@ -2,7 +2,7 @@
 
 use retryscope::lesson::{Talk, full_text, warnings};
 use retryscope::model::Task;
-use retryscope_core::internal::lesson::reworded_argument;
+use retryscope_core::internal::lesson::reworded_name_and_value;
 use serde_json::{Value, json};
 
 const LOST_OPERATION: &str = "A hashed key also mistakes";
@@ -84,7 +84,7 @@ fn a_rewording_looks_different_from_its_first_letters() {
         ["Reminder: your visit", "The van is here", "Help is coming", "We are late. We are sorry.", "Refund sent"]
     {
         for name in ["text", "subject"] {
-            let [_, retry] = reworded_argument(&sms(&json!({ name: text })));
+            let [_, retry] = reworded_name_and_value(&sms(&json!({ name: text })));
             assert_ne!(retry[..2], text[..2], "{retry}");
         }
     }

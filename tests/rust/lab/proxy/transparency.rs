@@ -186,7 +186,7 @@ fn a_cookies_path_loses_the_base_path() {
     for (path, on_lab) in [("/", "/"), ("/api", "/"), ("/api/v1", "/"), ("/api/v1/", "/"), ("/api/v1/cart", "/cart")] {
         let server = serve(move |request, stream| match request.line.as_str() {
             "POST /api/v1/orders" => {
-                respond(stream, 307, &format!("location: cart\r\nset-cookie: s=1; Path={path}\r\n"), "")
+                respond(stream, 307, &format!("location: cart\r\nset-cookie: s=1; Path={path}\r\n"), "");
             }
             _ => respond(stream, 201, "", &request.headers["cookie"]),
         });

@@ -104,7 +104,8 @@ fn the_screens_over_a_page_use_the_task_of_the_lesson() {
 #[test]
 fn a_retold_challenge_has_the_same_solution_and_no_payment() {
     let task = Scenario::from_json(TICKET).expect("a scenario").task;
-    let solution = |challenge: &ChallengeSpec| (challenge.best_moves().map(|moves| moves.count()), challenge.par());
+    let solution =
+        |challenge: &ChallengeSpec| (challenge.best_moves().map(|moves| moves.count()), challenge.best_fix_score());
     let originals = ChallengeSpec::built_in(&Task::default());
     let retellings = ChallengeSpec::built_in(&task);
     for (original, retold) in sampled(originals.iter().zip(&retellings), 5) {
@@ -112,7 +113,7 @@ fn a_retold_challenge_has_the_same_solution_and_no_payment() {
     }
 
     for retold in &retellings {
-        assert_eq!(retold.start().plain().task, task);
+        assert_eq!(retold.start().base_scenario().task, task);
         let texts = retold.challenge();
         let words = format!("{:?}", (&texts.name, &texts.ask, &texts.hints, retold.notes(), retold.moral()));
         assert!(["acme", "charg", "pay", "paid", "purchase"].iter().all(|word| !words.contains(word)), "{words}");

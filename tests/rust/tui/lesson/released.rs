@@ -5,7 +5,7 @@ use retryscope::lesson::{Pane, Talk};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::Appearance;
-use retryscope_core::internal::lesson::has_lanes;
+use retryscope_core::internal::lesson::has_progress_bar;
 use serde_json::json;
 
 use super::{each_page, present, start, turn_until};
@@ -86,7 +86,7 @@ fn a_released_lesson_keeps_its_progress_bar_and_the_code_above_its_run() {
     let talk = Talk::from_json(&std::fs::read_to_string(file).expect("a fixture")).expect("a valid lesson");
     let mut app = start(LessonState::of_talk(talk));
 
-    turn_until(&mut app, |lesson| has_lanes(lesson.staging()));
+    turn_until(&mut app, |lesson| has_progress_bar(lesson.staging()));
     let shown = text(&paint(&app, (120, 40)));
     assert!(shown.contains("━◷━"), "{shown}");
 

@@ -89,7 +89,7 @@ fn is_phrase_true(phrase: &str, run: &Trace) -> bool {
         "an honest failure" => fails_with(0) && duplicates == 0,
         "not final yet" => has_event(run, |event| matches!(event, EventKind::Ended { never_landed: 1.. })),
         "not as intended" => run.ledger().iter().any(|effect| *run.args_of(effect) != run.task_of(effect.agent).args),
-        "not fully shown" => !run.spec().left_out().is_empty(),
+        "not fully shown" => !run.spec().unsimulated_circumstances().is_empty(),
         _ => false,
     }
 }

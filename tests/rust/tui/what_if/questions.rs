@@ -51,8 +51,8 @@ fn outcome(run: &Trace) -> String {
 
 /// The four columns of the summary, with the hashed key before the pinned one.
 fn columns() -> [RunSpec; 5] {
-    let first = RunSpec::of(Scenario::presets().next().expect("a run"));
-    let [naive, verify, new_key, pinned] = Strategy::presets().map(|strategy| first.with_column(&strategy));
+    let first = RunSpec::from_scenario(Scenario::presets().next().expect("a run"));
+    let [naive, verify, new_key, pinned] = Strategy::presets().map(|strategy| first.with_summary_strategy(&strategy));
     [naive, verify, new_key, first.with(|parts| parts.set_policy(Policy::hashed())), pinned]
 }
 
@@ -61,7 +61,7 @@ fn each_question_opens_the_run_that_its_row_announces() {
     for (expected, number) in OUTCOMES.iter().zip(1..) {
         for (expected, column) in staggered(expected.split_whitespace().zip(columns()), 5, number) {
             for (expected, fault) in expected.split('/').zip(["lost-ack", "late-commit"]) {
-                let mut app = open_spec(&column.under(Fault::preset(fault).expect("a fault")));
+                let mut app = open_spec(&column.with_fault(Fault::preset(fault).expect("a fault")));
                 select(&mut app, number);
                 let list = screen(&app);
                 let line = list.lines().find(|line| line.starts_with('▸')).expect("a selection");
@@ -113,7 +113,7 @@ fn every_answer_about_the_16_runs_is_shown_whole() {
     let mut answers = String::new();
     for scenario in Scenario::presets() {
         writeln!(answers, "{} under {}", scenario.strategy.title(), scenario.fault.name).expect("a string");
-        let mut app = open_spec(&RunSpec::of(scenario.clone()).with_column(&scenario.strategy));
+        let mut app = open_spec(&RunSpec::from_scenario(scenario.clone()).with_summary_strategy(&scenario.strategy));
         press(&mut app, "x");
         for _ in 0..12 {
             let [small, large] = [SIZE, (120, 40)].map(|size| answer(&app, size));

@@ -29,13 +29,13 @@ fn effects_after(run: &Trace, change: impl FnOnce(&mut Parts)) -> usize {
 }
 
 fn key_helps(_: &Trace, run: &Trace) -> bool {
-    effects_after(run, |parts| parts.plain.contract.keys = Keys::Ignored) > effects(run)
+    effects_after(run, |parts| parts.base_scenario.contract.keys = Keys::Ignored) > effects(run)
 }
 
 fn retry_acts(_: &Trace, run: &Trace) -> bool {
     let send_once = |parts: &mut Parts| {
-        let others = parts.plain.others.iter_mut().filter_map(|other| other.strategy.as_mut());
-        for strategy in others.chain([&mut parts.plain.strategy]) {
+        let others = parts.base_scenario.others.iter_mut().filter_map(|other| other.strategy.as_mut());
+        for strategy in others.chain([&mut parts.base_scenario.strategy]) {
             strategy.max_attempts = Attempts::new(1);
             strategy.transport = None;
         }

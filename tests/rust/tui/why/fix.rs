@@ -156,7 +156,7 @@ fn assert_fix_is_true(scenario: &Scenario) -> bool {
     // The played run does without the changes that only other faults need from the service.
     let (changes, _condition) = fix.rsplit_once('\n').expect("three lines");
     let made = changes.split("A risk remains.").next().expect("a first part");
-    assert_eq!(followed(app.trace().spec(), ""), followed(&RunSpec::of(scenario.clone()), made), "{fix}");
+    assert_eq!(followed(app.trace().spec(), ""), followed(&RunSpec::from_scenario(scenario.clone()), made), "{fix}");
     assert_eq!((&played.fault.plan, &played.task), (&scenario.fault.plan, &scenario.task));
     let run = app.trace().spec().simulate().expect("a short run");
     let passes_check = run.unmet_expectations().is_empty() && run.worst() == OutcomeKind::Right;

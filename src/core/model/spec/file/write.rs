@@ -1,6 +1,6 @@
 //! Writes a [`RunSpec`] as a scenario file.
 //!
-//! It starts from the JSON of `spec.plain()`, the scenario without circumstances, and adds what that type cannot hold:
+//! It starts from the JSON of the base scenario, and adds what a `Scenario` cannot hold:
 //! the keys `pinned` and `hashed`, and `whatIf`. A spec without `parts()` has none of these. The *policy owners* are
 //! the agents with a `strategy` field of their own.
 
@@ -15,17 +15,17 @@ use crate::model::spec::{KeySource, Pin, RunSpec};
 impl Serialize for RunSpec {
     /// Writes a scenario file that gives exactly this run.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.is_plain() {
-            return self.plain().serialize(serializer);
+        if self.is_scenario_only() {
+            return self.base_scenario().serialize(serializer);
         }
-        self.add_keys_and_what_if(json!(self.plain())).serialize(serializer)
+        self.add_keys_and_what_if(json!(self.base_scenario())).serialize(serializer)
     }
 }
 
 impl RunSpec {
     /// The spec as JSON with presets expanded, so that their fields can be edited.
     pub fn to_expanded_json(&self) -> Value {
-        self.add_keys_and_what_if(self.plain().to_expanded_json())
+        self.add_keys_and_what_if(self.base_scenario().to_expanded_json())
     }
 
     /// The spec as JSON in which every preset is a name. A saved file spells out a pinned or a hashed key instead.
@@ -46,7 +46,10 @@ impl RunSpec {
             *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), parts.key_of(agent));
         }
         if !parts.circumstances.is_empty() {
-            let entries = parts.circumstances.iter().map(|circumstance| WhatIfEntry::of(circumstance, &parts.plain));
+            let entries = parts
+                .circumstances
+                .iter()
+                .map(|circumstance| WhatIfEntry::shortest_for(circumstance, &parts.base_scenario));
             document["whatIf"] = json!(entries.collect::<Vec<_>>());
         }
         document

@@ -62,10 +62,10 @@ fn line_of_unsent_call(trace: &Trace, at: Time) -> Option<Step> {
         // Depending on the run, the code has a line for each of these checks, or one line for both.
         StepKind::Refuses(_) => Some(record::step_of_stopped_call(run, Step::ArgsChanged)),
         StepKind::Blocks => Some(record::step_of_stopped_call(run, Step::KeyTooOld)),
-        StepKind::Answers(RecordState::Completed) => Some(Step::RecordCompleted),
+        StepKind::ReturnsStoredResult(RecordState::Completed) => Some(Step::RecordCompleted),
         // The record holds a failure. A strategy that fails on a refusal has no separate line for that.
-        StepKind::Answers(_) if run.settings().strategy.on_refused == Reaction::Fail => Some(Step::Fail),
-        StepKind::Answers(_) => Some(Step::RecordFailed),
+        StepKind::ReturnsStoredResult(_) if run.settings().strategy.on_refused == Reaction::Fail => Some(Step::Fail),
+        StepKind::ReturnsStoredResult(_) => Some(Step::RecordFailed),
         _ => None,
     }
 }

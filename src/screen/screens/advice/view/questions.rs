@@ -14,7 +14,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::advise::Question;
-use retryscope_core::internal::advise::{RETENTION, answer_text_in, faultless, given_in};
+use retryscope_core::internal::advise::{RETENTION, answer_index_in, answer_text_in, faultless};
 use retryscope_core::model::text::width;
 
 use crate::frame::annotations::Topic;
@@ -142,7 +142,7 @@ fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, c
 
     // The question on key retention has one more choice, for a typed time. Tab starts the typing. A seat does not
     // mention Tab, because a phone has no such key.
-    let has_unlisted_time = given_in(question, advising.spec()).is_none();
+    let has_unlisted_time = answer_index_in(question, advising.spec()).is_none();
     if let Some(typed) = typed {
         choices.push(checked(&format!("a time such as 5m: {typed}_")));
     } else if has_unlisted_time {

@@ -98,10 +98,10 @@ fn picture_and_steps_areas(area: Rect, step_rows: usize) -> [Rect; 2] {
 fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<FixLine>) {
     if !advice.results().is_safe() {
         let example = advice.failure().map(|failure| FixLine::Remark(format!("Example: {}.", failure.describe())));
-        return (advice.objection(), example.into_iter().collect());
+        return (advice.negative_verdict(), example.into_iter().collect());
     }
 
-    let assumptions = advice.assumptions().named;
+    let assumptions = advice.assumptions().relied_on;
     let example = FixLine::Remark("In this run, the first response is lost.".to_owned());
     // A single assumption goes into the headline, except on a phone. Otherwise they are listed below it.
     let fits_in_headline = assumptions.is_empty() || (assumptions.len() == 1 && !is_phone);

@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use retryscope_core::challenge::Kind;
-use retryscope_core::internal::challenge::{ChallengeSpec, Monitor, Submission};
+use retryscope_core::internal::challenge::{ChallengeSpec, GradedSubmission, Monitor};
 use retryscope_core::internal::spec::RunSpec;
 
 use super::results::{ResultCache, Slot};
@@ -18,7 +18,7 @@ use crate::runs::task::{AnyTask as _, Spawner, Task};
 #[derive(Debug, Default)]
 pub(crate) struct GradeCache {
     pars: ResultCache<ChallengeSpec, Option<usize>>,
-    submissions: ResultCache<(ChallengeSpec, RunSpec), Submission>,
+    submissions: ResultCache<(ChallengeSpec, RunSpec), GradedSubmission>,
 }
 
 #[derive(Debug, Default)]
@@ -26,13 +26,13 @@ pub(crate) struct Grading {
     /// `None` until the search has ended, and if it finds no solution.
     pub(crate) par: Option<usize>,
     par_search: Option<Search<Option<usize>>>,
-    submission_search: Option<Search<Submission>>,
+    submission_search: Option<Search<GradedSubmission>>,
 }
 
 /// A search that has ended.
 pub(crate) enum Finished {
     Par,
-    Submission(Box<Submission>),
+    Submission(Box<GradedSubmission>),
 }
 
 impl Grading {
@@ -50,7 +50,7 @@ impl Grading {
     pub(super) fn submit(&mut self, challenge: &ChallengeSpec, run: RunSpec, cache: &GradeCache, spawner: &Spawner) {
         let slot = cache.submissions.slot((challenge.clone(), run.clone()));
         self.submission_search =
-            Some(Search::start(challenge, slot, spawner, move |challenge| challenge.judge_all(&run)));
+            Some(Search::start(challenge, slot, spawner, move |challenge| challenge.judge_fix_or_claim(&run)));
     }
 
     pub(crate) fn cancel_submission(&mut self) {

@@ -25,7 +25,7 @@ pub(super) fn target(spec: &ChallengeSpec) -> Option<String> {
     if spec.challenge().kind != Kind::Read {
         return None;
     }
-    let target_run = spec.truth()?;
+    let target_run = spec.target_run()?;
     let facts: Vec<String> = facts(&target_run).iter().map(ToString::to_string).collect();
     Some(format!("Target: {}.", facts.join(", ")))
 }

@@ -78,13 +78,13 @@ fn change_count(input: &ChallengeInput<'_>) -> String {
         return editor::edit_count(input.edit);
     }
     let rules = challenge.rules();
-    format!("{} of {}  ", rules.moves_in(input.edit.spec()), challenge.counted_moves(rules.moves as usize))
+    format!("{} of {}  ", rules.moves_in(input.edit.spec()), challenge.counted_moves(rules.move_limit as usize))
 }
 
 /// Translates a value of a scenario file into the words that the player knows from the lesson, such as `escalate` into
 /// "ask a person". A strategy has a `drift` if its retry changes the arguments.
 fn in_lesson_words(value: String, edit: &Edit) -> String {
-    let strategy = &edit.spec().plain().strategy;
+    let strategy = &edit.spec().base_scenario().strategy;
     match value.as_str() {
         "pinned" | "hashed" => format!("{value} key"),
         "per-intent" if edit.spec().key().is_hashed() => "hashed key".to_owned(),

@@ -26,7 +26,7 @@ fn verdict(input: &GameInput<'_>) -> String {
         return "Solved: it is impossible.".to_owned();
     }
     let is_par = input.grade.is_some_and(|grade| grade.at_par);
-    format!("Solved with {}{}", counted(input.state.game().tricks(), "trick"), if is_par { ": par!" } else { "." })
+    format!("Solved with {}{}", counted(input.state.game().trick_count(), "trick"), if is_par { ": par!" } else { "." })
 }
 
 fn notes(input: &GameInput<'_>) -> Vec<Note> {
@@ -53,8 +53,8 @@ fn notes(input: &GameInput<'_>) -> Vec<Note> {
     if let Some(fix) = input.state.fix() {
         notes.push(note("Fix", NotePriority::Main, words::result::remedy(game.trace().spec(), fix)));
         // The agent can correct this run alone, but other faults would need these changes to the service.
-        if !fix.later.is_empty() {
-            notes.push(note("Later", NotePriority::Aside, fix.later.join(" ")));
+        if !fix.remaining_service_changes.is_empty() {
+            notes.push(note("Later", NotePriority::Aside, fix.remaining_service_changes.join(" ")));
         }
     }
     notes

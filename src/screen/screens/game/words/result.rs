@@ -1,6 +1,6 @@
 //! The sentences about a finished game. A win lists its moves, its cause and its fix. A defeat says how close it was.
 
-use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, Played, Trick, deadlines_at};
+use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, PlayedMove, Trick, deadlines_at};
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::RunFix;
@@ -19,7 +19,7 @@ pub(crate) fn moves(game: &Game) -> String {
     game.played().iter().map(|played| describe_move(game, played)).collect::<Vec<_>>().join("; ")
 }
 
-fn describe_move(game: &Game, played: &Played) -> String {
+fn describe_move(game: &Game, played: &PlayedMove) -> String {
     let trace = game.trace();
     let message = game.message_of(played).map(|message| message_name(trace, message)).unwrap_or_default();
     let words = match played.made {

@@ -63,9 +63,9 @@ impl HeatMap {
     /// Computes a map that fills the screen.
     pub(crate) fn open_spec(&mut self, spec: &RunSpec, screen: Size, appearance: Appearance, spawner: &Spawner) {
         // A circumstance such as a longer timeout would override the axis of that setting. `flattened` writes such
-        // settings into the scenario itself (`plain`), where an axis can vary them.
+        // settings into the base scenario, where an axis can vary them.
         let spec = spec.flattened();
-        let scenario = spec.plain();
+        let scenario = spec.base_scenario();
         let [x, y] = self.axes(scenario, screen, appearance);
 
         // The previous map matters only if it varies the same parameters of the same scenario.
@@ -153,7 +153,11 @@ impl HeatMap {
     pub(crate) fn chosen_run(&self, current: &RunSpec) -> Option<RunSpec> {
         let flattened = current.flattened();
         let chosen = self.chosen()?;
-        Some(if chosen == *flattened.plain() { current.clone() } else { flattened.with(|parts| parts.plain = chosen) })
+        Some(if chosen == *flattened.base_scenario() {
+            current.clone()
+        } else {
+            flattened.with(|parts| parts.base_scenario = chosen)
+        })
     }
 
     /// Cycles the parameter of the x (0) or y (1) axis, skipping the other axis's and any that do not apply.
@@ -217,7 +221,7 @@ fn has_caveat(spec: &RunSpec, map: &Map, index: usize) -> bool {
     }
 
     let columns = map.x.values.len();
-    let cell_spec = spec.with(|parts| parts.plain = map.scenario(index % columns, index / columns));
+    let cell_spec = spec.with(|parts| parts.base_scenario = map.scenario(index % columns, index / columns));
     cell_spec.simulate().is_ok_and(|run| caveat::of_run(&run).is_some())
 }
 

@@ -91,7 +91,7 @@ fn draw_with_verdict(
         area
     };
 
-    let verdict_labels = caveat.map_or(words(kind).labels, Caveat::labels);
+    let verdict_labels = caveat.map_or(words(kind).long_and_short_label, Caveat::long_and_short_label);
     let glyph = appearance.glyph(outcome.glyph);
     let mut count_labels = if is_count_enough(kind, caveat) {
         vec![count_label(appearance, kind, &with_noun), count_label(appearance, kind, &number)]

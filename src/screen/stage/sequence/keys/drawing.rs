@@ -18,7 +18,7 @@ use retryscope_core::internal::names;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::Message;
 
-use super::{KeyRow, middle};
+use super::KeyRow;
 use crate::explain::wording::key_name;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::columns::LARGE_KEY_IN_FLIGHT_WIDTH;
@@ -26,7 +26,7 @@ use crate::stage::sequence::diagram::{CARD_MARGIN, SIGN_ROWS};
 use crate::stage::sequence::messages::is_network_copy;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
-use crate::widgets::geometry::{centered_columns, split_at_column};
+use crate::widgets::geometry::{centered_columns, middle, split_at_column};
 use crate::widgets::key_font::{self, NOT_EQUAL};
 use crate::widgets::lines::{best_fit, capped_u16, first_fitting, put, replacing_modifiers, skip_rows, write_centered};
 use crate::widgets::pane::{Border, fill};

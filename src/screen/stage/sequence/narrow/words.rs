@@ -48,7 +48,7 @@ impl Stage<'_> {
         let agent = row.agent.map(|cell| cell.agent).or(message.map(|message| message.agent))?;
         let label = self.label_with_agent_name(agent);
         if let Some(lost) = message.filter(|sent| is_lost(self.scene.trace, sent)) {
-            let label = label.with(StyleRole::Lost, names::lost(self.scene.trace, lost));
+            let label = label.with(StyleRole::Lost, names::loss_captions(self.scene.trace, lost));
             return Some(AgentSide { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
         }
 

@@ -115,7 +115,11 @@ fn assumption_sentence(conclusion: &Conclusion) -> Option<String> {
     }
 
     // `proviso` gives ", if A, and if B".
-    if assumptions.named.is_empty() { None } else { Some(format!("That holds{}.", proviso(&assumptions.named))) }
+    if assumptions.relied_on.is_empty() {
+        None
+    } else {
+        Some(format!("That holds{}.", proviso(&assumptions.relied_on)))
+    }
 }
 
 /// If several assumptions have failed, a sentence about those after the first.

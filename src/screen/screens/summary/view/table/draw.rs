@@ -195,5 +195,5 @@ fn is_marked_by_lesson(input: &PageInput<'_>, cell: Cell) -> bool {
     let strategy = &input.view.grid.strategies[cell.strategy];
     let fault = &input.view.grid.faults[cell.fault];
     let marked_runs = &lesson.beat().mark;
-    marked_runs.iter().any(|run| Policy::names_column(&run.strategy, strategy) && run.fault == fault.name)
+    marked_runs.iter().any(|run| Policy::name_selects_column(&run.strategy, strategy) && run.fault == fault.name)
 }

@@ -82,7 +82,7 @@ impl Builder<'_> {
             // If a person decides in this run, their rows take the place of the blocked call's.
             StepKind::Blocks if self.input.options.has_person => state.pending_args = None,
             StepKind::PersonDecides { found, .. } => self.add_person_decision(step, found),
-            StepKind::Refuses(_) | StepKind::Answers(_) | StepKind::Blocks => self.add_unsent_call(step),
+            StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks => self.add_unsent_call(step),
             // This attempt proved nothing, but another agent's has succeeded meanwhile.
             StepKind::Stores(response, RecordState::Completed)
                 if !matches!(response, Some(Response::Success { .. })) =>

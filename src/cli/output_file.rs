@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use retryscope_outside::internal::files::{new_file, problem};
 
 #[derive(Debug)]
-pub(super) struct Out {
+pub(super) struct OutputFile {
     path: PathBuf,
     file: File,
     /// True from when we create or empty the file until it is written. So a failed command leaves no empty file behind,
@@ -16,14 +16,14 @@ pub(super) struct Out {
     remove_on_drop: bool,
 }
 
-impl Out {
+impl OutputFile {
     /// Creates a file, which must not exist.
     pub(super) fn create(path: &Path) -> Result<Self, String> {
         Self::create_empty(path).map_err(|error| problem(path, &error))
     }
 
     /// Creates a file, or with `force` opens an existing one for replacement.
-    pub(super) fn open(path: &Path, force: bool) -> Result<Self, String> {
+    pub(super) fn create_or_replace(path: &Path, force: bool) -> Result<Self, String> {
         let opened = match Self::create_empty(path) {
             Err(error) if force && error.kind() == ErrorKind::AlreadyExists => Self::open_existing(path),
             result => result,
@@ -67,7 +67,7 @@ impl Out {
     }
 }
 
-impl Drop for Out {
+impl Drop for OutputFile {
     fn drop(&mut self) {
         // Never remove a symlink, such as `/dev/stdout`.
         if self.remove_on_drop && self.path.symlink_metadata().is_ok_and(|metadata| metadata.is_file()) {
