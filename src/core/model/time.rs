@@ -119,9 +119,10 @@ impl SimDuration {
         let mut alternatives = UNITS.map(|(unit, ms)| format!("({}){unit}", regex_from_one_to(max.0 / ms)));
         alternatives.reverse();
         let zero = if min.is_zero() { "|0+(ms|s|m|h)" } else { "" };
+        let lower_limit = if min.is_zero() { "" } else { "at least 1ms, " };
         schemars::json_schema!({
             "type": "string",
-            "description": format!("{}; {}at most {max}", Self::FORM, if min.is_zero() { "" } else { "at least 1ms, " }),
+            "description": format!("{}; {lower_limit}at most {max}", Self::FORM),
             "pattern": format!("^(0*({}){zero})$", alternatives.join("|")),
         })
     }

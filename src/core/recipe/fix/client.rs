@@ -1,6 +1,6 @@
 //! The changes that bring a retry policy in line with the recipe. Each is a sentence of advice and an edit.
 //!
-//! [`recipe`] lists every change that could apply, makes each one in turn, and keeps those that altered the policy. For
+//! [`recipe()`] lists every change that could apply, makes each in turn, and keeps those that altered the policy. For
 //! example, `DropLookAlike` is kept for `verify-then-retry`, but not for `naive-retry`, which has no lookup to drop.
 
 use serde_json::Value;
@@ -70,7 +70,7 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     changes
 }
 
-/// [`recipe`], plus two changes for the safety check, which tries many faults besides the file's own. If the first
+/// [`recipe()`], plus two changes for the safety check, which tries many faults besides the file's own. If the first
 /// request fails there, a retry must not charge another amount. If a request is slower, a person must wait longer.
 pub(super) fn recipe_for_check(run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe(run);

@@ -1,4 +1,4 @@
-//! Groups the [tokens](super::tokens) of a shell line into simple commands, and expands their words.
+//! Groups the [tokens] of a shell line into simple commands, and expands their words.
 //!
 //! For example, `TO=ann; echo hi | mail $TO` gives the commands `echo hi` and `mail ann`, the second with the input
 //! "hi". The assignment is remembered, but is no command.

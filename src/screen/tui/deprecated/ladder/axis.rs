@@ -11,7 +11,7 @@
 //! space after the last event.
 //!
 //! Positions come in terminal columns, and in *dots*, of which a Braille character has two side by side. Offsets and
-//! widths are in finer units, [`UNITS_PER_COLUMN`] to a column.
+//! widths are in finer units, `UNITS_PER_COLUMN` to a column.
 
 use std::ops::Range;
 
