@@ -2,7 +2,7 @@
 
 use std::process::{Output, Stdio};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::support;
 
@@ -126,6 +126,33 @@ fn odds_compares_strategies_and_states_its_method() {
     assert!(exact["strategies"][0]["reportedAfterMs"].as_f64().unwrap() > 4_000.0);
     let sampled = text(&retryscope(&["odds", "--samples", "1000", "--strategy", "guard"]).stdout);
     assert!(sampled.contains("SAMPLED, 1,000 runs"), "{sampled}");
+}
+
+#[test]
+fn sampled_odds_agree_with_exact_odds_if_a_circumstance_adds_calls() {
+    let chances = scratch("half-lost.json");
+    std::fs::write(&chances, r#"{"calls": {"request-lost": 0.5}}"#).unwrap();
+    let file = scratch("one-attempt.json");
+    let chance_of_right = |options: &[&str]| {
+        let output = retryscope(&[&["odds", &file, "--odds", &chances, "--format", "json"], options].concat());
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        report["strategies"][0]["outcomes"]["right"]["probability"].as_f64().unwrap()
+    };
+
+    for what_if in [
+        json!(["person-decides"]),
+        json!(["agent-restarts"]),
+        json!(["turn-repeats"]),
+        json!(["second-worker"]),
+        json!(["person-decides", "second-operation"]),
+        json!(["person-decides", "turn-repeats"]),
+    ] {
+        let scenario = json!({ "strategy": { "key": "pinned", "maxAttempts": 1 }, "fault": "none", "whatIf": what_if });
+        std::fs::write(&file, scenario.to_string()).unwrap();
+        let exact = chance_of_right(&[]);
+        let sampled = chance_of_right(&["--samples", "2000"]);
+        assert!((exact - sampled).abs() < 0.04, "{what_if}: {exact} and {sampled}");
+    }
 }
 
 #[test]

@@ -135,8 +135,9 @@ pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
         let crashes_again = participants.rules().is_some_and(|rules| rules.for_agent(id).circumstance_crash.is_some());
         let strategy = agent.strategy;
         let resends = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get());
-        // After each crash or repeated turn, the agent may use all its attempts again.
-        let restarts = u32::from(strategy.crash.is_some()) + u32::from(crashes_again) + u32::from(repeats_turn);
+        // After each crash, repeated turn or person's decision, the agent may use all its attempts again.
+        let reasons_to_restart = [strategy.crash.is_some(), crashes_again, repeats_turn, participants.has_person()];
+        let restarts: u32 = reasons_to_restart.into_iter().map(u32::from).sum();
         strategy.max_attempts.get() * (1 + resends) * (1 + restarts)
     });
     calls.fold(0, u32::saturating_add)
