@@ -251,7 +251,7 @@ fn narrate_read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimD
     if let Some(charge) = found
         && let Some(row) = trace.ledger().iter().find(|row| row.id == charge)
     {
-        return format!("{reads} and finds {}, for {}.", trace.effect_id(row.id), args_text(trace.args(row.args)));
+        return format!("{reads} and finds {}, for {}.", trace.effect_id(row.id), args_text(trace.args_of(row)));
     }
     // A real client's query is not recorded.
     if trace.observed().is_some() {
@@ -261,7 +261,7 @@ fn narrate_read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimD
     // The lookup may have missed a charge with the task's arguments. If the charge is younger than `lag`, the stale
     // read explains the miss. Otherwise the charge did not match the query.
     let missed: Vec<&Charge> =
-        trace.ledger().iter().filter(|row| row.at < event.at && *trace.args(row.args) == task.args).collect();
+        trace.ledger().iter().filter(|row| row.at < event.at && *trace.args_of(row) == task.args).collect();
     let nothing = format!("no {noun} for {}", args_text(&task.args));
     if let Some(recent) = missed.iter().find(|row| row.at + lag > event.at) {
         let id = trace.effect_id(recent.id);

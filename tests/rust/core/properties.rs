@@ -176,7 +176,7 @@ let mut tally = Tally::default();
             let EventKind::Read { found: None, lag, .. } = event.what else { continue };
             let told = retryscope::trace::story::sentence(&trace, event);
             let own = &trace.task_of(event.agent).args;
-            let stands = |charge: &&retryscope::trace::world::Charge| charge.at < event.at && trace.args(charge.args) == own;
+            let stands = |charge: &&retryscope::trace::world::Charge| charge.at < event.at && trace.args_of(charge) == own;
             let stand: Vec<_> = trace.ledger().iter().filter(stands).collect();
             let named = stand.iter().find(|charge| told.contains(&format!("{} ", charge.id)));
             prop_assert_eq!(named.is_some(), !stand.is_empty(), "{}", told);

@@ -452,3 +452,12 @@ fn messages_are_labelled_by_attempt() {
     );
     assert_eq!(labels(r#""others": [{}]"#), "request 1; request 1; response 1; response 1");
 }
+
+#[test]
+fn a_lookup_is_not_said_to_miss_the_earlier_charge_of_another_customer() {
+    let trace = run(r#""strategy": "verify-then-retry", "fault": "lost-request",
+        "contract": {"ledger": [{"customer": "initech", "amountCents": 100}]}"#);
+    let mut sentences = trace.events().iter().map(|event| sentence(&trace, event));
+    let lookup = sentences.find(|text| text.starts_with("The lookup reads"));
+    assert_eq!(lookup.as_deref(), Some("The lookup reads the ledger and finds no charge for acme and $49.00."));
+}
