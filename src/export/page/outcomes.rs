@@ -96,7 +96,7 @@ fn with_outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
     let counts = tally.charged_each(&grid.base);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
     let effect = grid.base.task.effect();
-    let noun = if matches!(counts[..], [0 | 1]) { &effect.noun } else { &effect.plural };
+    let noun = if counts == [1] { &effect.noun } else { &effect.plural };
 
     let describe = |report: Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
     let reports: Vec<String> = tally.said(&grid.base).into_iter().map(describe).collect();

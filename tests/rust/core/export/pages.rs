@@ -397,3 +397,10 @@ fn a_question_comes_after_the_sentences_that_lead_to_it() {
     let (before, heading) = section.split_once("<h2").expect(section);
     assert!(shows(before, "A request leaves.") && shows(heading, "Is it charged"), "{section}");
 }
+
+#[test]
+fn a_cell_without_a_charge_has_the_plural_noun() {
+    let run = json!({ "strategy": "escalate-at-once", "fault": "lost-request" });
+    let page = Page::of_beats(&json!([{ "run": run, "at": "end", "screen": "summary", "say": ["All runs."] }]));
+    assert_eq!(between(&page.html, "0 </b><span>", " </span>"), "charges");
+}
