@@ -81,10 +81,13 @@ impl Site for Mutex<RoomState> {
                 still_response(&self.lock(), device).unwrap_or_else(message_response)
             }
             (&Method::POST, "/vote") => match read_body(body, BODY_BYTES_MAX).await {
-                Ok(body) => match cast_vote(&mut self.lock().ballot, device, ip, &head.headers, &body) {
-                    Ok(()) => message_response((StatusCode::OK, "counted")),
-                    Err(rejection) => message_response(rejection),
-                },
+                Ok(body) => {
+                    let result = cast_vote(&mut self.lock().ballot, device, ip, &head.headers, &body);
+                    match result {
+                        Ok(()) => message_response((StatusCode::OK, "counted")),
+                        Err(rejection) => message_response(rejection),
+                    }
+                }
                 Err(error) => message_response((error.status, &error.message)),
             },
             (_, "/question" | "/room" | "/page" | handout::PATH) => method_not_allowed("GET, HEAD"),
