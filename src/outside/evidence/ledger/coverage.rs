@@ -1,7 +1,7 @@
 //! Judges requests that succeed without changing the service's count of effects.
 //!
 //! Suppose that `--count` lists orders, so `POST /login` and `POST /emails` never change it. The login is harmless, but
-//! an email that was sent twice and got 201 twice may be a duplicate. An uncounted `POST /v2/orders` may be an order
+//! an email that was sent twice and got 201 twice may be a duplicate. An uncounted `POST /backup/orders` may be an order
 //! that the service lost. The report lists all three, and the last two make the verdict unknown.
 //!
 //! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
@@ -22,7 +22,7 @@ pub(super) struct Coverage {
 /// One of three ways in which tasks on different endpoints can resemble each other.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Feature {
-    /// The method and the last segment of the path, which `POST /orders` and `POST /v2/orders` share.
+    /// The method and the last segment of the path, which `POST /orders` and `POST /backup/orders` share.
     Resource(Fingerprint),
     /// The names of the payload's fields.
     RequestShape(Fingerprint),

@@ -97,7 +97,7 @@ impl Judge<'_> {
     }
 
     /// Whether a task that began after a failure has the name and payload of an earlier one with an effect.
-    /// For example, with `--key order_id`, order 7 times out at `/orders`, and is then sent to `/v2/orders`.
+    /// For example, with `--key order_id`, order 7 times out at `/orders`, and is then sent to `/backup/orders`.
     fn repeats_named_task_after_failure(&self) -> bool {
         let mut requests = HashSet::new();
         for index in self.tasks_with_effect() {
@@ -115,7 +115,7 @@ impl Judge<'_> {
 
     /// Whether a task's payload also took effect on another route, between two attempts at that task.
     ///
-    /// For example, `POST /orders` times out, `POST /v2/orders` takes effect, and `POST /orders` then succeeds. The
+    /// For example, `POST /orders` times out, `POST /backup/orders` takes effect, and `POST /orders` then succeeds. The
     /// second request may be the real retry, although the third makes the first task look acknowledged.
     fn has_request_between_attempts(&self) -> bool {
         let tasks = &self.ledger.tasks;

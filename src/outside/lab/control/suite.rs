@@ -63,7 +63,7 @@ pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, Contr
         return Ok(start_run(engine, Some(fault)));
     }
 
-    // In the middle of a run, the engine applies only the plan's entry for call 1, and would ignore any other.
+    // In the middle of a run, the engine applies one entry to the next call, whatever call that entry names.
     let has_other_entries = if fault.plan.call(1).is_some() { fault.plan.len() > 1 } else { !fault.plan.is_empty() };
     if has_other_entries {
         let message = "fault: after the first request, a plan can only cover call 1; reset first";

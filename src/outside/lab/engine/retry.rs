@@ -59,7 +59,7 @@ pub(super) enum Certainty {
     SimilarTaskPossible,
     /// The defect fails the run, unless a complete retry of the failed request follows.
     UnlessResentInFull,
-    /// The defect always fails the run.
+    /// The defect fails the run, unless the response shows that the request may only have fetched a login challenge.
     Certain,
 }
 

@@ -3,7 +3,7 @@
 //! Two charges for one task are a duplicate. The first of these that a request has identifies its task:
 //!
 //! 1. The value of the field that `--key` names, such as `order_id`.
-//! 2. The customer. Two charges to `acme` are one task, even if their amounts differ.
+//! 2. The customer. If one task is expected, two charges to `acme` belong to it, even if their amounts differ.
 //! 3. The idempotency key and the other arguments.
 
 use hyper::header::HeaderMap;

@@ -139,7 +139,7 @@ fn request_line(exchange: &Exchange) -> String {
     format!("{}  {key}  {}", exchange.route, exchange.body).trim_end().to_owned()
 }
 
-/// Shortens a UUID to its first group. Other keys stay whole, because they may all start alike, as with `order-`.
+/// Shortens a key as long as a UUID to its first group. Others stay whole, because they may all start with `order-`.
 fn short_key(key: &str) -> &str {
     const UUID_BYTES: usize = 36;
     if key.len() == UUID_BYTES { &key[..8] } else { key }

@@ -5,7 +5,7 @@
 //!
 //! | Certainty | The run fails |
 //! |---|---|
-//! | `Certain` | Always |
+//! | `Certain` | Yes, unless the response lowers the certainty, as a 401 does |
 //! | `UnlessResentInFull` | Unless a complete retry of the failed request follows |
 //! | `SimilarTaskPossible`: the rest is equal | If none follows, and the run's effects support the suspicion |
 //! | `OtherTaskPossible`: a value differs too | Likewise |
