@@ -22,7 +22,7 @@ pub struct Parts {
     /// In the order in which they were added, which does not affect the run.
     pub circumstances: Vec<Circumstance>,
     /// By the index of the agent that owns the policy. Any other kind of key is only in the agent's strategy.
-    pinned_or_hashed_keys: BTreeMap<usize, KeySource>,
+    hashed_or_pinned_keys: BTreeMap<usize, KeySource>,
 }
 
 /// The result of [`Parts::apply_circumstances`].
@@ -34,7 +34,7 @@ pub(super) struct AppliedCircumstances<'a> {
 
 impl Parts {
     pub(super) const fn of(base_scenario: Scenario) -> Self {
-        Self { base_scenario, circumstances: Vec::new(), pinned_or_hashed_keys: BTreeMap::new() }
+        Self { base_scenario, circumstances: Vec::new(), hashed_or_pinned_keys: BTreeMap::new() }
     }
 
     /// Where the first agent gets its key.
@@ -100,7 +100,7 @@ impl Parts {
     }
 
     pub(crate) fn key_of(&self, agent: usize) -> &KeySource {
-        self.pinned_or_hashed_keys
+        self.hashed_or_pinned_keys
             .get(&self.policy_owner_of(agent))
             .unwrap_or_else(|| KeySource::of_strategy(self.strategy_of(agent)))
     }
@@ -109,9 +109,9 @@ impl Parts {
     pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
         key.write_into(self.own_strategy_mut(agent));
         if key.fits_in_strategy() {
-            self.pinned_or_hashed_keys.remove(&agent);
+            self.hashed_or_pinned_keys.remove(&agent);
         } else {
-            self.pinned_or_hashed_keys.insert(agent, key);
+            self.hashed_or_pinned_keys.insert(agent, key);
         }
     }
 
@@ -137,7 +137,7 @@ impl Parts {
     /// Writes the pinned and hashed keys into their strategies again, because an edit of the scenario may have replaced
     /// those. Drops the key of an agent that was removed, or no longer owns a policy.
     pub(super) fn reapply_keys(&mut self) {
-        for (agent, key) in std::mem::take(&mut self.pinned_or_hashed_keys) {
+        for (agent, key) in std::mem::take(&mut self.hashed_or_pinned_keys) {
             if self.owns_policy(agent) {
                 self.set_key_of(agent, key);
             }
@@ -145,7 +145,7 @@ impl Parts {
     }
 
     pub(super) fn is_only_scenario(&self) -> bool {
-        self.circumstances.is_empty() && self.pinned_or_hashed_keys.is_empty()
+        self.circumstances.is_empty() && self.hashed_or_pinned_keys.is_empty()
     }
 
     /// Applies the circumstances to a copy of the base scenario. They are sorted first, so their order has no effect.

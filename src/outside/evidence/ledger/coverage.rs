@@ -1,8 +1,8 @@
 //! Judges requests that succeed without changing the service's count of effects.
 //!
 //! Suppose that `--count` lists orders, so `POST /login` and `POST /emails` never change it. The login is harmless, but
-//! an email that was sent twice and got 201 twice may be a duplicate. An uncounted `POST /backup/orders` may be an order
-//! that the service lost. The report lists all three, and the last two make the verdict unknown.
+//! an email that was sent twice and got 201 twice may be a duplicate. An uncounted `POST /backup/orders` may be an
+//! order that the service lost. The report lists all three, and the last two make the verdict unknown.
 //!
 //! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
 
