@@ -230,12 +230,12 @@ pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
     if let Some(game) = game(app) {
         return Some(game.scenario());
     }
-    Some(app.edit()?.spec().clone())
+    Some(app.editor_state()?.spec().clone())
 }
 
 /// The advice that Ctrl-S saves on the Advice screen, once its search has ended.
 pub fn advice_to_save(app: &App) -> Option<retryscope_core::internal::advise::SpecAdvice> {
-    app.advising()?.spec_advice_to_save()
+    app.advice_state()?.spec_advice_to_save()
 }
 
 /// Gives a finding the location that a narrow column shows.

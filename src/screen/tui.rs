@@ -1,12 +1,13 @@
 //! The terminal user interface, at the paths that earlier releases published and other crates may import.
 //!
-//! This module holds re-exports, deprecated code, and the released methods that start threads. No other module of this
-//! crate imports it.
+//! This module holds re-exports, deprecated code, the released names of renamed methods, and the released methods that
+//! start threads. No other module of this crate imports it.
 //!
 //! The old name of a renamed struct is a deprecated type alias. The old name of a renamed enum is a re-export instead,
 //! because `use OldName::Variant` does not compile for an alias. rustc cannot mark a re-export as deprecated.
 
 mod deprecated;
+mod released_names;
 mod threads;
 
 pub use crate::keys::ControlFlow;

@@ -91,8 +91,8 @@ impl App {
         }
 
         // A jump must not close or reopen an audience's vote by accident. As a restart, it has to be confirmed first.
-        let would_close_vote = !lesson.is_quiz() && lesson.page().kind == PageKind::Question;
-        let would_reopen_vote = lesson.is_quiz() && lesson.page().kind == PageKind::Results;
+        let would_close_vote = !lesson.hides_quiz_answers() && lesson.page().kind == PageKind::Question;
+        let would_reopen_vote = lesson.hides_quiz_answers() && lesson.page().kind == PageKind::Results;
         self.has_voting_audience() && (would_close_vote || would_reopen_vote)
     }
 

@@ -160,7 +160,7 @@ impl App {
         let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
         // A step past the end of the run would open the summary, which gives the talk's ending away.
         let steps_past_end =
-            action == Some(Action::StepClock(StepDirection::Forward)) && self.at() >= self.end_of_run();
+            action == Some(Action::StepClock(StepDirection::Forward)) && self.clock_time() >= self.end_of_run();
         let is_exploring_page = self.place.origin.is_escape_from_page();
         let leads_back = if is_exploring_page {
             is_page_key || (steps_past_end && self.is_mid_talk())
@@ -175,8 +175,8 @@ impl App {
     fn is_arrow_at_edge(&self, key: KeyCode) -> bool {
         let why = self.analysis.why.as_ref();
         match (self.view(), key) {
-            (View::WhatIf, KeyCode::Left) => self.at() == Time::ZERO,
-            (View::WhatIf, KeyCode::Right) => self.at() >= self.end_on_screen(),
+            (View::WhatIf, KeyCode::Left) => self.clock_time() == Time::ZERO,
+            (View::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_on_screen(),
             (View::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
             // On Why, `→` has a use only if there is a second duplicate.
             (View::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),

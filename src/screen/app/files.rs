@@ -43,7 +43,7 @@ impl App {
             self.place.grid.replace_opened_scenario(spec);
             self.show_edited();
             // Report the error even if the editor is closed.
-            match self.edit().and_then(|edit| edit.refused.as_ref()) {
+            match self.editor_state().and_then(|edit| edit.refused.as_ref()) {
                 Some(reason) => self.show_problem(format!("Not shown: {reason}")),
                 None => self.clear_message(),
             }

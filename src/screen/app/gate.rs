@@ -166,7 +166,7 @@ impl App {
             }
             // A step past the end of a run opens another screen, so a held key has to stop at that end.
             Command::Act(Action::StepClock(Forward) | Action::JumpToEvent(Forward)) => {
-                is_held && self.context() == Context::Run && self.at() >= self.end_of_run()
+                is_held && self.context() == Context::Run && self.clock_time() >= self.end_of_run()
             }
             Command::BackToPage => is_held,
             _ => false,
@@ -175,8 +175,8 @@ impl App {
 
     /// Whether the page shows a question that is about to be answered, or the results of a workshop's quiz.
     fn must_not_rush_past_page(&self) -> bool {
-        // `is_quiz` is true on a quiz's questions and its results, but not during the review of its answers.
-        let is_waiting = self.awaits_answers() || (self.is_on_workshop_quiz() && self.lesson_or_quiz.is_quiz());
+        let is_waiting =
+            self.awaits_answers() || (self.is_on_workshop_quiz() && self.lesson_or_quiz.hides_quiz_answers());
         is_waiting && !self.is_page_unfinished()
     }
 

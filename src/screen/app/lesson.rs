@@ -89,12 +89,12 @@ impl App {
             // The options are not on screen yet, so a digit only skips to the end of the page, where they appear.
             Action::Nth(_) if is_text_hidden => self.seek_in_lesson(self.page_end_time()),
             Action::Nth(n) if lesson.page().kind == PageKind::Question => lesson.pick(n),
-            Action::Move(direction) => lesson.choose(direction.way()),
+            Action::Move(direction) => lesson.move_selection(direction.way()),
             Action::Hand(way) => lesson.count_hand(way),
             Action::TypeCounts => lesson.start_typing_counts(),
             Action::SwitchVotingRound => lesson.switch_round(),
             // With phones, this key shows their votes. Without, it starts or stops counting an audience's hands.
-            Action::HandsOrVotes if lesson.phones => lesson.show_votes(),
+            Action::HandsOrVotes if lesson.phones => lesson.toggle_votes(),
             Action::HandsOrVotes => lesson.room = !lesson.room,
             Action::Lock => lesson.locked = !lesson.locked,
 
@@ -156,7 +156,7 @@ impl App {
 
     /// Handles Home: jumps at once, and opens a prompt, so that a second press restarts the lesson.
     fn go_to_first_page(&mut self) {
-        self.lesson_or_quiz.first_page();
+        self.lesson_or_quiz.go_to_first_page();
         let risk = Risk::ClearsAnswers;
         self.prompt = Some(Prompt { command: Command::Restart, confirmation: self.confirmation_for(risk) });
         if self.lesson_or_quiz.has_answers() {

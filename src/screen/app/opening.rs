@@ -24,7 +24,7 @@ impl App {
     pub(super) fn subject_run(&self) -> &Trace {
         let selected = match self.drawn_view() {
             View::Game => self.current_game().map(Game::trace),
-            View::Incidents => self.analysis.cases.chosen(),
+            View::Incidents => self.analysis.cases.selected_run(),
             _ => self.selected_cell().and_then(|cell| self.grid().run(cell)).map(|run| &**run),
         };
         selected.unwrap_or_else(|| self.trace())
@@ -52,9 +52,9 @@ impl App {
             return Place::new(view, Grid::with_shared_circumstances(subject.spec()), subject.end());
         }
 
-        let mut place = Place::new(view, self.grid().clone(), self.at().min(self.end_of_run()));
+        let mut place = Place::new(view, self.grid().clone(), self.clock_time().min(self.end_of_run()));
         if let Some(cell) = self.selected_cell().filter(|cell| self.grid().run(*cell).is_some()) {
-            place.at = place.grid.choose(cell, self.at());
+            place.at = place.grid.select_cell(cell, self.clock_time());
         }
         place.run.code_subject = self.place.run.code_subject;
         place
@@ -64,7 +64,7 @@ impl App {
     /// The list of levels is never opened twice, so going there does discard them, after a confirmation.
     pub(super) fn open_view(&mut self, view: View) {
         let place = match view {
-            View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.at()),
+            View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.clock_time()),
             _ => self.place_about_subject(view),
         };
 
@@ -94,8 +94,8 @@ impl App {
         match self.view() {
             View::Why => {
                 // Why explains the run up to the clock. If there is no duplicate by then, it explains the whole run.
-                let is_duplicate = Snapshot::at(self.trace(), self.at()).is_duplicate();
-                let at = if is_duplicate { self.at() } else { self.end_of_run() };
+                let is_duplicate = Snapshot::at(self.trace(), self.clock_time()).is_duplicate();
+                let at = if is_duplicate { self.clock_time() } else { self.end_of_run() };
                 self.analysis.why = Some(Why::new(self.trace(), at));
             }
             View::WhatIf => self.prepare_what_if(),
@@ -110,14 +110,14 @@ impl App {
             _ => {}
         }
         // At its start, a run shows no difference between two strategies or settings.
-        if matches!(self.view(), View::Compare | View::Editor) && self.at() == Time::ZERO {
+        if matches!(self.view(), View::Compare | View::Editor) && self.clock_time() == Time::ZERO {
             self.pause_at(self.end_on_screen());
         }
     }
 
     /// Compares the runs in the current row or column. A clock at the end moves to the end of those runs.
     pub(super) fn prepare_comparison(&mut self, by: CompareBy) {
-        let was_at_end = self.at() >= self.end_of_run();
+        let was_at_end = self.clock_time() >= self.end_of_run();
         self.analysis.compare = Some(Compare::new(self.grid(), self.grid().chosen, by));
         self.fit_clock(was_at_end);
     }
@@ -134,7 +134,7 @@ impl App {
 
     /// The editor keeps its state if the run has not changed.
     pub(super) fn prepare_editor(&mut self) {
-        if self.edit().is_none_or(|edit| edit.spec() != self.spec()) {
+        if self.editor_state().is_none_or(|edit| edit.spec() != self.spec()) {
             // The empty JSON pointer makes the whole scenario editable.
             self.analysis.edit = Some(Edit::from_spec(self.spec(), ""));
         }
@@ -144,7 +144,7 @@ impl App {
     fn prepare_advice(&mut self) {
         let run = self.spec().clone();
         let is_same_run = self.screens.advice_run.as_ref() == Some(&run);
-        let keeps_answers = self.advising().is_some_and(|answers| is_same_run || answers.is_about_run(&run));
+        let keeps_answers = self.advice_state().is_some_and(|answers| is_same_run || answers.is_about_run(&run));
         if !keeps_answers {
             self.analysis.advising = Some(AdviceState::of(&run));
         }
@@ -165,7 +165,7 @@ impl App {
     /// Opens the run that is selected in Compare or the summary. From a summary it restarts, unless it was left midway.
     pub(super) fn open_selected_run(&mut self) {
         let is_other_run = self.grid().choice != self.grid().chosen;
-        let restarts = self.drawn_view() == View::Summary && (is_other_run || self.at() >= self.end_of_run());
+        let restarts = self.drawn_view() == View::Summary && (is_other_run || self.clock_time() >= self.end_of_run());
         // A cell has no run if its simulation has exceeded the event limit.
         if self.selected_cell().is_some_and(|cell| self.grid().run(cell).is_none()) {
             return self.report_too_many_events();
@@ -206,8 +206,8 @@ impl App {
                 Some(run) => Grid::around_spec(run),
                 None => current.clone(),
             };
-            self.push(Place::new(View::Summary, grid, self.at()).opened_by(origin));
-            self.set_clock(self.at());
+            self.push(Place::new(View::Summary, grid, self.clock_time()).opened_by(origin));
+            self.set_clock(self.clock_time());
         }
         self.place.grid.choice = current.chosen_cell_in(self.grid());
     }
@@ -244,7 +244,7 @@ impl App {
 
     /// Makes a view the root, with the current runs.
     pub(super) fn start_at(&mut self, view: View) {
-        let root = Place::new(view, self.grid().clone(), self.at());
+        let root = Place::new(view, self.grid().clone(), self.clock_time());
         self.unwind_to(0);
         self.replace_top(root);
     }
@@ -253,7 +253,7 @@ impl App {
     pub(super) fn open_challenge(&mut self) {
         let challenges = &mut *self.analysis.challenges;
         let start = challenges.chosen_spec().start();
-        let editable_part = challenges.chosen().open_part();
+        let editable_part = challenges.selected_challenge().open_part();
         let draft = challenges.take_draft();
 
         self.open_run(self.view_of_challenge(), &start);

@@ -312,7 +312,7 @@ impl App {
     }
 
     pub(super) fn view_of_challenge(&self) -> View {
-        if self.challenges().chosen().kind == Kind::Mend { View::Fix } else { View::Game }
+        if self.challenges().selected_challenge().kind == Kind::Mend { View::Fix } else { View::Game }
     }
 
     /// If a program has written another value to `screen`, makes that screen the top place, keeping runs and clock.

@@ -105,7 +105,7 @@ impl App {
     }
 
     fn refusal_on_page(&self, lesson: &LessonState, action: Action) -> Option<&'static str> {
-        let is_quiz_question = lesson.is_quiz() && lesson.page().kind == PageKind::Question;
+        let is_quiz_question = lesson.hides_quiz_answers() && lesson.page().kind == PageKind::Question;
         match action {
             // Even in a quiz, Esc may return to a screen below (the quiz came from the menu), or undo a jump.
             Close if self.depth() > 0 || self.talk.before_jump.is_some() => None,
@@ -115,13 +115,15 @@ impl App {
 
             Action::Replay if !self.can_page_play() => Some("This page has no run to play."),
             Action::StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
-            PageForward if lesson.next_index().is_none() && !lesson.is_quiz() => Some("This is the last page."),
+            PageForward if lesson.next_index().is_none() && !lesson.hides_quiz_answers() => {
+                Some("This is the last page.")
+            }
             Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
                 Some("This is the last chapter.")
             }
             PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
             SwitchVotingRound | Hand(_) if !self.has_voting_audience() => Some("Press v to start counting hands."),
-            Nth(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
+            Nth(_) if lesson.is_answer_final() => Some("Already revealed. Press Home twice to start over."),
 
             // These screens would give the answer away.
             Close
@@ -171,7 +173,9 @@ impl App {
             Move(_) | Finer(_) if self.is_on_uniform_map() => {
                 Some("This map has only one outcome. X and Y vary other settings.")
             }
-            Finer(_) if self.appearance().is_plain() => Some("The finer map needs colours and Unicode."),
+            Finer(_) if self.appearance().lacks_colours_or_unicode() => {
+                Some("The finer map needs colours and Unicode.")
+            }
             Notes | LargeType if !matches!(drawn_view, View::Run | View::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary.")
             }
@@ -209,7 +213,7 @@ impl App {
         let Analysis { why, what_if, .. } = &self.analysis;
         let item_count = match self.context() {
             Context::Why => why::selectable_count(why.as_ref()?, action),
-            Context::WhatIf => what_if.as_ref()?.listed(),
+            Context::WhatIf => what_if.as_ref()?.alternative_count(),
             Context::Search | Context::Map if action == Open && self.evidence_scenario().is_none() => 0,
             _ => return None,
         };
@@ -242,14 +246,14 @@ impl App {
 
     /// Whether the action opens a screen with the answer to the lesson's open question. A quiz has its own rule.
     fn opens_answer_of_lesson(&self, action: Action) -> bool {
-        !self.is_on_screen_of(action) && !self.lesson_or_quiz.is_quiz() && self.would_reveal_answer()
+        !self.is_on_screen_of(action) && !self.lesson_or_quiz.hides_quiz_answers() && self.would_reveal_answer()
     }
 
     /// Whether What if, Why or Compare would show how the run of the lesson's open question ends.
     fn would_reveal_answer(&self) -> bool {
         let lesson = &self.lesson_or_quiz;
         if self.is_on_page() {
-            return lesson.has_open_question() || lesson.is_quiz();
+            return lesson.has_open_question() || lesson.hides_quiz_answers();
         }
         // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays
         // hidden until they reach the end of that run.

@@ -3,7 +3,7 @@
 //! For example, Esc on an edited run shows "Press Esc again to leave and discard your edits." A *place* is an entry in
 //! the stack of open screens.
 //!
-//! A quiz shows its questions, its results, and then each answer. `is_quiz()` is false in that last phase.
+//! A quiz shows its questions, its results, and then each answer.
 
 use super::command::Command;
 use super::gate::Confirmation;
@@ -71,14 +71,14 @@ impl App {
         if command.action() == Some(Action::Autoplay) && self.has_voting_audience() && lesson.has_answers() {
             return Some(Risk::AutoplayClearsVotes);
         }
-        let hides_answer = lesson.is_quiz() || (self.has_voting_audience() && lesson.has_open_question());
+        let hides_answer = lesson.hides_quiz_answers() || (self.has_voting_audience() && lesson.has_open_question());
         if hides_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
     }
 
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
         let quiz = &self.lesson_or_quiz;
         if quiz.workshop_quiz.is_none() {
-            let has_shown_every_answer = !quiz.is_quiz() && quiz.is_at_end();
+            let has_shown_every_answer = !quiz.hides_quiz_answers() && quiz.is_at_end();
             return (quiz.has_answers() && !has_shown_every_answer).then_some(Risk::DiscardsQuiz);
         }
 
@@ -109,7 +109,7 @@ impl App {
             // Turning the page is the intended way on. A quiz opens over the question, and returns to it afterwards.
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
             // These stay among the questions of a quiz.
-            Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_quiz(),
+            Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.hides_quiz_answers(),
             // The key that opens the lesson is safe if the lesson is already open.
             Action::Lesson => self.is_on_screen_of(action),
             // The speaker's note may state the answer. Hiding it is safe, and so is a page without one.

@@ -130,10 +130,10 @@ impl App {
             View::Compare => Context::Compare,
             View::Search if self.evidence.tab == Tab::Map => Context::Map,
             View::Search => Context::Search,
-            View::Editor => self.edit().map_or(Context::Edit, editor::actions::context),
-            View::Game | View::Fix => challenges::actions::context(self.challenges(), self.edit()),
+            View::Editor => self.editor_state().map_or(Context::Edit, editor::actions::context),
+            View::Game | View::Fix => challenges::actions::context(self.challenges(), self.editor_state()),
             View::Levels => Context::Challenges,
-            View::Advice => self.advising().map_or(Context::Advice, advice::actions::context),
+            View::Advice => self.advice_state().map_or(Context::Advice, advice::actions::context),
         }
     }
 
@@ -148,15 +148,15 @@ impl App {
             Context::Why => why.as_ref().map(|why| why.links.len()),
             // What if lists its questions or, after Tab, the faults that one message could have.
             Context::WhatIf => match what_if {
-                Some(message_faults) => Some(message_faults.listed()),
+                Some(message_faults) => Some(message_faults.alternative_count()),
                 None => self.question_list().map(|list| list.answers.len()),
             },
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
             Context::Incidents => Some(self.analysis.cases.listed().count()),
-            Context::Challenges => Some(self.challenges().each().len()),
+            Context::Challenges => Some(self.challenges().iter_with_status().len()),
             // A move always has the same digit, so the digits on offer may have gaps, and cannot be counted.
             Context::Game => Some(9),
-            Context::Advice => self.advising().map(|advising| advising.questions.len()),
+            Context::Advice => self.advice_state().map(|advising| advising.questions.len()),
             _ => None,
         };
         listed.unwrap_or(0)
@@ -208,7 +208,7 @@ impl App {
             }
             View::Summary => self.act_in_summary(action),
             View::Incidents => incidents::actions::act(cases, action),
-            View::Why => why::actions::act(why.as_mut()?, action, self.place.grid.open()),
+            View::Why => why::actions::act(why.as_mut()?, action, self.place.grid.current_run()),
             View::WhatIf => {
                 what_if::actions::act(self.place.questions.as_mut(), what_if, action, &self.place.grid, opened_at)
             }

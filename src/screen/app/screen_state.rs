@@ -37,7 +37,7 @@ pub struct Analysis {
 }
 
 impl App {
-    pub fn edit(&self) -> Option<&Edit> {
+    pub(crate) fn editor_state(&self) -> Option<&Edit> {
         self.analysis.edit.as_ref()
     }
 
@@ -50,13 +50,14 @@ impl App {
         matches!(self.view(), View::Game | View::Fix)
     }
 
-    pub fn advising(&self) -> Option<&AdviceState> {
+    pub(crate) fn advice_state(&self) -> Option<&AdviceState> {
         self.analysis.advising.as_ref()
     }
 
     /// Whether the advice screen shows a page after its questions.
     pub(crate) fn shows_advice_result(&self) -> bool {
-        self.drawn_view() == View::Advice && self.advising().is_some_and(|advising| advising.page() != Page::Questions)
+        self.drawn_view() == View::Advice
+            && self.advice_state().is_some_and(|advising| advising.page() != Page::Questions)
     }
 
     /// The questions of What if, unless the user has switched that screen to the faults of a single message.

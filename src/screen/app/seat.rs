@@ -169,7 +169,7 @@ impl Seat {
     /// computer.
     pub fn time_until_change(&self) -> Option<Duration> {
         let soonest = if self.app.player.playing { ANIMATION_FRAME } else { SEARCH_FRAME };
-        self.app.wake().map(|wake| wake.max(soonest))
+        self.app.time_to_next_advance().map(|wake| wake.max(soonest))
     }
 
     /// Stops the searches that the user has started, once they have reached their time limit.
@@ -207,7 +207,7 @@ impl Seat {
 
     pub fn frame(&mut self, columns: u16, rows: u16) -> SeatFrame {
         let rows = self.rows_for(columns, rows);
-        self.app.resized(Size::new(columns, rows));
+        self.app.set_terminal_size(Size::new(columns, rows));
         let (picture, annotations) = draw::annotated(&self.app, (columns, rows));
         self.annotations = annotations;
 
@@ -230,7 +230,7 @@ impl Seat {
         if self.app.layer() != Layer::Place(View::Advice) || !self.app.shows_advice_result() {
             return None;
         }
-        advice::text::clipboard_text(self.app.advising()?)
+        advice::text::clipboard_text(self.app.advice_state()?)
     }
 
     /// The open challenge and the result of each challenge, for the host.
@@ -238,7 +238,7 @@ impl Seat {
         let challenges = self.app.challenges();
         Standing {
             open: challenges.open.is_some().then_some(challenges.choice),
-            marks: challenges.each().map(|(_, mark)| mark).collect(),
+            marks: challenges.iter_with_status().map(|(_, mark)| mark).collect(),
         }
     }
 }

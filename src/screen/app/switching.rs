@@ -24,7 +24,7 @@ impl App {
         if cell.strategy != self.place.grid.chosen.strategy {
             self.place.run.code_subject = CodeSubject::Harness;
         }
-        self.place.at = self.place.grid.choose(cell, self.place.at);
+        self.place.at = self.place.grid.select_cell(cell, self.place.at);
     }
 
     /// Switches to a cell's run at its start. It plays if the previous run was playing.
@@ -73,7 +73,9 @@ impl App {
 
     /// Switches every run to another contract, keeping the clock.
     pub(super) fn switch_contract(&mut self, contract: Contract) {
-        if let Err(error) = self.replace_grid(self.place.grid.with(contract, self.place.grid.sets.clone())) {
+        if let Err(error) =
+            self.replace_grid(self.place.grid.with_contract_and_sets(contract, self.place.grid.sets.clone()))
+        {
             self.show_problem(format!("This contract cannot be shown: {error}."));
             return;
         }
@@ -93,12 +95,12 @@ impl App {
     /// Switches the grid to other sets of strategies and faults, such as every preset instead of the usual four.
     pub(super) fn show_sets(&mut self, sets: Sets) {
         // This cannot fail: every set includes the current run.
-        _ = self.replace_grid(self.place.grid.with(self.place.grid.base.contract.clone(), sets));
+        _ = self.replace_grid(self.place.grid.with_contract_and_sets(self.place.grid.base.contract.clone(), sets));
     }
 
     /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
     pub(super) fn show_edited(&mut self) {
-        let Some(spec) = self.edit().map(|edit| edit.spec().clone()) else { return };
+        let Some(spec) = self.editor_state().map(|edit| edit.spec().clone()) else { return };
         let was_at_end = self.place.at >= self.end_of_run();
         if let Err(error) = self.replace_grid(self.place.grid.around_edited_spec(&spec)) {
             if let Some(edit) = &mut self.analysis.edit {
@@ -110,7 +112,7 @@ impl App {
 
         // In a level of the game, every edit is graded.
         if self.is_in_level() {
-            let has_new_progress = self.analysis.challenges.grade_run(self.place.grid.open());
+            let has_new_progress = self.analysis.challenges.grade_run(self.place.grid.current_run());
             if has_new_progress {
                 self.save_request = Some(SaveRequest::Progress);
             }
@@ -135,8 +137,8 @@ impl App {
         if self.depth() == 0 {
             return;
         }
-        let run = Place::new(View::Run, self.grid().clone(), self.at()).opened_by(origin);
-        let top = Place::new(self.view(), self.grid().clone(), self.at());
+        let run = Place::new(View::Run, self.grid().clone(), self.clock_time()).opened_by(origin);
+        let top = Place::new(self.view(), self.grid().clone(), self.clock_time());
 
         // Closing places can reset the editor's state, so set that aside meanwhile.
         let edit = self.analysis.edit.take();

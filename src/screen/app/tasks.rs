@@ -31,7 +31,7 @@ impl App {
         if self.view() == View::Search {
             self.evidence.show(self.place.grid.current_spec(), &mut self.screens.map_run, self.look, &self.spawner);
         } else {
-            self.evidence.leave();
+            self.evidence.suspend_task();
         }
     }
 

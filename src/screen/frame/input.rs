@@ -48,7 +48,7 @@ pub(crate) struct ViewInput<'a> {
 impl<'a> ViewInput<'a> {
     /// The current run.
     pub(crate) fn trace(&self) -> &'a Trace {
-        self.grid.open()
+        self.grid.current_run()
     }
 
     /// The inputs of the current run: its scenario and its circumstances.

@@ -29,7 +29,7 @@ pub(crate) struct PageInput<'a> {
     pub(crate) is_playing_answer: bool,
     pub(crate) stop: StopProgress,
     /// Whether the user has stepped the clock away from the page's moment.
-    pub(crate) is_stepped: bool,
+    pub(crate) is_clock_off_page_end: bool,
     /// The sentence that replaces the page's text until its run has ended. It introduces the run, or comments on the
     /// stop.
     pub(crate) interim_sentence: Option<&'a Text>,

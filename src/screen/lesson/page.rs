@@ -90,7 +90,7 @@ pub(crate) fn interim_text(
 
 /// Describes the current event if the user has stepped the clock, unless that could give away a hidden column.
 fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
-    if input.is_stepped && input.lesson.staging().hide.is_empty() {
+    if input.is_clock_off_page_end && input.lesson.staging().hide.is_empty() {
         let [one_row, two_rows] = [1, 2].map(|rows| {
             let (_role, lines) = caption::lines(scene, columns, rows);
             styled(input.view.appearance, StyleRole::Request, lines).collect()
@@ -145,7 +145,7 @@ pub(crate) fn add_sentences(
 /// Adds the score and the links of a lesson's last page. Other pages, and a quiz with hidden answers, have neither.
 pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, link_style: LinkStyle) {
     let lesson = input.lesson;
-    if lesson.is_quiz() {
+    if lesson.hides_quiz_answers() {
         return;
     }
     if lesson.is_at_end() {

@@ -95,7 +95,7 @@ pub struct Grid {
     traces: Vec<OnceLock<Option<Arc<Trace>>>>,
     /// The cache of [`Self::hashed_and_pinned_outcomes`].
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
-    /// The time that the last [`Self::choose`] aimed for, and the time that it returned.
+    /// The time that the last selection of a cell aimed for, and the time that it returned.
     pub clock: [Time; 2],
 }
 
@@ -215,7 +215,7 @@ impl Grid {
     }
 
     /// This grid with another contract or other sets. The selection is kept if possible.
-    pub fn with(&self, contract: Contract, sets: Sets) -> Self {
+    pub(crate) fn with_contract_and_sets(&self, contract: Contract, sets: Sets) -> Self {
         let base = self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
         let grid = Self::build(&base, sets, self.own_specs(), self.circumstances.clone());
         let choice = self.matching_cell_in(&grid, self.choice);
@@ -240,8 +240,7 @@ impl Grid {
         self.traces[self.index(cell)].get_or_init(simulated).as_ref()
     }
 
-    /// The current run.
-    pub fn open(&self) -> &Arc<Trace> {
+    pub(crate) fn current_run(&self) -> &Arc<Trace> {
         match &self.seen {
             Some(recorded) if self.shows_seen => recorded,
             _ => self.run(self.chosen).expect("a run with too many events is never opened"),
@@ -251,14 +250,15 @@ impl Grid {
     /// Selects a cell and returns the last clock stop of its run at or before `at`.
     ///
     /// Switching at 90 s to a run that ends at 34 s returns 34 s. Switching straight back returns 90 s again.
-    pub fn choose(&mut self, cell: Cell, at: Time) -> Time {
+    pub(crate) fn select_cell(&mut self, cell: Cell, at: Time) -> Time {
         self.chosen = cell;
         self.shows_seen = false;
 
         let [last_requested, last_actual] = self.clock;
         let requested = if at == last_actual { last_requested } else { at };
         // `stop_before` excludes its own time, so the extra millisecond admits a stop at exactly the requested time.
-        let actual = clock::stop_before(&[self.open()], requested.min(self.open().end()) + SimDuration::ms(1));
+        let actual =
+            clock::stop_before(&[self.current_run()], requested.min(self.current_run().end()) + SimDuration::ms(1));
         self.clock = [requested, actual];
         actual
     }
@@ -328,7 +328,7 @@ impl Grid {
             first_agents_report
         });
         let first = reports.next().flatten()?;
-        let has_one_agent = self.open().agents().len() == 1;
+        let has_one_agent = self.current_run().agents().len() == 1;
         (has_one_agent && reports.all(|report| report == Some(first))).then_some(first)
     }
 
@@ -420,7 +420,7 @@ mod tests {
         let mut grid = Grid::new(Scenario { strategy: mine, ..base() });
         grid.chosen.strategy = 0;
         for contract in [&grid.contracts()[3], &grid.base.contract] {
-            let again = grid.with(contract.clone(), Sets::default());
+            let again = grid.with_contract_and_sets(contract.clone(), Sets::default());
             assert_eq!((again.chosen, &again.strategies), (grid.chosen, &grid.strategies));
         }
     }

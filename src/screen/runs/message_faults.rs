@@ -4,8 +4,8 @@
 //! alternative is the one that the run already has. For example, if response 1 was lost, the user can pick its normal
 //! delivery instead, and sees both runs side by side.
 //!
-//! The screen uses [`WhatIf::new`]. [`WhatIf::of_all`] serves the deprecated fault picker of a challenge, which also
-//! lists the present alternative, and compares no runs.
+//! The screen uses [`WhatIf::new`]. [`WhatIf::for_fault_picker`] serves the deprecated fault picker of a challenge,
+//! which also lists the present alternative, and compares no runs.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ pub struct WhatIf {
     pub alternatives: Result<Vec<Alternative>, AlternativesError>,
     /// The index of the selected alternative.
     pub alternative: usize,
-    /// The original run and the changed one. `None` after [`WhatIf::of_all`].
+    /// The original run and the changed one. `None` in the deprecated fault picker.
     pub runs: Option<Runs>,
 }
 
@@ -49,12 +49,12 @@ impl WhatIf {
 
         let mut what_if = Self { asked_at, ..Self::with_selection(trace, messages, selected.index()) };
         what_if.list_changes_by_impact(trace);
-        what_if.show(trace);
+        what_if.update_comparison(trace);
         Some(what_if)
     }
 
     /// Lists all messages except copies, and selects `chosen` or the last one before it.
-    pub fn of_all(trace: &Trace, chosen: MessageId) -> Self {
+    pub(crate) fn for_fault_picker(trace: &Trace, chosen: MessageId) -> Self {
         let is_copy = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
         let messages: Vec<Message> = trace.messages().filter(|message| !is_copy(message)).copied().collect();
         let index = messages.partition_point(|message| message.id <= chosen).saturating_sub(1);
@@ -94,25 +94,22 @@ impl WhatIf {
         self.alternative = self.alternatives.iter().flatten().position(is_wanted).unwrap_or(0);
     }
 
-    /// The selected message.
-    pub fn in_flight(&self) -> Option<&Message> {
+    pub(crate) fn selected_message(&self) -> Option<&Message> {
         self.messages.get(self.message)
     }
 
-    /// The selected alternative.
-    pub fn chosen(&self) -> Option<&Alternative> {
+    pub(crate) fn selected_alternative(&self) -> Option<&Alternative> {
         self.alternatives.as_ref().ok()?.get(self.alternative)
     }
 
-    /// The number of alternatives.
-    pub fn listed(&self) -> usize {
+    pub(crate) fn alternative_count(&self) -> usize {
         self.alternatives.as_ref().map_or(0, Vec::len)
     }
 
     /// Compares the selected alternative with the original run.
-    pub fn show(&mut self, present: &Arc<Trace>) {
+    pub(crate) fn update_comparison(&mut self, present: &Arc<Trace>) {
         let mut rows = vec![Row::of("original", "the original run", present)];
-        if let Some(changed) = self.chosen().and_then(|chosen| chosen.run.as_ref()) {
+        if let Some(changed) = self.selected_alternative().and_then(|chosen| chosen.run.as_ref()) {
             rows.push(Row::of("what if", "the changed run", changed));
         }
         let selected_row = rows.len() - 1;
@@ -125,7 +122,7 @@ impl WhatIf {
             Action::Tab(way) => self.step_message(trace, way),
             Action::Move(direction @ (Direction::Left | Direction::Right)) => self.step_message(trace, direction.way()),
             Action::Move(direction) => {
-                self.alternative = clamped_step(self.alternative, self.listed(), direction.way());
+                self.alternative = clamped_step(self.alternative, self.alternative_count(), direction.way());
             }
             Action::Nth(alternative) => self.alternative = alternative,
             _ => return false,

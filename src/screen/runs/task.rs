@@ -26,7 +26,7 @@ impl Spawner {
     }
 
     /// The same spawner, for jobs with this [`Job::subject`].
-    pub(crate) fn about(&self, subject: usize) -> Self {
+    pub(crate) fn with_subject(&self, subject: usize) -> Self {
         let spawn = Arc::clone(&self.0);
         Self::new(move |job| spawn(Job { subject: Some(subject), ..job }))
     }
@@ -156,8 +156,8 @@ impl<T> Task<T> {
         matches!(self.state, State::Due)
     }
 
-    /// Whether the worker has ended without being cancelled. Its result may still be partial: see [`Self::is_whole`].
-    pub const fn is_over(&self) -> bool {
+    /// Whether the worker has ended without being cancelled. Its result may still be partial.
+    pub(crate) const fn has_worker_finished(&self) -> bool {
         matches!(self.state, State::Done)
     }
 
@@ -168,13 +168,13 @@ impl<T> Task<T> {
     }
 
     /// Marks the task for a restart, even if it is stopped or done.
-    pub fn renew(&mut self) {
+    pub(crate) fn mark_for_restart(&mut self) {
         self.cancel_if_running(State::Due);
         self.state = State::Due;
     }
 
     /// Whether the latest result is complete.
-    pub const fn is_whole(&self) -> bool {
+    pub(crate) const fn is_result_complete(&self) -> bool {
         let (completed, total) = self.progress;
         completed == total
     }
@@ -199,12 +199,12 @@ impl<T: Send + 'static> AnyTask for Task<T> {
         let State::Running(publisher) = &self.state else { return };
         self.polls += 1;
         // Check this before reading, so that the final result cannot be missed.
-        let is_over = self.completion.as_ref().is_none_or(|completion| *completion.is_done.lock());
+        let has_worker_finished = self.completion.as_ref().is_none_or(|completion| *completion.is_done.lock());
         if let Some((latest, progress)) = publisher.published.lock().take() {
             self.latest = Some(latest);
             self.progress = progress;
         }
-        if is_over {
+        if has_worker_finished {
             self.state = State::Done;
         }
     }
@@ -237,7 +237,7 @@ impl<T: Send + 'static> AnyTask for Task<T> {
         let percent = (completed * 100).checked_div(total).unwrap_or(0);
         match self.state {
             State::Running(_) => format!("{percent} %, Esc stops"),
-            State::Stopped if !self.is_whole() => format!("stopped at {percent} %"),
+            State::Stopped if !self.is_result_complete() => format!("stopped at {percent} %"),
             State::Due | State::Stopped | State::Done => "done".to_owned(),
         }
     }
@@ -322,7 +322,7 @@ mod tests {
         let mut task = Task::default();
         task.start_with(&Spawner::new(drop), Some(1), |publisher| _ = publisher.publish(2, (1, 1)));
         task.finish();
-        assert_eq!((task.latest, task.is_over()), (Some(1), true));
+        assert_eq!((task.latest, task.has_worker_finished()), (Some(1), true));
     }
 
     #[test]

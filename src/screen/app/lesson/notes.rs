@@ -13,7 +13,7 @@ impl App {
         let voting_round = lesson.poll().count;
         let options = lesson.beat().question.iter().flat_map(|question| &question.options);
         let answers = options
-            .zip(lesson.poll().counted())
+            .zip(lesson.poll().totals_by_option())
             .map(|(option, votes_by_round)| (option.right, option.text.clone(), votes_by_round[voting_round]));
 
         // While a page's run plays, its own text may still be to come.

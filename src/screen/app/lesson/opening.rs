@@ -42,7 +42,7 @@ impl App {
     }
 
     fn push_page(&mut self, origin: Origin) {
-        self.push(Place::new(View::Page, self.grid().clone(), self.at()).opened_by(origin));
+        self.push(Place::new(View::Page, self.grid().clone(), self.clock_time()).opened_by(origin));
         self.begin_lesson();
         self.show_finished_page();
     }

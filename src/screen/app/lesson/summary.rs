@@ -73,7 +73,7 @@ impl App {
             }
             // These change the runs, so the page's text would be wrong. They open a separate summary over the page.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
-                self.push(Place::new(View::Summary, self.grid().clone(), self.at()));
+                self.push(Place::new(View::Summary, self.grid().clone(), self.clock_time()));
                 return self.act_in(Layer::Place(View::Summary), action);
             }
             // The page's own contract never changes, so there is nothing to reset.

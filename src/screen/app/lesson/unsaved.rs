@@ -100,7 +100,7 @@ impl App {
     /// file for the results.
     fn has_answers_worth_keeping(&self) -> bool {
         let current = &self.lesson_or_quiz;
-        let is_mid_quiz = current.is_quiz() && current.page().kind == PageKind::Question;
+        let is_mid_quiz = current.hides_quiz_answers() && current.page().kind == PageKind::Question;
         let answers_matter = self.has_voting_audience() || is_mid_quiz || self.analysis.quiz_out.is_some();
 
         // If a quiz has interrupted the lesson, the lesson may have votes too.

@@ -72,7 +72,7 @@ impl App {
     /// Where the workshop is, such as `page 15 of the lesson`.
     pub(crate) fn workshop_position(&self) -> String {
         let lesson = &self.lesson_or_quiz;
-        let (page, _page_count) = lesson.progress();
+        let (page, _page_count) = lesson.page_number_and_count();
         let quiz = match self.current_part() {
             Part::Lesson => return format!("page {page} of the lesson"),
             Part::Levels => return "the levels".to_owned(),

@@ -117,5 +117,5 @@ impl<'a> Comparison<'a> {
 }
 
 fn scores_by_topic(quiz: &LessonState) -> Vec<(&str, QuestionScore)> {
-    quiz.items().map(|(beat, ..)| beat.title.as_str()).zip(quiz.quiz_scores()).collect()
+    quiz.questions_with_polls().map(|(beat, ..)| beat.title.as_str()).zip(quiz.quiz_scores()).collect()
 }

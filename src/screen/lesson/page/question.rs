@@ -102,7 +102,7 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
     }
 
     // The user's pick or the room's favourite gets feedback, unless it is right and the headline already says why.
-    let option_with_feedback = match lesson.reply(question) {
+    let option_with_feedback = match lesson.option_to_explain(question) {
         Some(chosen) if chosen.right && has_headline => None,
         chosen => chosen,
     };
@@ -188,7 +188,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
         // Only the speaker can tell a room behind one router from one person voting repeatedly.
         let most = input.most_votes_from_one_address;
         let warning = if most >= SAME_ADDRESS_WARNING { format!(", {most} from one address") } else { String::new() };
-        let count = format!("{} voted{warning}; {toggle}", poll.voted());
+        let count = format!("{} voted{warning}; {toggle}", poll.turnout_this_round());
         // A narrow screen drops the last sentences. "Second vote" comes first, in case Tab was pressed by mistake.
         return if is_first_round {
             format!("{count}. Tab: second vote. k: how to join.")
@@ -207,7 +207,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
         return "Already revealed. Press Home twice to start over.".to_owned();
     }
 
-    match (poll.picked, lesson.is_quiz()) {
+    match (poll.picked, lesson.hides_quiz_answers()) {
         (Some(_), true) => "Enter continues. You can change answers until the end.".to_owned(),
         (None, true) => format!("Press 1-{options} to answer. Results come at the end."),
         (Some(_), false) => "Press Enter to see what happens.".to_owned(),
@@ -219,7 +219,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
 fn shows_votes(lesson: &LessonState) -> bool {
     let poll = lesson.poll();
     let counts_hands = lesson.room && !lesson.phones;
-    let has_votes = poll.counted().flatten().any(|count| count > 0);
+    let has_votes = poll.totals_by_option().flatten().any(|count| count > 0);
     let is_secret = lesson.phones && lesson.page().kind == PageKind::Question && !poll.is_shown;
     counts_hands || (has_votes && !is_secret)
 }
@@ -230,7 +230,7 @@ fn with_votes(row: LineBuilder, lesson: &LessonState, option_index: usize, colum
         return row.line();
     }
     let poll = lesson.poll();
-    let votes_by_option: Vec<[u16; 2]> = poll.counted().collect();
+    let votes_by_option: Vec<[u16; 2]> = poll.totals_by_option().collect();
     let highest_count = votes_by_option.iter().flatten().copied().max().unwrap_or(0);
     let rounds = if poll.is_second_round() || poll.turnout(SECOND_ROUND) > 0 { 2 } else { 1 };
 

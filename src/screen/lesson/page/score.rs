@@ -58,8 +58,8 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
         None => {}
     }
 
-    // A quiz with hidden answers (`is_quiz`) gains its answer pages when this page is turned.
-    let answers_follow = lesson.is_quiz() || !lesson.is_at_end();
+    // A quiz with hidden answers gains its answer pages when this page is turned.
+    let answers_follow = lesson.hides_quiz_answers() || !lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
         add_footnote(StyleRole::Text, "The lesson follows on the next page.");
     } else if answers_follow {
@@ -71,11 +71,12 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
     headline::add(text, appearance, &quiz_headline(lesson), columns);
     text.add(Priority::High, [Line::default()]);
 
-    let topic_columns = lesson.items().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
+    let topic_columns =
+        lesson.questions_with_polls().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
     let scores = lesson.quiz_scores();
     let votes_max = lesson.participants();
     let mut rows = Vec::new();
-    for ((beat, question, poll), score) in lesson.items().zip(scores) {
+    for ((beat, question, poll), score) in lesson.questions_with_polls().zip(scores) {
         let topic = LineBuilder::new(appearance).truncated_text(StyleRole::Text, &beat.title, topic_columns);
         let topic = topic.pad_to(topic_columns + 2);
         let row = if lesson.room {

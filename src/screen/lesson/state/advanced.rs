@@ -40,7 +40,7 @@ impl LessonState {
         if self.is_on_detour() && self.page_index == self.pages_of_current_chapter().start {
             self.go_to_summary_page();
         } else {
-            self.back();
+            self.turn_to_previous_page();
         }
     }
 

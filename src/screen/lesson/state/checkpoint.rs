@@ -36,7 +36,7 @@ impl LessonCheckpoint {
     /// Whether `lesson` has the same number of questions as this checkpoint, each with the same number of options.
     pub(crate) fn has_same_option_counts_as(&self, lesson: &LessonState) -> bool {
         let saved_option_counts = self.polls.iter().map(|poll| poll.hands.len());
-        let option_counts = lesson.items().map(|(.., poll)| poll.hands.len());
+        let option_counts = lesson.questions_with_polls().map(|(.., poll)| poll.hands.len());
         saved_option_counts.eq(option_counts)
     }
 
@@ -48,7 +48,7 @@ impl LessonCheckpoint {
 
 impl LessonState {
     pub(crate) fn checkpoint(&self) -> LessonCheckpoint {
-        let polls = self.items().map(|(.., poll)| PollCheckpoint {
+        let polls = self.questions_with_polls().map(|(.., poll)| PollCheckpoint {
             is_closed: poll.is_closed,
             is_second_round: poll.is_second_round(),
             is_shown: poll.is_shown,
@@ -66,7 +66,7 @@ impl LessonState {
 
     /// Restores a checkpoint into a newly opened lesson. `None` if its page or its polls are invalid for this lesson.
     pub(crate) fn restored_from(mut self, checkpoint: &LessonCheckpoint) -> Option<Self> {
-        if checkpoint.shows_answers && self.is_quiz() {
+        if checkpoint.shows_answers && self.hides_quiz_answers() {
             self.start_quiz_review();
         }
         if checkpoint.page >= self.pages.len() || !checkpoint.has_same_option_counts_as(&self) {

@@ -84,9 +84,9 @@ impl LessonState {
 
     /// The answers to each question that a quiz counts. In a room, those are the votes of the first round.
     pub(crate) fn answer_counts(&self) -> Vec<QuestionScore> {
-        let scores = self.items().map(|(_, question, poll)| {
+        let scores = self.questions_with_polls().map(|(_, question, poll)| {
             if self.room {
-                let first_round: Vec<u32> = poll.counted().map(|votes| votes[FIRST_ROUND].into()).collect();
+                let first_round: Vec<u32> = poll.totals_by_option().map(|votes| votes[FIRST_ROUND].into()).collect();
                 QuestionScore { right: first_round[question.right], of: first_round.iter().sum() }
             } else {
                 QuestionScore { right: (poll.picked == Some(question.right)).into(), of: poll.picked.is_some().into() }
@@ -96,16 +96,16 @@ impl LessonState {
     }
 
     /// The pane to highlight on an answer page, because it has the evidence about the option that is explained.
-    pub fn pane(&self) -> Option<Pane> {
+    pub(crate) fn evidence_pane(&self) -> Option<Pane> {
         if self.page().kind != PageKind::Answer {
             return None;
         }
         let question = self.beat().question.as_ref()?;
-        self.reply(question)?.see
+        self.option_to_explain(question)?.see
     }
 
     /// The option to explain at the reveal: the user's pick or the room's latest favourite, otherwise the right one.
-    pub fn reply<'a>(&self, question: &'a ResolvedQuestion) -> Option<&'a Choice> {
+    pub(crate) fn option_to_explain<'a>(&self, question: &'a ResolvedQuestion) -> Option<&'a Choice> {
         let poll = self.poll();
         let chosen = if self.room { poll.favourite() } else { poll.picked };
         question.options.get(chosen.unwrap_or(question.right))
@@ -140,17 +140,17 @@ impl LessonState {
     }
 
     /// Whether a single user's answer is final because it has been revealed. A room can still vote.
-    pub fn is_answered(&self) -> bool {
+    pub(crate) fn is_answer_final(&self) -> bool {
         self.page().kind == PageKind::Question && self.poll().is_closed && !self.room
     }
 
     /// Whether the current page is a question that can still be answered.
     pub(crate) fn has_open_question(&self) -> bool {
-        self.page().kind == PageKind::Question && !self.is_answered()
+        self.page().kind == PageKind::Question && !self.is_answer_final()
     }
 
     /// Moves the selection. For a single user this also picks the option.
-    pub fn choose(&mut self, way: StepDirection) {
+    pub(crate) fn move_selection(&mut self, way: StepDirection) {
         let room = self.room;
         let Some(poll) = self.asked_poll_mut() else { return };
         let choice = poll.choice.map_or(0, |choice| clamped_step(choice, poll.hands.len(), way));
@@ -188,7 +188,7 @@ impl LessonState {
     }
 
     /// Shows the phone votes of the current question, or hides them again.
-    pub fn show_votes(&mut self) {
+    pub(crate) fn toggle_votes(&mut self) {
         self.poll_mut().is_shown ^= true;
     }
 
@@ -210,7 +210,7 @@ impl LessonState {
     /// The score over the questions revealed so far.
     pub fn score(&self) -> Score {
         let mut score = Score::default();
-        for (_, question, poll) in self.items() {
+        for (_, question, poll) in self.questions_with_polls() {
             score.all += 1;
             if !poll.is_closed {
                 continue;
@@ -220,7 +220,7 @@ impl LessonState {
             score.right += usize::from(poll.picked == Some(question.right));
 
             let was_discussed = poll.turnout(FIRST_ROUND) > 0 && poll.turnout(SECOND_ROUND) > 0;
-            for (option, [first_round, second_round]) in question.options.iter().zip(poll.counted()) {
+            for (option, [first_round, second_round]) in question.options.iter().zip(poll.totals_by_option()) {
                 score.add_votes(Score::ALL_FIRST_ROUNDS, option, first_round);
                 if was_discussed {
                     score.add_votes(Score::BEFORE_DISCUSSION, option, first_round);
@@ -238,19 +238,19 @@ impl Poll {
     }
 
     /// Hands plus phone votes, by option and round.
-    pub fn counted(&self) -> impl Iterator<Item = [u16; 2]> {
+    pub(crate) fn totals_by_option(&self) -> impl Iterator<Item = [u16; 2]> {
         let both = self.hands.iter().zip(&self.votes);
         both.map(|(hands, votes)| [FIRST_ROUND, SECOND_ROUND].map(|round| hands[round].saturating_add(votes[round])))
     }
 
     /// The number of hands and phone votes in the current round.
-    pub fn voted(&self) -> u32 {
+    pub(crate) fn turnout_this_round(&self) -> u32 {
         self.turnout(self.count)
     }
 
     /// The number of hands and phone votes in a round.
     pub(crate) fn turnout(&self, round: usize) -> u32 {
-        self.counted().map(|votes| u32::from(votes[round])).sum()
+        self.totals_by_option().map(|votes| u32::from(votes[round])).sum()
     }
 
     pub(crate) const fn is_second_round(&self) -> bool {
@@ -264,17 +264,17 @@ impl Poll {
 
     /// Whether there is no pick, hand or vote.
     pub fn is_unanswered(&self) -> bool {
-        self.picked.is_none() && self.counted().flatten().all(|hands| hands == 0)
+        self.picked.is_none() && self.totals_by_option().flatten().all(|hands| hands == 0)
     }
 
     /// The option with the most votes in the latest round that has any. In a tie, the first option wins.
     fn favourite(&self) -> Option<usize> {
         let round = if self.turnout(SECOND_ROUND) > 0 { SECOND_ROUND } else { FIRST_ROUND };
-        let most = self.counted().map(|votes| votes[round]).max()?;
+        let most = self.totals_by_option().map(|votes| votes[round]).max()?;
         if most == 0 {
             return None;
         }
-        self.counted().position(|votes| votes[round] == most)
+        self.totals_by_option().position(|votes| votes[round] == most)
     }
 
     const fn pick_unless_closed(&mut self, option: usize) {

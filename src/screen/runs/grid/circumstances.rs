@@ -182,6 +182,6 @@ impl Grid {
     }
 
     pub(crate) fn current_spec(&self) -> &RunSpec {
-        self.open().spec()
+        self.current_run().spec()
     }
 }

@@ -46,7 +46,7 @@ pub(crate) fn act(advising: &mut AdviceState, action: Action, screen: Option<Siz
         Action::Check => advising.apply_fix(),
         Action::Save => {
             // If the search is still running, the request stays pending, and the app saves once the advice is ready.
-            advising.save();
+            advising.request_save();
             if advising.take_save() {
                 return Reply::Save(SaveRequest::Advice);
             }

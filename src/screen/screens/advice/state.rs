@@ -197,7 +197,7 @@ impl AdviceState {
 
     /// The advice including its fix, once the search has ended.
     pub fn completed_advice(&self) -> Option<&Advice> {
-        if !self.is_fix_requested() || !self.search().is_over() {
+        if !self.is_fix_requested() || !self.search().has_worker_finished() {
             return None;
         }
         self.search().latest.as_ref().map(|assessment| &assessment.advice)
@@ -448,12 +448,12 @@ impl AdviceState {
         // Only the first request restarts the search, which then looks for a fix too.
         if !self.is_fix_requested() {
             self.mended = true;
-            self.search_mut().renew();
+            self.search_mut().mark_for_restart();
         }
     }
 
     /// Requests that the checklist be saved.
-    pub fn save(&mut self) {
+    pub(crate) fn request_save(&mut self) {
         if !self.is_preview() {
             self.request_fix();
         }

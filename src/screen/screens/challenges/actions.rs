@@ -27,7 +27,7 @@ pub(crate) fn act_in_list(challenges: &mut Challenges, action: Action) -> Reply 
     if action == Action::Open {
         return Reply::Go(Target::SelectedChallenge);
     }
-    let count = challenges.each().len();
+    let count = challenges.iter_with_status().len();
     Reply::handled_if(action.move_selection(&mut challenges.choice, count))
 }
 
@@ -75,8 +75,10 @@ pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'stati
         Action::Tab(_) if challenges.chosen_spec().rules().lists_tricks() => {
             Some("This level is played with its buttons.")
         }
-        Action::Check if challenges.chosen().kind == Kind::Read => Some("A diagnosis always has a solution."),
-        Action::Hint if challenges.chosen().hints.is_empty() => Some("This challenge has no hints."),
+        Action::Check if challenges.selected_challenge().kind == Kind::Read => {
+            Some("A diagnosis always has a solution.")
+        }
+        Action::Hint if challenges.selected_challenge().hints.is_empty() => Some("This challenge has no hints."),
         _ => game::refusal(state, action),
     }
 }
@@ -105,7 +107,7 @@ fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
         return grade_game(challenges);
     }
     // Both views of a fix show the same run, so there is nothing to carry over.
-    if challenges.chosen().kind == Kind::Mend {
+    if challenges.selected_challenge().kind == Kind::Mend {
         return Reply::Handled;
     }
     if let Some(played_run) = played_run {
@@ -209,7 +211,7 @@ fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Gr
         state.accept_claim();
     }
     // Only the fix-it view has the banner for a win, so switch to it if the fix came from the field editor.
-    if is_solved && challenges.chosen().kind == Kind::Mend && !challenges.shows_fix_it() {
+    if is_solved && challenges.selected_challenge().kind == Kind::Mend && !challenges.shows_fix_it() {
         edit.typed = None;
         challenges.toggle_field_editor();
     }

@@ -170,7 +170,7 @@ impl Challenges {
     }
 
     /// Each challenge with its status: `None` if unsolved, otherwise whether the solution was optimal.
-    pub fn each(&self) -> impl ExactSizeIterator<Item = (&Challenge, Option<bool>)> {
+    pub(crate) fn iter_with_status(&self) -> impl ExactSizeIterator<Item = (&Challenge, Option<bool>)> {
         self.all.iter().zip(&self.progress_keys).map(|(spec, key)| (spec.challenge(), self.progress.get(key).copied()))
     }
 
@@ -182,7 +182,7 @@ impl Challenges {
         HEADINGS.iter().find(|(first_index, _)| *first_index == index).map(|(_, heading)| *heading)
     }
 
-    pub fn chosen(&self) -> &Challenge {
+    pub(crate) fn selected_challenge(&self) -> &Challenge {
         self.chosen_spec().challenge()
     }
 
@@ -191,7 +191,7 @@ impl Challenges {
     }
 
     pub fn opened(&self) -> Option<(&Challenge, &OpenChallenge)> {
-        self.open.as_ref().map(|open| (self.chosen(), open))
+        self.open.as_ref().map(|open| (self.selected_challenge(), open))
     }
 
     /// Closes the open challenge and, if it was solved, selects the next unsolved one. Returns whether one was open.
@@ -226,7 +226,7 @@ impl Challenges {
         self.grading = Grading::start(self.chosen_spec(), &self.grade_cache, spawner);
         self.shows_field_editor = false;
 
-        let needs_new_game = self.chosen().kind != Kind::Mend && !self.games.contains_key(&self.choice);
+        let needs_new_game = self.selected_challenge().kind != Kind::Mend && !self.games.contains_key(&self.choice);
         if needs_new_game && let Some(game) = self.new_game() {
             self.games.insert(self.choice, game);
         }
@@ -306,7 +306,7 @@ impl Challenges {
 
     /// Whether a fix-it challenge is open and shows its short list of settings.
     pub(crate) fn shows_fix_it(&self) -> bool {
-        self.open.is_some() && self.chosen().kind == Kind::Mend && !self.shows_field_editor
+        self.open.is_some() && self.selected_challenge().kind == Kind::Mend && !self.shows_field_editor
     }
 
     pub(crate) fn shows_solved_fix(&self) -> bool {
@@ -327,7 +327,7 @@ impl Challenges {
     /// If a move has hidden a hint, the instructions are already on screen. So hint 2 follows a hidden hint 1, and
     /// hint 1 follows a hidden hint 2.
     pub fn next_hint(&mut self) {
-        let hint_count = self.chosen().hints.len();
+        let hint_count = self.selected_challenge().hints.len();
         let Some(open) = &mut self.open else { return };
         open.judged = None;
 
@@ -342,8 +342,8 @@ impl Challenges {
         self.failure = None;
         // If the deprecated fault picker is open, it keeps its selected message in the new run.
         if let Some(placing) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
-            let chosen = placing.in_flight().map_or(MessageId::from_index(0), |message| message.id);
-            *placing = WhatIf::of_all(trace, chosen);
+            let chosen = placing.selected_message().map_or(MessageId::from_index(0), |message| message.id);
+            *placing = WhatIf::for_fault_picker(trace, chosen);
         }
 
         let challenge = self.chosen_spec();

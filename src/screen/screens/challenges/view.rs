@@ -53,7 +53,7 @@ enum Mark {
 
 /// The mark of each challenge, in order.
 fn marks(challenges: &Challenges) -> impl Iterator<Item = Mark> {
-    challenges.each().map(|(_, is_optimal)| match is_optimal {
+    challenges.iter_with_status().map(|(_, is_optimal)| match is_optimal {
         None => Mark::Unsolved,
         Some(false) => Mark::Solved,
         Some(true) => Mark::Optimal,
@@ -62,7 +62,7 @@ fn marks(challenges: &Challenges) -> impl Iterator<Item = Mark> {
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, input: &ViewInput<'_>) {
     let appearance = input.appearance;
-    let total = challenges.each().len();
+    let total = challenges.iter_with_status().len();
     let solved = marks(challenges).filter(|mark| *mark != Mark::Unsolved).count();
     let optimal = marks(challenges).filter(|mark| *mark == Mark::Optimal).count();
     let optimal_note = if optimal < solved { format!(", {optimal} optimally") } else { String::new() };
@@ -87,7 +87,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
     let [left, right] = chrome::list_and_description(frame, body, appearance);
     draw_list(frame, left, input, challenges);
     input.announce(Topic::Goal, &format!("{headline} {solved} of {total} solved."));
-    input.announce(Topic::Prompt, &format!("{}. {}", messages::title(challenges), challenges.chosen().ask));
+    input.announce(Topic::Prompt, &format!("{}. {}", messages::title(challenges), challenges.selected_challenge().ask));
 
     // The ending replaces the description, unless the player can still improve on the selected challenge.
     let selected_mark = marks(challenges).nth(challenges.choice);
@@ -123,13 +123,13 @@ enum Row<'a> {
 fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenges: &Challenges) {
     let appearance = input.appearance;
     let mut rows = Vec::new();
-    for (index, ((challenge, _), mark)) in challenges.each().zip(marks(challenges)).enumerate() {
+    for (index, ((challenge, _), mark)) in challenges.iter_with_status().zip(marks(challenges)).enumerate() {
         rows.extend(challenges.heading_above(index).map(Row::Heading));
         rows.push(Row::Challenge { index, challenge, mark });
     }
     let is_selected = |row: &Row<'_>| matches!(row, Row::Challenge { index, .. } if *index == challenges.choice);
     let selected = rows.iter().position(is_selected).unwrap_or(0);
-    let name_columns = challenges.each().map(|(challenge, _)| width(&challenge.name)).max().unwrap_or(0);
+    let name_columns = challenges.iter_with_status().map(|(challenge, _)| width(&challenge.name)).max().unwrap_or(0);
 
     let is_heading = |row_index: usize| matches!(rows[row_index], Row::Heading(_));
     let selection = (Some(selected), rows.len());

@@ -41,7 +41,7 @@ impl Compare {
 
         let mut rows = Vec::new();
         if has_recorded_run {
-            rows.push(Row::of("as recorded", "the recorded run", grid.open()));
+            rows.push(Row::of("as recorded", "the recorded run", grid.current_run()));
         }
         // Simulating long runs is slow enough to do in parallel.
         rows.par_extend(cells.into_par_iter().map(|cell| simulated_row(grid, cell, by)));

@@ -18,9 +18,9 @@ pub(crate) fn act(edit: &mut Edit, action: Action) -> Reply {
     let before = edit.spec().clone();
     let row_count = edit.rows().len();
     match action {
-        Action::Move(direction @ (Direction::Left | Direction::Right)) => edit.step(direction.way()),
-        Action::Open if is_typable(edit.row()) => edit.start_typing(),
-        Action::Open => edit.step(StepDirection::Forward),
+        Action::Move(direction @ (Direction::Left | Direction::Right)) => edit.step_value(direction.way()),
+        Action::Open if is_typable(edit.selected_row()) => edit.start_typing(),
+        Action::Open => edit.step_value(StepDirection::Forward),
         Action::Remove => edit.remove(),
         Action::Undo => _ = edit.undo(),
         Action::Redo => _ = edit.redo(),
@@ -43,7 +43,7 @@ pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> Reply {
     let Some(typed) = &mut edit.typed else {
         edit.is_text_selected = false;
         if let Some(digit @ '0'..='9') = character
-            && takes_digits(edit.row())
+            && takes_digits(edit.selected_row())
         {
             edit.typed = Some(digit.to_string());
             return Reply::Handled;
@@ -57,7 +57,7 @@ pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> Reply {
 
     match keys::action(Context::Typing, key) {
         Some(Action::Open) => {
-            let is_valid = edit.enter();
+            let is_valid = edit.apply_typed_text();
             return if is_valid { Reply::Edited } else { Reply::Handled };
         }
         Some(Action::Close) => {
@@ -76,7 +76,7 @@ pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> Reply {
 
 /// Adds to the value being typed, up to the limit. If the old value is still selected, `text` replaces it.
 pub(crate) fn paste(edit: &mut Edit, text: &str) {
-    let takes_free_text = edit.row().accepts.contains(&ValueKind::Text);
+    let takes_free_text = edit.selected_row().accepts.contains(&ValueKind::Text);
     let Some(typed) = &mut edit.typed else { return };
     if std::mem::take(&mut edit.is_text_selected) {
         typed.clear();

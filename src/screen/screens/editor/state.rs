@@ -89,13 +89,12 @@ impl Edit {
         &self.rows
     }
 
-    /// The selected row.
-    pub fn row(&self) -> &Row {
+    pub(crate) fn selected_row(&self) -> &Row {
         &self.rows[self.cursor.min(self.rows.len() - 1)]
     }
 
     /// The number of changed values.
-    pub fn changes(&self) -> usize {
+    pub(crate) fn change_count(&self) -> usize {
         let current = self.spec().to_expanded_json();
         document::count_differences(
             self.original_document.pointer(self.part).unwrap_or(&Value::Null),
@@ -130,8 +129,8 @@ impl Edit {
     }
 
     /// Changes the field to its next or previous valid value.
-    pub fn step(&mut self, way: StepDirection) {
-        let mut row = self.row().clone();
+    pub(crate) fn step_value(&mut self, way: StepDirection) {
+        let mut row = self.selected_row().clone();
         match &row.kind {
             RowKind::Addition if way == StepDirection::Forward => return self.add_item(&row),
             RowKind::Member(word) => return self.toggle_member(&row, word),
@@ -155,7 +154,7 @@ impl Edit {
 
     /// Starts text input with the current value, unless that is an object. Typing replaces it, and Backspace edits it.
     pub fn start_typing(&mut self) {
-        self.typed = Some(match self.row().value_or_default() {
+        self.typed = Some(match self.selected_row().value_or_default() {
             None | Some(Value::Object(_)) => String::new(),
             Some(value) => shown(value),
         });
@@ -163,9 +162,9 @@ impl Edit {
     }
 
     /// Applies the typed text and returns whether it is valid. Invalid text stays for correction.
-    pub fn enter(&mut self) -> bool {
+    pub(crate) fn apply_typed_text(&mut self) -> bool {
         let Some(text) = self.typed.clone() else { return false };
-        let row = self.row().clone();
+        let row = self.selected_row().clone();
         let edited = self.spec_with(&row.pointer, |target| *target = steps::parse_typed(&row, &text));
         let is_valid = edited.is_ok();
         if is_valid {
@@ -177,7 +176,7 @@ impl Edit {
 
     /// Removes a list item or an optional field.
     pub fn remove(&mut self) {
-        let row = self.row().clone();
+        let row = self.selected_row().clone();
         if row.value.is_none() || !matches!(row.kind, RowKind::Item | RowKind::Optional) {
             self.refused = Some("This field cannot be removed.".to_owned());
             return;

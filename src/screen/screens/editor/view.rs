@@ -61,7 +61,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
     draw_fields(frame, fields, appearance, edit, |value, _| value);
     let (role, text) = match &edit.refused {
         Some(refused) => (StyleRole::Bad, labels::replace_field_names(refused)),
-        None => (StyleRole::Text, labels::help(edit.row())),
+        None => (StyleRole::Text, labels::help(edit.selected_row())),
     };
     draw_panel(frame, panel, appearance, Vec::new(), role, &text);
     preview::draw_current(frame, stage, &Scene::of(input, input.trace()));
@@ -78,7 +78,7 @@ pub(crate) fn list_and_stage(area: Rect) -> [Rect; 2] {
 
 /// The number of edits, if there are any. Two spaces follow it.
 pub(crate) fn edit_count(edit: &Edit) -> String {
-    match edit.changes() {
+    match edit.change_count() {
         0 => String::new(),
         count => format!("{}  ", counted(count, "edit")),
     }

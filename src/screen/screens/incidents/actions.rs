@@ -10,10 +10,10 @@ pub(crate) fn act(cases: &mut Cases, action: Action) -> Reply {
     let count = cases.listed().count();
     match action {
         Action::Tab(way) => {
-            cases.turn_kind(way);
+            cases.cycle_fault_filter(way);
             Reply::Handled
         }
-        Action::Open => cases.chosen().map_or(Reply::Handled, |case| Reply::OpenRun(case.spec().clone())),
+        Action::Open => cases.selected_run().map_or(Reply::Handled, |case| Reply::OpenRun(case.spec().clone())),
         _ => Reply::handled_if(action.move_selection(&mut cases.choice, count)),
     }
 }

@@ -38,22 +38,22 @@ fn kinds_of(case: &Trace) -> &[Text] {
 
 impl Cases {
     /// The kind of fault by which the list is filtered, if any.
-    pub fn kind(&self) -> Option<&Text> {
+    pub(crate) fn fault_filter(&self) -> Option<&Text> {
         self.filter.map(|index| &self.kinds[index])
     }
 
     pub fn listed(&self) -> impl Iterator<Item = &Trace> {
-        let kind = self.kind();
+        let kind = self.fault_filter();
         self.all.iter().filter(move |case| kind.is_none_or(|kind| kinds_of(case).contains(kind)))
     }
 
-    pub fn chosen(&self) -> Option<&Trace> {
+    pub(crate) fn selected_run(&self) -> Option<&Trace> {
         self.listed().nth(self.choice)
     }
 
     /// Cycles the filter. The selected case stays selected if it is still listed.
-    pub fn turn_kind(&mut self, way: StepDirection) {
-        let chosen = self.chosen().map(|case| case.scenario().name.clone());
+    pub(crate) fn cycle_fault_filter(&mut self, way: StepDirection) {
+        let chosen = self.selected_run().map(|case| case.scenario().name.clone());
 
         // Position 0 of the cycle is "no filter", and the kinds follow from position 1.
         let position = self.filter.map_or(0, |index| index + 1);
@@ -74,12 +74,12 @@ mod tests {
         cases.choice = cases.all.len() - 1;
         let mut listed = 0;
         for _ in 0..cases.kinds.len() {
-            cases.turn_kind(StepDirection::Forward);
-            assert!(cases.chosen().is_some(), "{:?}", cases.kind());
+            cases.cycle_fault_filter(StepDirection::Forward);
+            assert!(cases.selected_run().is_some(), "{:?}", cases.fault_filter());
             listed += cases.listed().count();
         }
         assert_eq!(listed, cases.all.iter().flat_map(kinds_of).count());
-        cases.turn_kind(StepDirection::Forward);
-        assert_eq!((cases.kind(), cases.listed().count()), (None, cases.all.len()));
+        cases.cycle_fault_filter(StepDirection::Forward);
+        assert_eq!((cases.fault_filter(), cases.listed().count()), (None, cases.all.len()));
     }
 }

@@ -41,7 +41,7 @@ const GAP: &str = "  ";
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &ViewInput<'_>) {
     let appearance = input.appearance;
     let listed: Vec<&Trace> = cases.listed().collect();
-    let filter = match cases.kind() {
+    let filter = match cases.fault_filter() {
         None => String::new(),
         Some(kind) => format!("{} of {}, filter: {kind}", listed.len(), cases.all.len()),
     };
@@ -71,7 +71,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
         write(frame, divider, &short_legend(appearance, &cases.all, columns_in(divider)));
     }
 
-    if let Some(case) = cases.chosen() {
+    if let Some(case) = cases.selected_run() {
         let lines = description(appearance, case, columns_in(description_area), usize::from(description_area.height));
         preview::draw_text_and_run(frame, description_area, appearance, &lines, Some(case));
     }

@@ -30,7 +30,7 @@ impl RunState {
     /// The code for the lesson's page, if one is open, or else for the current run. A run that was recorded from a real
     /// client (`shows_seen`) has none.
     pub(crate) fn code(&self, lesson: Option<&LessonState>, grid: &Grid, snapshot: &Snapshot<'_>) -> Option<CodeView> {
-        let trace = grid.open();
+        let trace = grid.current_run();
         match (lesson, &self.code_subject) {
             (Some(lesson), _) => lesson.code(trace, snapshot),
             (None, _) if grid.shows_seen => None,

@@ -61,14 +61,14 @@ impl Evidence {
         // spec, so it would miss a change to a pinned key.
         if last_mapped_run.as_ref() != Some(spec) {
             *last_mapped_run = Some(spec.clone());
-            self.heat.task.renew();
+            self.heat.task.mark_for_restart();
         }
         self.heat.open_spec(spec, self.size.unwrap_or(USUAL_SIZE), appearance, spawner);
     }
 
     pub(crate) fn turn_to(&mut self, tab: Tab) {
         if tab != self.tab {
-            self.leave();
+            self.suspend_task();
             self.tab = tab;
         }
     }
@@ -109,7 +109,7 @@ impl Evidence {
     }
 
     /// Suspends the current tab's task until the tab is opened again.
-    pub fn leave(&mut self) {
+    pub(crate) fn suspend_task(&mut self) {
         let open = self.tab as usize;
         self.tasks()[open].leave();
     }

@@ -47,9 +47,9 @@ fn act_in_list(list: &mut QuestionList, action: Action, grid: &Grid) -> Reply {
 }
 
 fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> Reply {
-    let trace = grid.open();
+    let trace = grid.current_run();
     if action == Action::Open {
-        let Some(chosen) = faults.chosen() else { return Reply::Handled };
+        let Some(chosen) = faults.selected_alternative() else { return Reply::Handled };
         // The option that changes nothing has no run of its own.
         return Reply::OpenRun(chosen.run.as_ref().unwrap_or(trace).spec().clone());
     }
@@ -57,7 +57,7 @@ fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> Reply {
         return Reply::Ignored;
     }
     // `show` puts the newly selected fault's run beside the original run.
-    faults.show(trace);
+    faults.update_comparison(trace);
     Reply::RunsChanged
 }
 
@@ -70,7 +70,7 @@ fn switch_message(
     grid: &Grid,
     asked_at: Time,
 ) -> Reply {
-    let trace = grid.open();
+    let trace = grid.current_run();
     let Some(faults) = open_faults else {
         // The list is on screen, so the tour starts.
         let Some(mut faults) = WhatIf::new(trace, asked_at) else {
@@ -79,7 +79,7 @@ fn switch_message(
         list.first_message = faults.message;
         if way == StepDirection::Back {
             faults.move_selection(trace, Action::Tab(way));
-            faults.show(trace);
+            faults.update_comparison(trace);
         }
         *open_faults = Some(faults);
         return Reply::RunsChanged;
@@ -93,7 +93,7 @@ fn switch_message(
         *open_faults = None;
     } else {
         faults.move_selection(trace, Action::Tab(way));
-        faults.show(trace);
+        faults.update_comparison(trace);
     }
     Reply::RunsChanged
 }

@@ -62,7 +62,7 @@ impl QuestionList {
 
     pub(crate) fn select(&mut self, grid: &Grid, index: usize) {
         self.selected = index;
-        let original = grid.open();
+        let original = grid.current_run();
         let adjusted = self.variation().and_then(|variation| original_with_same_task(variation, original));
         let mut rows = vec![Row::of("original", "the original run", adjusted.as_ref().unwrap_or(original))];
 
@@ -101,7 +101,7 @@ fn original_with_same_task(variation: &Variation, original: &Trace) -> Option<Ar
 
 impl Variation {
     fn of(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, Obstacle> {
-        let change = question.change(grid.open(), &grid.circumstances(), rewording)?;
+        let change = question.change(grid.current_run(), &grid.circumstances(), rewording)?;
         let spec = grid.run_after(&change);
         let (tally, kind) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;
         // A caveat is a problem that the count does not show, such as a request still in flight. Finding one takes a

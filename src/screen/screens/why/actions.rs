@@ -11,7 +11,7 @@ use crate::screens::reply::Reply;
 pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
     match action {
         Action::Move(direction @ (Direction::Up | Direction::Down)) => why.step(trace, direction.way()),
-        Action::Move(direction) => why.turn(trace, direction.way()),
+        Action::Move(direction) => why.switch_duplicate(trace, direction.way()),
         Action::Nth(link) => why.link = link,
         Action::Open => return why.fixed_run(trace).map_or(Reply::Handled, Reply::PlayRun),
         Action::Why => return Reply::Close,

@@ -60,14 +60,13 @@ impl Why {
         why
     }
 
-    /// The selected cause.
-    pub fn chosen(&self) -> Option<&Link> {
+    pub(crate) fn selected_cause(&self) -> Option<&Link> {
         self.links.get(self.link)
     }
 
     /// Selects the neighbouring cause, or the first or last one if none is selected.
     pub fn step(&mut self, _trace: &Trace, way: StepDirection) {
-        self.link = match (self.chosen(), way) {
+        self.link = match (self.selected_cause(), way) {
             (Some(_), _) => clamped_step(self.link, self.links.len(), way),
             (None, StepDirection::Forward) => 0,
             (None, StepDirection::Back) => self.links.len().saturating_sub(1),
@@ -75,7 +74,7 @@ impl Why {
     }
 
     /// Explains the neighbouring duplicate.
-    pub fn turn(&mut self, trace: &Trace, way: StepDirection) {
+    pub(crate) fn switch_duplicate(&mut self, trace: &Trace, way: StepDirection) {
         let duplicates: Vec<usize> = self.duplicates().map(|charge| charge.id.index()).collect();
         if let Some(position) = duplicates.iter().position(|index| *index == self.charge) {
             self.explain_charge(trace, duplicates[wrapping_step(position, duplicates.len(), way)]);

@@ -53,7 +53,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
         shows_future: false,
         causes: &explanation.causes,
         // A long run scrolls to the selected cause.
-        scroll_to: why.chosen().map(|cause| cause.at),
+        scroll_to: why.selected_cause().map(|cause| cause.at),
         ..Scene::of(input, trace)
     };
 

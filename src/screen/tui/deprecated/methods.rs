@@ -185,11 +185,11 @@ impl Challenges {
     /// Opens or closes the picker. It stays closed in a `Mend` challenge, in which the player fixes the agent instead.
     #[deprecated(note = "a challenge is played as a game, and has no fault picker")]
     pub fn toggle_fault_picker(&mut self, trace: &Trace) {
-        let injects_faults = self.chosen().kind != Kind::Mend;
+        let injects_faults = self.selected_challenge().kind != Kind::Mend;
         let Some(challenge) = &mut self.open else { return };
         let picker = &mut challenge.placing;
         if picker.is_none() && injects_faults {
-            *picker = Some(WhatIf::of_all(trace, MessageId::from_index(0)));
+            *picker = Some(WhatIf::for_fault_picker(trace, MessageId::from_index(0)));
         } else {
             *picker = None;
         }

@@ -125,7 +125,7 @@ impl<T: Clone + Send + 'static> Search<T> {
         let result_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;
-        task.start_with(&spawner.about(result_id), initial_result, move |publisher| {
+        task.start_with(&spawner.with_subject(result_id), initial_result, move |publisher| {
             let mut cached = slot.lock();
             let result = cached.clone().unwrap_or_else(|| search(&monitored_challenge));
             // A cancelled search has an incomplete result, which could pass a wrong fix.
@@ -141,7 +141,7 @@ impl<T: Clone + Send + 'static> Search<T> {
     /// Removes a search that has ended. It has no result if no thread could be started for it.
     fn take_result(search: &mut Option<Self>) -> Option<T> {
         search.as_mut()?.task.poll();
-        let mut ended = search.take_if(|search| search.task.is_over())?;
+        let mut ended = search.take_if(|search| search.task.has_worker_finished())?;
         ended.task.latest.take()
     }
 }

@@ -58,7 +58,7 @@ pub(crate) fn draw(
     let headlines = [format!("Play in your browser: {address}"), format!("Play at {address}"), address.clone()];
     let headline = best_fit(appearance, &headlines, chrome::headline_columns(body));
     let who_can_join = wrapped(appearance, StyleRole::Text, audience.who_can_join, columns_in(body));
-    let table_rows = challenges.each().len() + 1;
+    let table_rows = challenges.iter_with_status().len() + 1;
 
     // Take the largest QR code that fits beside the table, and leaves a row for the headline. It is empty if none fits.
     let fits = |qr: &Vec<Line<'_>>| {
@@ -79,7 +79,7 @@ pub(crate) fn draw(
 }
 
 fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challenges: &Challenges, audience: &Audience) {
-    let names: Vec<&str> = challenges.each().map(|(challenge, _)| challenge.name.as_str()).collect();
+    let names: Vec<&str> = challenges.iter_with_status().map(|(challenge, _)| challenge.name.as_str()).collect();
     let free_columns = usize::from(area.width).saturating_sub(LIST_MARGIN_COLUMNS + COUNT_COLUMNS);
     let longest = names.iter().map(|name| width(name)).max().unwrap_or(0);
     let counts_column = free_columns.min(NUMBER_COLUMNS + longest);

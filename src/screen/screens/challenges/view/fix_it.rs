@@ -154,7 +154,8 @@ fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole
     if let Some(grade) = &open.judged {
         return Some((StyleRole::Lost, result::rejection(input, grade)));
     }
-    messages::grading_progress(input.view, input.challenges).or_else(|| messages::hint(input.challenges.chosen(), open))
+    messages::grading_progress(input.view, input.challenges)
+        .or_else(|| messages::hint(input.challenges.selected_challenge(), open))
 }
 
 /// The meaning of the selected value.

@@ -17,7 +17,7 @@ use crate::widgets::outcome::effect_count_text;
 
 /// The number and the name of the open challenge.
 pub(super) fn title(challenges: &Challenges) -> String {
-    format!("{} {}", challenges.choice + 1, challenges.chosen().name)
+    format!("{} {}", challenges.choice + 1, challenges.selected_challenge().name)
 }
 
 /// The ledger and reports that a `read` challenge asks the player to reproduce.

@@ -57,7 +57,7 @@ impl Default for HeatMap {
 impl HeatMap {
     /// Map rows per terminal row.
     pub fn per_row(&self, appearance: Appearance) -> usize {
-        if self.fine && !appearance.is_plain() { 2 } else { 1 }
+        if self.fine && !appearance.lacks_colours_or_unicode() { 2 } else { 1 }
     }
 
     /// Computes a map that fills the screen.
@@ -134,12 +134,12 @@ impl HeatMap {
     }
 
     /// Moves the cursor to the current run.
-    pub fn home(&mut self) {
+    pub(crate) fn move_to_current_run(&mut self) {
         self.cursor = self.task.latest.as_ref().and_then(current_cell).unwrap_or(self.cursor);
     }
 
     /// The scenario under the cursor.
-    pub fn chosen(&self) -> Option<Scenario> {
+    pub(crate) fn scenario_at_cursor(&self) -> Option<Scenario> {
         let map = self.task.latest.as_ref()?;
         let (column, row) = self.cursor;
         let has_current_value = |axis: &Axis, index: usize| axis.parameter.get(&map.base) == Some(axis.values[index]);
@@ -152,7 +152,7 @@ impl HeatMap {
     /// was computed as `current`. This is not checked.
     pub(crate) fn chosen_run(&self, current: &RunSpec) -> Option<RunSpec> {
         let flattened = current.flattened();
-        let chosen = self.chosen()?;
+        let chosen = self.scenario_at_cursor()?;
         Some(if chosen == *flattened.base_scenario() {
             current.clone()
         } else {
@@ -161,7 +161,7 @@ impl HeatMap {
     }
 
     /// Cycles the parameter of the x (0) or y (1) axis, skipping the other axis's and any that do not apply.
-    pub fn turn(&mut self, axis: usize, direction: StepDirection) {
+    pub(crate) fn cycle_axis_parameter(&mut self, axis: usize, direction: StepDirection) {
         let Some(map) = &self.task.latest else { return };
         let other_axis = 1 - axis;
         let mut candidate = self.parameters[axis];
@@ -320,7 +320,7 @@ mod tests {
         heat.open(&late(), Size::new(80, 24), Appearance::default());
         let mut visited = Vec::new();
         for _ in 0..PARAMETERS.len() {
-            heat.turn(0, StepDirection::Forward);
+            heat.cycle_axis_parameter(0, StepDirection::Forward);
             visited.push(PARAMETERS[heat.parameters[0]].name);
         }
         assert!(!visited.contains(&"resends") && !visited.contains(&"lateness"), "{visited:?}");

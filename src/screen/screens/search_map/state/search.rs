@@ -140,7 +140,7 @@ impl Search {
     pub(crate) fn restart_or_stop(&mut self) {
         let was_running = self.task.stop();
         if !was_running {
-            self.task.renew();
+            self.task.mark_for_restart();
         }
     }
 
@@ -173,7 +173,7 @@ impl Search {
 
     /// `None` until the search is complete.
     pub(crate) fn conclusion(&self) -> Option<&Conclusion> {
-        if self.task.is_whole() { self.conclusion.get() } else { None }
+        if self.task.is_result_complete() { self.conclusion.get() } else { None }
     }
 }
 

@@ -57,7 +57,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
     let Some(map) = &heat.task.latest else { return Rect::ZERO };
     if let Some(kinds) = heat.uniform_outcomes() {
         // Draw nothing until all runs are simulated, because a later one may still differ.
-        let is_complete = heat.task.is_whole();
+        let is_complete = heat.task.is_result_complete();
         return if is_complete { draw_uniform(frame, area, appearance, map, &kinds) } else { Rect::ZERO };
     }
 

@@ -138,7 +138,7 @@ fn never_duplicates(grid: &Grid, strategy: usize) -> bool {
 fn add_note_on_server_errors(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let grid = input.view.grid;
     let has_error_row = grid.faults.iter().any(|fault| Fault::preset("error-after").is_some_and(|one| one == *fault));
-    let contract = &grid.open().scenario().contract;
+    let contract = &grid.current_run().scenario().contract;
     if has_error_row && contract.stores_keys() && contract.stores != StoredOutcomes::Everything {
         let note = "This service stores no errors, so a retry with the same key gets past a 500.";
         text.add(Priority::High, wrapped(input.view.appearance, StyleRole::Dim, note, columns));

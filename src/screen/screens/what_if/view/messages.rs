@@ -49,7 +49,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, wha
 }
 
 fn selected_message_name(trace: &Trace, what_if: &WhatIf) -> String {
-    what_if.in_flight().map(|message| wording::message_name(trace, message)).unwrap_or_default()
+    what_if.selected_message().map(|message| wording::message_name(trace, message)).unwrap_or_default()
 }
 
 fn any_option_changes_outcome(trace: &Trace, what_if: &WhatIf) -> bool {
@@ -63,7 +63,7 @@ fn headline(trace: &Trace, what_if: &WhatIf) -> String {
     }
 
     let message = selected_message_name(trace, what_if);
-    match what_if.chosen() {
+    match what_if.selected_alternative() {
         Some(option) if any_option_changes_outcome(trace, what_if) => {
             format!("If {message} {}, {}.", option.words, consequence(trace, option))
         }
@@ -116,7 +116,7 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
         let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Text) };
 
         // An option that delays the message also has a short form, such as "takes 90 s".
-        let delay = what_if.in_flight().and_then(|message| delay_in(input.trace(), message, &options[index]));
+        let delay = what_if.selected_message().and_then(|message| delay_in(input.trace(), message, &options[index]));
         let mut forms = vec![options[index].words.clone()];
         forms.extend(delay.map(|delay| format!("takes {}", delay.human())));
         let words = best_fit(appearance, &forms, columns - 2);

@@ -43,7 +43,7 @@ impl Odds {
             self.contract = 0;
             self.choice = 0;
             self.cached_scenario = Some(scenario.clone());
-            self.task.renew();
+            self.task.mark_for_restart();
         }
 
         if !self.task.is_due() {
@@ -82,7 +82,7 @@ impl Odds {
 
     pub fn turn_contract(&mut self, way: StepDirection) {
         self.contract = wrapping_step(self.contract, self.contracts.len(), way);
-        self.task.renew();
+        self.task.mark_for_restart();
     }
 
     /// The scenario `of` with the selected strategy and contract.

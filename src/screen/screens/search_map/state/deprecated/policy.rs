@@ -1,8 +1,8 @@
 //! The former Policies tab: a grid of key and lookup settings, with one page per contract.
 //!
 //! Each cell is a *policy*: the current strategy with the key setting of its row and the lookup (`Verify`) setting of
-//! its column. A background task searches each policy for faults that break it. `Task::renew` cancels that task and
-//! marks it as *due*, and [`Policies::open`] then restarts it with the policies that have no findings yet.
+//! its column. A background task searches each policy for faults that break it. `Task::mark_for_restart` cancels that
+//! task and marks it as *due*, and [`Policies::open`] then restarts it with the policies that have no findings yet.
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
@@ -54,7 +54,7 @@ impl Policies {
             }
             let is_same_grid = self.cached_scenario.as_ref().is_some_and(|cached| have_same_grid(cached, scenario));
             if !is_same_grid || self.contracts != contracts {
-                self.task.renew();
+                self.task.mark_for_restart();
                 self.task.latest = Some(vec![Page::new(); contracts.len()]);
                 self.contracts = contracts;
             }
@@ -147,7 +147,7 @@ impl Policies {
         self.page = wrapping_step(self.page, self.contracts.len(), way);
         self.task.poll();
         if self.shown().len() < POLICIES {
-            self.task.renew();
+            self.task.mark_for_restart();
         }
     }
 }
