@@ -175,8 +175,8 @@ impl Comparison {
             return Relation::Same;
         }
         // An id that changes even on a retry is weak evidence, and counts only if the service has no identifiers.
-        let trusts_id = self.has_stable_ids || self.identifiers.is_empty();
-        if trusts_id && one.names_other_object(other) { Relation::Different } else { Relation::Unclear }
+        let trusts_named_id = self.has_stable_ids || self.identifiers.is_empty();
+        if trusts_named_id && one.names_other_object(other) { Relation::Different } else { Relation::Unclear }
     }
 
     fn share_unique_id(&self, one: &Reply, other: &Reply) -> bool {

@@ -107,10 +107,10 @@ pub(super) fn setup_lines(runs: &[Trace]) -> Vec<String> {
 
 /// The lines below a summary: totals, strategies and warnings, without repeats.
 pub(super) fn footer_lines(runs: &[Trace]) -> Vec<String> {
-    let (all, quiet) = duplicates(runs);
+    let (duplicate_runs, reported_as_completed) = duplicates(runs);
     let mut lines = vec![
-        format!("Duplicates: {all} of {} runs", runs.len()),
-        format!("Duplicates the agent reported as completed: {quiet}"),
+        format!("Duplicates: {duplicate_runs} of {} runs", runs.len()),
+        format!("Duplicates the agent reported as completed: {reported_as_completed}"),
     ];
     for kind in OutcomeKind::ALL.into_iter().rev().filter(|kind| is_notable(*kind)) {
         let of_kind: Vec<&Trace> = runs.iter().filter(|run| run.worst() == kind).collect();
@@ -143,7 +143,8 @@ const fn total_label(kind: OutcomeKind) -> &'static str {
 
 fn strategy_line(run: &Trace) -> String {
     let strategy = &run.scenario().strategy;
-    // A spec that is only a scenario keeps its released wording, because scripts compare the text of `summary`.
+    // Both branches describe how the agent chooses its key. Scripts compare the released text, which is `words`. Only a
+    // run that adds to its scenario, with a circumstance or a `pinned` or `hashed` key, gets the newer `phrase`.
     let key = if run.spec().is_scenario_only() { strategy.key.words() } else { run.spec().key().phrase() };
     format!("{}: {key}, {}", shown(&strategy.title()), strategy.verify.words())
 }

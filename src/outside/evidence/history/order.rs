@@ -6,6 +6,15 @@
 //! One search stays within a *scope*, which is a conversation or a trace, and another looks across scopes. Each records
 //! a [`Link`], which says how sure the match is. Both limit their comparisons, and mark a call's search as
 //! *incomplete* if a limit may have hidden its retry.
+//!
+//! | Link, from the strongest | The later call | Certain |
+//! |---|---|---|
+//! | `Order` | Nothing tells it apart from the failed call | Yes |
+//! | `Reworded` | Has the payload in other words | No |
+//! | `Possible` | May be another task: it goes to another host, say | No |
+//!
+//! Links sort in that order, so `min` gives the stronger of two, and `max` the weaker. Calls are numbered in sending
+//! order. A call's *labels* are its logged attributes, such as `order.id`.
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};
@@ -25,6 +34,8 @@ const CANDIDATES_MAX: usize = 32;
 const REWORDED_MAX: usize = 8;
 /// How many times longer than its successor a request must take to suggest that its client gave up.
 const SLOW_FACTOR: u64 = 5;
+/// No client is assumed to give up sooner than this.
+const CLIENT_TIMEOUT_MIN_NS: u64 = SECOND_NS;
 
 /// Each scope is searched twice, so that a weak link cannot take a call for which another rule finds a stronger one.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,11 +56,11 @@ impl History<'_> {
     /// Links each failed call to its retry in the same scope.
     pub(super) fn link_by_order_within_scope(&mut self, pass: Pass) {
         let is_last_pass = pass == Pass::AllLinks;
-        let mut pending: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
+        let mut failed_by_route_and_scope: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            let lookup = Fingerprint::of((call.route, call.scope));
+            let route_and_scope = Fingerprint::of((call.route, call.scope));
             if self.may_be_retry(index)
-                && let Some(failed) = pending.get_mut(&lookup)
+                && let Some(failed) = failed_by_route_and_scope.get_mut(&route_and_scope)
             {
                 if let Some(Candidate { position, link }) = self.best_candidate(failed, index, pass) {
                     self.link(failed[position], index, link);
@@ -60,7 +71,7 @@ impl History<'_> {
             }
 
             if self.awaits_retry(index) {
-                let failed = pending.entry(lookup).or_default();
+                let failed = failed_by_route_and_scope.entry(route_and_scope).or_default();
                 if failed.len() == CANDIDATES_MAX
                     && let Some(dropped) = failed.pop_front()
                 {
@@ -86,8 +97,7 @@ impl History<'_> {
         });
         let allowed = candidates.filter(|candidate| pass == Pass::AllLinks || candidate.link.is_certain());
 
-        // Prefer the strongest link, which sorts first. Then prefer the most equal labels (logged attributes such as
-        // `order.id`), and then the call that failed first.
+        // Prefer the strongest link, then the most equal labels, and then the call that failed first.
         allowed.min_by_key(|candidate| {
             let earlier_call = &self.calls[failed[candidate.position]];
             (candidate.link, Reverse(count_equal_labels(earlier_call, later_call)), earlier_call.ended_at)
@@ -181,7 +191,8 @@ impl History<'_> {
         let first = &self.calls[earlier];
         let second = &self.calls[later];
         if first.succeeded {
-            let may_be_resent = was_abandoned(first, second) && content_link(first, second).is_some();
+            // Only the server logged this success, so the client may never have received it.
+            let may_be_resent = client_may_have_timed_out(first, second) && content_link(first, second).is_some();
             return may_be_resent.then_some(Link::Possible);
         }
 
@@ -194,6 +205,7 @@ impl History<'_> {
             (Origin::Job { name, .. }, Origin::Job { name: other, .. }) if name != other => return None,
             _ => Link::Possible,
         };
+
         let is_late = second.sent_at.saturating_sub(first.ended_at) > PROMPT_RETRY_NS;
         let by_time_and_key =
             if is_late || known_to_differ(first.key, second.key) { Link::Possible } else { Link::Order };
@@ -205,13 +217,13 @@ impl History<'_> {
     fn retry_link(&self, earlier: usize, later: usize) -> Option<Link> {
         let first = &self.calls[earlier];
         let second = &self.calls[later];
-        if !may_be_reaction(first, second) {
+        if !may_follow_from_same_client(first, second) {
             return None;
         }
         let link = content_link(first, second)?;
         // If a client is known to keep its key for a retry, a new key probably means a new task.
-        let pins_keys = self.repeats_key[earlier] || self.repeats_key[later];
-        Some(if pins_keys && known_to_differ(first.key, second.key) { Link::Possible } else { link })
+        let client_reuses_keys = self.repeats_key[earlier] || self.repeats_key[later];
+        Some(if client_reuses_keys && known_to_differ(first.key, second.key) { Link::Possible } else { link })
     }
 }
 
@@ -230,7 +242,7 @@ fn is_route_busy<'a>(
 }
 
 /// Whether `later` was sent after `earlier` had ended, and may come from the same client.
-fn may_be_reaction(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+fn may_follow_from_same_client(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
     later.sent_at >= earlier.ended_at && !known_to_differ(earlier.client, later.client)
 }
 
@@ -251,12 +263,13 @@ fn is_near_outage(sorted_outage_times: &[u64], time: u64) -> bool {
 }
 
 fn has_other_payload(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> bool {
-    let essence = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.essential);
-    known_to_differ(essence(first), essence(second))
+    let essential_payload = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.essential);
+    known_to_differ(essential_payload(first), essential_payload(second))
 }
 
 fn rewording_link(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
-    let is_reworded = may_be_reaction(earlier, later) && earlier.arguments?.may_be_reworded_as(later.arguments?);
+    let is_reworded =
+        may_follow_from_same_client(earlier, later) && earlier.arguments?.may_be_reworded_as(later.arguments?);
     is_reworded.then_some(Link::Reworded)
 }
 
@@ -272,7 +285,9 @@ fn content_link(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> Option<Link>
             continue;
         }
         match label.kind {
+            // Another `order.id` or `customer` means another task.
             LabelKind::Object | LabelKind::Detail => return None,
+            // A client may generate an id such as `client_order_id` anew for each attempt.
             LabelKind::Identifier | LabelKind::MadeUp => link = Link::Possible,
         }
     }
@@ -291,9 +306,11 @@ fn count_equal_labels(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> usize 
 }
 
 /// Whether a request that succeeded at the server was so slow that its unseen client may have sent `later` instead.
-fn was_abandoned(request: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+///
+/// For example, `request` runs from 0 s to 40 s, and `later` from 30 s to 31 s. That suggests a client timeout of 30 s.
+fn client_may_have_timed_out(request: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
     let duration = |call: &LoggedCall<'_>| call.ended_at.saturating_sub(call.sent_at);
-    let earliest_timeout = request.sent_at.saturating_add(SECOND_NS);
+    let earliest_timeout = request.sent_at.saturating_add(CLIENT_TIMEOUT_MIN_NS);
     let is_overtaken = (earliest_timeout..request.ended_at).contains(&later.sent_at);
     let is_much_slower = duration(request) / SLOW_FACTOR >= duration(later);
     is_overtaken && is_much_slower && !known_to_differ(request.key, later.key)

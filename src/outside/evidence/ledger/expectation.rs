@@ -6,6 +6,12 @@
 //!
 //! The intended number is *stated* with `--expect`, or else comes from a fault-free run. It is compared with the run's
 //! *total*. That total is a *count* if the service reported its effects, and is otherwise inferred from responses.
+//!
+//! The [`Assessment`] arrives with a verdict that was inferred from the requests, where `None` means unknown. Its
+//! *doubts* are reasons why the evidence allows several verdicts, and its *remarks* only explain a verdict.
+//!
+//! The ledger credits each effect to one task's *account*. The effect is *guessed* if it could have been another
+//! task's, as when the count rises while requests for a book and a lamp are both in progress.
 
 use std::cmp::Ordering;
 use std::collections::HashSet;
@@ -39,13 +45,14 @@ impl Judge<'_> {
     /// decide.
     fn keep_verdict_or_ask_for_count(&self, intended: usize, assessment: &mut Assessment) {
         let total = self.ledger.total_effects;
-        let is_stated = self.ledger.has_stated_total();
+        let is_stated_by_user = self.ledger.has_stated_total();
         let needs_count = match assessment.verdict {
             None => true,
             Some(Verdict::ExactlyOnce) => total != intended,
             // The user may intend several identical tasks.
-            Some(Verdict::Duplicate) => is_stated && intended > 1 && !self.has_certain_duplicate(),
-            // If the total is right, the request that got another task's response may only be a retry.
+            Some(Verdict::Duplicate) => is_stated_by_user && intended > 1 && !self.has_certain_duplicate(),
+            // `ForeignReplay` means that a request got another task's response, so its own task seems lost. But if the
+            // total is right, that request may only be a retry of the other task.
             Some(Verdict::Missing) => total == intended && assessment.remarks.contains(&Remark::ForeignReplay),
         };
 
@@ -54,20 +61,21 @@ impl Judge<'_> {
             assessment.remarks.remove(&Remark::ForeignReplay);
             assessment.doubts = [Doubt::Uncounted].into();
             assessment.verdict = None;
-        } else if is_stated {
+        } else if is_stated_by_user {
             // Drop the doubts that would only ask for the number that the user has stated.
             assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
         }
     }
 
-    /// Drops the doubts that the intended number settles, and adds any about the total itself. A doubt can leave
-    /// the verdict unknown, while a remark only explains it.
+    /// Drops the doubts that the intended number settles, and adds any about the total itself.
     fn revise_doubts_and_remarks(&self, intended: usize, assessment: &mut Assessment) {
         if self.ledger.total_effects == intended {
+            // Two doubts that may be dropped below still get a remark: an effect may belong to either of two tasks
+            // (`Attribution`), or the responses report more writes than were counted (`CountIncomplete`).
             if self.ledger.has_stated_total() && assessment.doubts.contains(&Doubt::Attribution) {
                 assessment.remarks.insert(Remark::OnlyTotalChecked);
             }
-            if assessment.doubts.contains(&Doubt::CountIncomplete) && self.has_surplus_ids() {
+            if assessment.doubts.contains(&Doubt::CountIncomplete) && self.names_more_objects_than_effects() {
                 assessment.remarks.insert(Remark::SurplusIds);
             }
         }
@@ -129,6 +137,7 @@ impl Judge<'_> {
         }
         match self.ledger.total_effects.cmp(&intended) {
             Ordering::Less => false,
+            // With `--expect 2`, two books may be intended. They are not if the client also tried to order a lamp.
             Ordering::Equal => self.has_duplicate_and_write_without_effect(),
             Ordering::Greater => looks_duplicated || self.total_certainly_exceeds(intended),
         }
@@ -137,6 +146,8 @@ impl Judge<'_> {
     /// Whether the total may include requests that write nothing. Without a count, every success looks like an effect.
     fn total_may_include_reads(&self) -> bool {
         let Ledger { counting, tasks, .. } = self.ledger;
+        // `POST /search` beside `POST /orders` may be a read. A sole endpoint is taken for the write under test, and so
+        // is any request that is declared a write, as by `--match`.
         let has_one_endpoint =
             self.ledger.task_indices().all(|task| self.ledger.endpoint(task) == self.ledger.endpoint(0));
         let are_all_writes = has_one_endpoint || tasks.all.iter().all(|task| task.identity.is_declared_write);
@@ -146,23 +157,27 @@ impl Judge<'_> {
     /// Whether a doubt remains once the intended number is known. That number settles how many tasks there are, but not
     /// how many effects they had.
     fn doubt_remains(&self, doubt: Doubt, intended: usize) -> bool {
-        let is_stated = self.ledger.has_stated_total();
+        let is_stated_by_user = self.ledger.has_stated_total();
         let is_total_reached = self.ledger.total_effects >= intended;
         match doubt {
+            // These ask how many effects the client meant to have, which the number answers.
             Doubt::PossibleRetry
             | Doubt::PossibleRepeat
             | Doubt::ChangedPayload
             | Doubt::SeveralEffects
+            // `doubt_about_total` raises this one again if the count cannot be trusted.
             | Doubt::CountIncomplete
+            // The comparison with the intended number replaces this one.
             | Doubt::CountDiffers => false,
             // With `--expect`, checking the total is enough, unless a repeat was queued as a second job.
-            Doubt::Attribution => !is_stated || self.has_repeat_queued_as_new_job(),
+            Doubt::Attribution => !is_stated_by_user || self.has_repeat_queued_as_new_job(),
             // Only the user can say that these writes are not part of the intended number.
-            Doubt::UncountedWrite | Doubt::Refused => !is_stated,
+            Doubt::UncountedWrite | Doubt::Refused => !is_stated_by_user,
             // Queued work may still add a missing effect or, until `--settle` has passed, a duplicate.
             Doubt::Unsettled => !(is_total_reached && self.ledger.is_settled),
             // A replay from an earlier run can only explain a total that is too low.
             Doubt::StaleKey => !is_total_reached,
+            // These question what the lab observed, or what a right total may hide. No intended number answers that.
             Doubt::Uncounted
             | Doubt::CountFell
             | Doubt::IdenticalTasks
@@ -204,7 +219,7 @@ impl Judge<'_> {
     }
 
     /// Whether the responses to a task name more objects than it had effects.
-    fn has_surplus_ids(&self) -> bool {
+    fn names_more_objects_than_effects(&self) -> bool {
         self.tasks_with_effect().any(|task| self.doubt_about_further_effects(task) == Some(Doubt::CountIncomplete))
     }
 

@@ -9,6 +9,16 @@
 //!
 //! Tasks are numbered in order. A task's *name* is the value that `--key` selects, such as an order number, and its
 //! *deliveries* are its arrivals at the service. A *rerun* is the same request with, say, a new key or timestamp.
+//!
+//! If some task may have taken effect twice, each write without an effect goes through three steps:
+//!
+//! | Step | Sign that the write is only another attempt | With that sign, the write |
+//! |---|---|---|
+//! | `unmatched_writes_without_effect` | It has the name of a failed task with an effect, say | Is not lost |
+//! | `seemingly_lost_tasks` | It may be a rewording, as "one book" right after "book" failed | Is not lost |
+//! | `may_all_be_retries` | A weak one: it comes some time after a concurrent failure, say | Makes the total doubtful |
+//!
+//! A write with none of these signs is a lost task.
 
 use std::collections::HashSet;
 
@@ -35,6 +45,7 @@ impl Judge<'_> {
         let may_have_duplicate = self.may_have_duplicate();
         if may_have_duplicate {
             let lost = self.seemingly_lost_tasks();
+            // A write that the lab itself refused had no effect either, so it counts as lost.
             if self.ledger.has_refused_write() || !self.may_all_be_retries(&lost) {
                 return MatchingTotal::HidesLostTask;
             }
@@ -83,11 +94,13 @@ impl Judge<'_> {
             .any(|other| other != task && ledger.identity(other).route_and_essential_payload() == request)
     }
 
+    /// Whether two effects may belong to one task, even if the ledger has them under two, as "book" and "one book".
     fn may_have_duplicate(&self) -> bool {
         if self.has_task_that_wrote_twice() {
             return true;
         }
-        if self.doubt_if_two_tasks_are_one().is_none() {
+        let may_two_tasks_be_one = self.doubt_if_two_tasks_are_one().is_some();
+        if !may_two_tasks_be_one {
             return false;
         }
 
@@ -122,7 +135,8 @@ impl Judge<'_> {
     fn seemingly_lost_tasks(&self) -> Vec<usize> {
         let mut lost = self.unmatched_writes_without_effect();
 
-        // If two requests with an effect are nearly identical, the client does not reword its retries.
+        // Suppose that "book" took effect twice, from nearly identical requests. This client repeats a request without
+        // rewording it, so a write with another payload, such as "lamp", cannot be excused as a rewording.
         if self.has_rerun_with_effect() || self.has_call_that_wrote_twice() || self.took_effect_on_two_routes() {
             return lost;
         }
@@ -151,6 +165,7 @@ impl Judge<'_> {
             }
             // A write with the payload of a failed task is taken for its retry, unless it got an id of its own. If the
             // failed task created order 1, a deduplicated retry would get order 1, and not order 2.
+            // But once any task has received another task's object, an id no longer counts as the write's own.
             let has_own_id = !has_replay_across_tasks && self.succeeded_with_id(task);
             has_own_id || !self.links.failed_task_took_effect(task, Link::SameCallerAndPayload)
         });
@@ -205,8 +220,9 @@ impl Judge<'_> {
         let Ledger { tasks, accounts, .. } = self.ledger;
         self.failed_tasks_with_effect().any(|task| {
             let Some(next) = tasks.all.get(task + 1) else { return false };
-            let request = tasks.all[task].identity.keyed_payload();
-            let is_retry = request.is_some() && request == next.identity.keyed_payload() && next.follows_failure;
+            let keyed_payload = tasks.all[task].identity.keyed_payload();
+            let is_retry =
+                keyed_payload.is_some() && keyed_payload == next.identity.keyed_payload() && next.follows_failure;
             is_retry && accounts[task + 1].effects > 0
         })
     }
@@ -233,10 +249,10 @@ impl Judge<'_> {
         }
 
         // Without a name, any request that follows a failure or receives a replay may be a retry.
-        let follows_failure = index > 0 && self.ledger.failed_for_client(index - 1);
+        let has_previous_task_failed = index > 0 && self.ledger.failed_for_client(index - 1);
         let is_replayed = self.got_other_tasks_response(index)
             || (self.ledger.tasks.reuses_earlier_key(index) && tasks[index].is_acknowledged());
-        tasks[index].identity.name.is_none() && (follows_failure || is_replayed)
+        tasks[index].identity.name.is_none() && (has_previous_task_failed || is_replayed)
     }
 
     /// Whether each seemingly lost task shows a weak sign of being a retry after all. True if `lost` is empty.
@@ -257,6 +273,7 @@ impl Judge<'_> {
 
             // A replay without a shared key means that the service has recognised the request by its content.
             let is_recognised = self.has_outcome(task, Outcome::Replay) && !tasks.shares_key(task);
+            // Neither sign counts if the run has names, because those tell the tasks apart.
             if !self.has_named_task && (may_be_late_retry || is_recognised) {
                 return true;
             }
@@ -272,6 +289,7 @@ impl Judge<'_> {
     /// Whether each effect came under a key of its own, so that the client has no constant key.
     fn has_key_per_effect(&self) -> bool {
         let keys: Vec<_> = self.tasks_with_effect().map(|task| self.ledger.identity(task).key).collect();
+        // One task alone cannot show whether the key changes.
         if keys.len() < 2 {
             return false;
         }

@@ -10,6 +10,18 @@
 //! For example, call 7 in the journal is still running when the client sends a request that retries it. Stage 2 chooses
 //! to join call 7. Stage 3 saves the request as that call's second attempt, and links the two with a [`Binding`]. The
 //! coordinator keeps asking, and stage 1 says to wait until call 7 has a response.
+//!
+//! An *attempt* is a request from the client, and a *send* is a message to the server. A client's *environment* is its
+//! environment variables. A call from another environment is *foreign*, and may have used another account.
+//!
+//! These fields of a [`Record`] are set here, and steer the decision on the next request:
+//!
+//! | Field | What it decides |
+//! |---|---|
+//! | `was_abandoned` | The client gave up on a request, so until it sees the result, its next call may be a retry |
+//! | `overdue_at` | From then on, a running call for which no request waits counts as unknown |
+//! | `replay_until` | Until then, the stored result may answer a retry. With `None`, it may not |
+//! | `is_resent` | An error leaves the outcome unknown, because an earlier send may have taken effect |
 
 use super::{Answer, Binding, Obstacle, PendingRequest, ReplyContent, Role, Settings};
 use crate::guard::decision::{Case, Decision, Doubt, EarlierCall, NewCall, Relation, Sharing, WithheldUntil};
@@ -127,7 +139,7 @@ impl<M> Admission<'_, M> {
         let mut record = self.new_record();
         if let Some(polled) = polled {
             // The new record inherits the warning about the first poll, so that a polling model is warned only once.
-            // `is_foreign` marks a warning to another environment than the record's, and this record is the client's.
+            // The new record has this client's environment, so a warning to this client is not foreign to it.
             let repeat_warnings = polled.record.warnings_to(client).filter(|warning| warning.is_repeat);
             record.warnings = repeat_warnings.map(|warning| Warning { is_foreign: false, ..warning }).collect();
         }
@@ -154,7 +166,8 @@ impl<M> Admission<'_, M> {
         // The counters go on, so that a late response to the previous send is recognised as such.
         record.latest_send = previous.latest_send;
         record.latest_attempt = previous.latest_attempt;
-        // A request may have been waiting when a person resolved the call. The record no longer tracks that request.
+        // A request may have been waiting when a person resolved the call as not applied. The new record does not
+        // track that request, so it counts as given up.
         record.was_abandoned = previous.state == State::NotApplied;
 
         let arguments = &self.request.call.arguments;
@@ -247,11 +260,11 @@ impl<M> Admission<'_, M> {
 
     /// Answers with a warning about the calls that the request may repeat, from the latest.
     fn withhold(&mut self, doubts: Vec<Doubt>, earlier_calls: &[EarlierCall]) -> Result<Step> {
-        let is_late = self.now >= self.request.deadline;
+        let has_client_timed_out = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
         for mut doubt in doubts.iter().rev().copied() {
             // A warning after the client's timeout does not count as read, so the repeat will get another.
-            if is_late && doubt.withheld_until == WithheldUntil::Warned {
+            if has_client_timed_out && doubt.withheld_until == WithheldUntil::Warned {
                 doubt.withheld_until = WithheldUntil::WarnedAgain;
             }
             let mut obstacle = self.obstacle(doubt, find_call(earlier_calls, doubt.call)?);
@@ -285,8 +298,9 @@ impl<M> Admission<'_, M> {
     /// The earlier call's record, with this request as the one that waits for its result.
     fn record_with_next_attempt(&self, earlier: &EarlierCall) -> Record {
         let mut record = earlier.record.clone();
-        if !earlier.is_awaited && record.seen_at.is_none() {
-            // The client has given up on the earlier request, so the server's time to respond is now limited.
+        let gave_up_without_result = !earlier.is_awaited && record.seen_at.is_none();
+        if gave_up_without_result {
+            // The server's time to respond is now limited. `min` keeps a further retry from extending that limit.
             record.was_abandoned = true;
             record.overdue_at = record.overdue_at.min(self.settings.overdue_at(self.now));
         }

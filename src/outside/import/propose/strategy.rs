@@ -19,6 +19,10 @@ use crate::import::run::refusal;
 use crate::import::task::{Call, Found, Key, Lookup, Task};
 
 const NO_TIMESTAMPS: &str = "the log has no timestamps";
+/// How many irregular delays an explanation quotes.
+const LISTED_DELAYS_MAX: usize = 6;
+/// Assumed if no resend followed a timeout. It equals a strategy's default timeout.
+const DEFAULT_TRANSPORT_TIMEOUT: SimDuration = SimDuration::secs(30);
 
 impl Proposal {
     pub(super) fn infer_strategy(&mut self, task: &Task) {
@@ -51,6 +55,7 @@ impl Proposal {
             (default, Certainty::Default, "the first attempt succeeded")
         };
 
+        // `nearest` clamps the count to the range that a scenario allows.
         let limit = Attempts::nearest(count);
         self.scenario.strategy.max_attempts = limit;
         if count > limit.get() as usize {
@@ -62,12 +67,12 @@ impl Proposal {
     }
 
     fn infer_timeout(&mut self, attempts: &[&[Call]]) {
-        let waits = attempt_durations(attempts, Call::timed_out_at);
-        let (timeout, certainty, reason) = if let Some(median) = median(&waits) {
-            // A wait within 20 % of the median counts as the same timeout.
-            let near_median = waits.iter().filter(|wait| wait.abs_diff(median) <= median / 5).count();
-            let certainty = if near_median == waits.len() { Certainty::Observed } else { Certainty::Inferred };
-            let reason = format!("{near_median} of {} took about this long", counted(waits.len(), "timeout"));
+        let timeouts_ns = attempt_durations(attempts, Call::timed_out_at);
+        let (timeout, certainty, reason) = if let Some(median) = median(&timeouts_ns) {
+            // A duration within 20 % of the median counts as the same timeout.
+            let near_median = timeouts_ns.iter().filter(|timeout| timeout.abs_diff(median) <= median / 5).count();
+            let certainty = if near_median == timeouts_ns.len() { Certainty::Observed } else { Certainty::Inferred };
+            let reason = format!("{near_median} of {} took about this long", counted(timeouts_ns.len(), "timeout"));
             (rounded(median).max(SimDuration::ms(1)), certainty, reason)
         } else {
             let longest = attempt_durations(attempts, Call::ended_at).into_iter().max().map(rounded);
@@ -75,6 +80,7 @@ impl Proposal {
                 Some(longest) => format!("no attempt timed out; the longest took {}", longest.human()),
                 None => "no attempt has both a start and an end".to_owned(),
             };
+            // Keep the default, unless it is shorter than an attempt that the client waited for.
             (longest.unwrap_or_default().max(self.scenario.strategy.timeout), Certainty::Default, reason)
         };
         self.scenario.strategy.timeout = timeout;
@@ -99,10 +105,11 @@ impl Proposal {
         } else if delays.windows(2).all(|pair| roughly_doubles(pair[0], pair[1])) {
             let doubling = Backoff { factor: Factor::new(2), ..Backoff::fixed(rounded(delays[0])) };
             (doubling, Certainty::Observed, format!("{} delays, each about twice the one before", delays.len()))
-        } else if delays.iter().all(|delay| delay.abs_diff(median) <= median / 4) {
+        } else if delays.iter().all(|delay| roughly_equals(*delay, median)) {
             (fixed, Certainty::Observed, format!("{} delays are about equal", delays.len()))
         } else {
-            let listed: Vec<String> = delays.iter().take(6).map(|delay| rounded(*delay).human()).collect();
+            let listed: Vec<String> =
+                delays.iter().take(LISTED_DELAYS_MAX).map(|delay| rounded(*delay).human()).collect();
             (fixed, Certainty::Inferred, format!("the median of delays such as {}", listed.join(", ")))
         };
         self.scenario.strategy.backoff = backoff;
@@ -117,18 +124,18 @@ impl Proposal {
         }
 
         let mut delays = Vec::new();
-        let mut waits = Vec::new();
+        let mut timeouts_ns = Vec::new();
         let mut repeats_key = true;
         for pair in attempts.iter().flat_map(|attempt| attempt.windows(2)) {
             let [call, resend] = pair else { continue };
             let Some(end) = call.ended_at() else { continue };
             delays.push(resend.sent_at.saturating_sub(end));
-            waits.extend(call.timed_out_at().map(|at| at.saturating_sub(call.sent_at)));
+            timeouts_ns.extend(call.timed_out_at().map(|at| at.saturating_sub(call.sent_at)));
             repeats_key &= resend.key.text() == call.key.text();
         }
 
         let retries = WholeNumber::nearest(most_resends);
-        let timeout = median(&waits).map_or(SimDuration::secs(30), rounded).max(SimDuration::ms(1));
+        let timeout = median(&timeouts_ns).map_or(DEFAULT_TRANSPORT_TIMEOUT, rounded).max(SimDuration::ms(1));
         let backoff = Backoff::fixed(median(&delays).map_or(SimDuration::ZERO, rounded));
         let reason = if most_resends > retries.get() as usize {
             format!("truncated: the transport resent {}", counted(most_resends, "request"))
@@ -164,10 +171,12 @@ impl Proposal {
     fn infer_reaction(&mut self, task: &Task, attempts: &[&[Call]]) {
         let Some((last, earlier)) = attempts.split_last() else { return };
         if let Some(setting) = earlier.iter().find_map(|attempt| ReactionSetting::for_refused(attempt)) {
+            // `Retry` is the default reaction, so only the explanation is added.
             self.explain(setting.path, "retry", Certainty::Observed, "a call followed a refusal");
         } else if let Some(setting) = ReactionSetting::for_refused(last) {
             let reaction = match task.reported() {
-                // The client reported success because of a later read, and not because of the refusal.
+                // The client got a 409, say, looked the order up, and reported success. `Retry` models that, because it
+                // verifies before it resends. `Completed` would take the 409 itself for a success.
                 Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
                 Some(Report::Completed) => Reaction::Completed,
                 Some(Report::UnknownEscalate) => Reaction::Escalate,
@@ -229,6 +238,11 @@ fn attempt_durations(attempts: &[&[Call]], end: fn(&Call) -> Option<u64>) -> Vec
     timed.filter_map(|attempt| Some(end(attempt.last()?)?.saturating_sub(attempt[0].sent_at))).collect()
 }
 
+/// Whether a delay is within 25 % of the median.
+const fn roughly_equals(delay_ns: u64, median_ns: u64) -> bool {
+    delay_ns.abs_diff(median_ns) <= median_ns / 4
+}
+
 /// Whether the next delay is 1.7 to 2.5 times as long.
 fn roughly_doubles(delay_ns: u64, next_ns: u64) -> bool {
     let allowed_tenths = delay_ns.saturating_mul(17)..=delay_ns.saturating_mul(25);
@@ -243,10 +257,9 @@ struct ReactionSetting {
 }
 
 impl ReactionSetting {
-    /// `None` unless the attempt ended with a refusal.
+    /// `None` unless the attempt ended with a refusal: 503, or a status below 500 that is not a success.
     fn for_refused(attempt: &[Call]) -> Option<Self> {
-        let status = attempt.last()?.status()?;
-        refusal(status)?;
+        let status = attempt.last()?.status().filter(|status| refusal(*status).is_some())?;
         Some(match status {
             409 => Self { path: "strategy.onConflict", field: |strategy| &mut strategy.on_conflict },
             429 | 503 => Self { path: "strategy.onUnavailable", field: |strategy| &mut strategy.on_unavailable },

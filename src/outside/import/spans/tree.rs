@@ -70,6 +70,7 @@ impl SpanTree {
 
 /// A Zipkin span without a timestamp starts with its parent, or else with its trace.
 fn place_untimed(spans: &mut [Span]) {
+    // A missing timestamp was read as 0.
     let is_untimed = |span: &Span| span.start == 0 && span.format == Format::Zipkin;
     if !spans.iter().any(is_untimed) {
         return;

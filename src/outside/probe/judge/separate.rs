@@ -7,6 +7,9 @@
 //! For example, Ann orders under the key K and gets order 1. Bob then sends K. If he gets order 1 too, the service has
 //! replayed. If he gets 403, that is a refusal of the key only if his control succeeds.
 //!
+//! `self.effects` is the number of effects in the whole trial: normally 2 if both requests ran, and 1 if the second was
+//! replayed or refused. It is `None` without a reliable `--count`, and the responses alone must then decide.
+//!
 //! In a `Rule<Finding>`, both `Ok` and `Err` hold the trial's result. `Err` only lets a helper end the check with `?`.
 
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
@@ -39,10 +42,10 @@ impl Judge<'_> {
         let original = self.trial.first().success().ok_or_else(|| self.not_accepted_finding())?;
         let reply = second.success().ok_or_else(|| self.not_accepted_finding())?;
 
-        let is_distinct = reply.evidence.is_distinct_from(&original.evidence);
+        let are_results_distinct = reply.evidence.is_distinct_from(&original.evidence);
         // If every request has the same payload, a service that deduplicates by payload writes only once, so the count
         // seems to have stalled. An equal id then shows the replay, unless the status is only 202 (Accepted).
-        let is_stored_result = self.observations.counting == Counting::StoppedRising
+        let is_replay_by_payload = self.observations.counting == Counting::StoppedRising
             && reply.status != Some(202)
             && reply.names_same_object(original);
 
@@ -51,11 +54,11 @@ impl Judge<'_> {
             Some(2) => pass(format!("2 effects for one payload under {keys}")),
             Some(3..) => unknown(TOO_MANY_EFFECTS),
             // The responses show two results, so it is the count that has missed one.
-            Some(_) if is_distinct => unknown(NO_EFFECT),
+            Some(_) if are_results_distinct => unknown(NO_EFFECT),
             Some(_) => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
             // Without a reliable count, the responses decide.
-            None if reply.is_marked_replay || is_stored_result => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
-            None if is_distinct => pass(format!("2 different results for one payload under {keys}")),
+            None if reply.is_marked_replay || is_replay_by_payload => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
+            None if are_results_distinct => pass(format!("2 different results for one payload under {keys}")),
             None => unknown(NEEDS_COUNT),
         })
     }
@@ -115,6 +118,7 @@ impl Judge<'_> {
                     .is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
             if has_own_result {
                 return Ok(match self.effects {
+                    // Two effects have passed above, so the count shows fewer effects than there are results.
                     Some(_) => unknown(NO_EFFECT),
                     None => pass("a key is optional: two requests without one got their own results"),
                 });
@@ -203,7 +207,8 @@ impl Judge<'_> {
             return Ok(Handling::Executed);
         }
 
-        // A success without an effect is a replay, provided that the count covers the other user or endpoint.
+        // Bob's request succeeded, but the count did not rise. That shows a replay only if the count includes Bob's
+        // orders at all, which it does if his control raised it.
         let control_was_counted = control.count_increase().unwrap_or(0) > 0 || raised_other_users_count(control);
         if self.effects.is_some() && control_was_counted {
             return Ok(Handling::Replayed);
@@ -225,15 +230,16 @@ impl Judge<'_> {
         self.counted_more_than(1) || (self.effects.is_some() && raised_other_users_count(self.trial))
     }
 
+    /// Whether `reply` is evidently the original again, so that no control is needed.
     fn is_replay_of(&self, original: &Reply, reply: &Reply) -> bool {
         if reply.is_marked_replay && reply.is_success() {
             return true;
         }
 
         // Separate tables can issue the same id, so the content must match too.
-        let has_content = self.comparison.has_same_content(reply, original) || reply.quotes(original);
+        let has_original_content = self.comparison.has_same_content(reply, original) || reply.quotes(original);
         let has_same_id = self.comparison.relation(reply, original) == Relation::Same;
-        if !has_content || !has_same_id {
+        if !has_original_content || !has_same_id {
             return false;
         }
 

@@ -2,6 +2,10 @@
 //!
 //! A result for which no call is waiting is an *orphan*. Its call may be missing from the log, so it is kept for a
 //! warning. An id is *shared* if it cannot tell calls apart, because it is empty or only the name of a tool.
+//!
+//! A *step* is a position in the conversation, and serves as its clock. Successes are noted in `change_steps` and
+//! `command_success_steps`, to tell later whether anything changed between a write and its repeat. In "deploy, edit,
+//! deploy", the edit may explain the second deploy.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -18,6 +22,7 @@ use crate::import::{access, memory};
 
 impl Conversation {
     pub(super) fn add_result(&mut self, result: &ToolResult, stamp: Stamp) {
+        // A result that `is_for_latest_call` has no id, and answers the call just before it.
         if !result.is_for_latest_call && self.is_orphan(&result.id) {
             return self.add_orphan(result, stamp);
         }
@@ -93,6 +98,8 @@ impl Conversation {
         }
     }
 
+    /// An unrecognised shell command counts as a read too, and has `read.command` set. It may really be a write, so its
+    /// timeout is noted, to tell the user if it runs again.
     fn end_read(&mut self, index: usize, result: &ToolResult) {
         let read = &mut self.reads[index];
         if result.is_error {

@@ -42,8 +42,8 @@ impl Suspicions {
     pub(super) fn add(&mut self, suspicion: Suspicion) {
         self.0.push(suspicion);
         if self.0.len() > SUSPICIONS_MAX {
-            let weakest = (0..self.0.len()).min_by_key(|index| self.0[*index].certainty);
-            self.0.remove(weakest.unwrap_or_default());
+            let least_certain = (0..self.0.len()).min_by_key(|index| self.0[*index].certainty);
+            self.0.remove(least_certain.unwrap_or_default());
         }
     }
 
