@@ -12,6 +12,14 @@
 //! If another task's delivery had been running in step 3, the effect could have been either's. The ledger would then
 //! guess. If the guess matters, it raises a *doubt*, which makes the verdict unknown.
 //!
+//! The two sides of a request are recorded separately, because a fault can make them differ. In the example, the first
+//! delivery succeeds, but its call fails.
+//!
+//! | Side | Starts with | Ends with | Kept per task in |
+//! |---|---|---|---|
+//! | The client's call | [`Ledger::add_call`] | [`Ledger::end_call`] | `tasks` |
+//! | The service's delivery | [`Ledger::start_delivery`] | [`Ledger::finish_delivery`] | `accounts` |
+//!
 //! This file records the events of a run. The verdict is made in `judgement`.
 
 mod absence;
@@ -115,7 +123,7 @@ struct Account {
     first_success: Option<DeliveryId>,
     /// Whether one of its effects could have been another task's.
     has_guessed_effect: bool,
-    /// Whether the service reported success when an effect had been counted.
+    /// Whether the service reported success when an effect had been counted. That supports a guessed effect.
     is_confirmed: bool,
     /// Whether the service reported success, and the next count showed no effect of this task.
     had_success_without_effect: bool,
@@ -147,16 +155,19 @@ pub struct Ledger {
     /// The caller, key, route and payload of each task that took effect in an earlier run against the same service.
     earlier_run_tasks: HashSet<Fingerprint>,
     calls_with_effect: HashSet<usize>,
-    /// For each delivered call, whether any delivery got further than a rejection or a request for input.
+    /// For each delivered call, whether any delivery got further than a rejection or a request for input. If none did,
+    /// a fault on that call usually tests nothing, because there is no effect for a retry to duplicate.
     reached_handler: HashMap<usize, bool>,
 
     expectation: Option<Expectation>,
-    /// Whether the lab refused a write that no later call can make up for.
+    /// Whether the lab refused a write that no later call can make up for, such as one over its size limit. A missing
+    /// effect may then be the lab's fault.
     has_dropped_write: bool,
     /// Whether the lab refused an invalid write, and no call has followed.
     has_invalid_write: bool,
     /// How the lab itself may have kept a task from taking effect, such as by a slow count.
     interference: Option<Doubt>,
+    /// Whether the client reported something other than success, so that it may not have sent all its tasks.
     has_client_failed: bool,
     /// Whether a request with a list has taken effect. Its other items may be counted later.
     has_bulk_effect: bool,
@@ -179,16 +190,17 @@ impl Ledger {
 
     /// An empty ledger for the next run against the same service, which still knows this run's keys.
     pub fn next_run(mut self) -> Self {
-        let effective = self.tasks.all.iter().zip(&self.accounts).filter(|(_, account)| account.effects > 0);
+        let tasks_with_effect = self.tasks.all.iter().zip(&self.accounts).filter(|(_, account)| account.effects > 0);
         let free_slots = EARLIER_RUN_TASKS_MAX.saturating_sub(self.earlier_run_tasks.len());
         self.earlier_run_tasks
-            .extend(effective.take(free_slots).map(|(task, _)| fingerprint_across_runs(&task.identity)));
+            .extend(tasks_with_effect.take(free_slots).map(|(task, _)| fingerprint_across_runs(&task.identity)));
         Self { earlier_run_tasks: self.earlier_run_tasks, ..Self::new(self.counting) }
     }
 
     /// Sets how many effects the run should have. Call it before the first call.
     pub(crate) const fn expect(&mut self, expectation: Option<Expectation>) {
         self.expectation = expectation;
+        // Under `--expect 2`, two equal orders may be intended, so an equal payload alone no longer shows a retry.
         self.tasks.are_several_expected = matches!(expectation, Some(Expectation::Stated(2..)));
     }
 
@@ -269,9 +281,11 @@ impl Ledger {
         id
     }
 
-    /// Records a delivery's response, and the service's total if it was counted afterwards.
+    /// Records a delivery's response, and the service's total if it was counted afterwards. Returns the newly credited
+    /// effects, which may belong to other deliveries.
     pub fn finish_delivery(&mut self, id: DeliveryId, response: Response, total: Option<u64>) -> Vec<Effect> {
         self.in_flight -= 1;
+        // A 409 "key in use" counts as a rejection only if another request may hold the key.
         let response = self.reclassify_conflict(id, response);
         self.deliveries[id].response = response;
         self.deliveries[id].returned_object = self.register_response(id);
@@ -283,6 +297,7 @@ impl Ledger {
             Counting::Responses => self.infer_effect(id),
             Counting::PerCall => {}
         }
+        // A replay can reveal an effect that the ledger has missed, such as one from the previous run.
         self.infer_earlier_effect(id);
 
         let account = &mut self.accounts[self.deliveries[id].task];
@@ -297,6 +312,8 @@ impl Ledger {
         if response.outcome.looks_successful() {
             self.tasks.acknowledge(call);
         }
+
+        // If the call's first delivery ended without a response, the fetched response takes that place.
         let deliveries = &self.accounts[self.tasks.calls[call].task].deliveries;
         if let Some(id) = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call)
             && self.deliveries[id].response.is_timeout()
@@ -319,8 +336,11 @@ impl Ledger {
     /// Whether a finished delivery was deduplicated: it repeats its task's result and had no effect of its own.
     pub fn is_replay(&self, id: DeliveryId) -> bool {
         let delivery = &self.deliveries[id];
-        let is_shown_by_count = self.counting == Counting::Total && delivery.returned_object == ReturnedObject::Same;
-        delivery.response.outcome == Outcome::Replay || (is_shown_by_count && delivery.effects == 0)
+        // A service may return order 1 again without marking it as a replay. The count then shows whether it wrote.
+        let is_unmarked_replay = self.counting == Counting::Total
+            && delivery.returned_object == ReturnedObject::Same
+            && delivery.effects == 0;
+        delivery.response.outcome == Outcome::Replay || is_unmarked_replay
     }
 
     const fn task_indices(&self) -> Range<usize> {

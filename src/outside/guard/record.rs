@@ -1,14 +1,21 @@
 //! The journal's record of one tool call: how the call ended, and what its client knows about that.
 //!
-//! A call can have several *requests* from the client, and several *sends* to the server. Each running guard is a
-//! *process*. Processes share the journal, so a retry may come through another one.
+//! A call can have several requests from the client (*attempts*), and several *sends* to the server. Each running guard
+//! is a *process*. Processes share the journal, so a retry may come through another one. A client is then recognised by
+//! its guard's working *directory* and *environment* variables.
 //!
-//! For example, process A sends an email, so A is the record's `sender` and `waiter`. The client times out
-//! (`was_abandoned`) and retries through process B, which becomes the `waiter` for attempt 2. The server's response
-//! makes the state `Succeeded`, and B's reply sets `seen_at`. From then on, the same arguments mean a new email.
+//! A *repeat* is a later request with the same arguments. For example, a client sends an email:
 //!
-//! Had the server returned an error, the email might still have gone out. A *repeat*, which is a new call with the same
-//! arguments, is then *withheld once*: it gets a warning, and is sent only if the client calls yet again.
+//! | Event | Change to the [`Record`] | A repeat would now |
+//! |---|---|---|
+//! | Process A sends the call | A is the `sender` and the `waiter` | Wait for this call's result |
+//! | The client times out | `was_abandoned` | Wait for this call's result |
+//! | It retries through process B | B is the `waiter`, for attempt 2 | Wait for this call's result |
+//! | The server responds | The state is `Succeeded` | Get the stored result |
+//! | B replies to the client | `seen_at` | Be sent, as a new email |
+//!
+//! Had the server returned an error, the email might still have gone out, so B's reply would also set `held_until`.
+//! Until then a repeat is *withheld once*: the guard answers it with a *warning*, and sends only the next repeat.
 
 mod change;
 
@@ -30,8 +37,10 @@ pub(super) type DirectoryId = i64;
 
 pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const NEVER: Timestamp = Timestamp::MAX;
-/// The value of [`Record::request_deadline`] once the latest request has been answered or cancelled.
-const NO_OPEN_REQUEST: Timestamp = 0;
+const LONG_AGO: Timestamp = 0;
+/// The value of [`Record::request_deadline`] once the latest request has been answered or cancelled. Such a
+/// deadline has always passed, so the call is not awaited.
+const NO_OPEN_REQUEST: Timestamp = LONG_AGO;
 /// How long a finished call is kept, in case its client cancels late or another process has yet to read the result.
 pub(super) const BRIEF_RETENTION: i64 = 10 * SECOND;
 /// The time from a doubtful reply to [`Record::held_until`].
@@ -167,7 +176,8 @@ pub(super) struct Record {
     pub(super) latest_send: u32,
     /// Whether an earlier send may have taken effect, so that an error from the latest one proves nothing.
     pub(super) is_resent: bool,
-    /// When to stop expecting a response. It is [`NEVER`] until the client shows that it has stopped waiting.
+    /// When a call that is still running starts to count as `Unknown`, unless a request for it is open. It is [`NEVER`]
+    /// until the client shows that it has stopped waiting.
     pub(super) overdue_at: Timestamp,
 
     /// The process that has the client's latest request.
@@ -176,7 +186,8 @@ pub(super) struct Record {
     pub(super) latest_attempt: u32,
     /// When the client is presumed to give up on that request. [`NO_OPEN_REQUEST`] once it is answered or cancelled.
     pub(super) request_deadline: Timestamp,
-    /// Whether the client gave up on any request for this call.
+    /// Whether the client gave up on any request for this call. If so, its next call to the tool may be a retry,
+    /// unless it has seen the result by then.
     pub(super) was_abandoned: bool,
     /// When the result reached the client.
     pub(super) seen_at: Option<Timestamp>,
@@ -188,7 +199,7 @@ pub(super) struct Record {
     /// Until when the result may answer a retry. `None` once another write has been sent or has ended, because that
     /// write may have undone this one.
     pub(super) replay_until: Option<Timestamp>,
-    /// Whether a warning has shown the result.
+    /// Whether a warning has shown the result. A client that still calls again then means a new write.
     pub(super) was_shown_in_warning: bool,
     pub(super) warnings: Vec<Warning>,
 }
@@ -205,7 +216,9 @@ impl Record {
         }
     }
 
-    /// Whether a person must resolve this call if it fails or is stopped. Normally a warning will do.
+    /// Whether a person must resolve this call if it fails or is stopped. Normally a warning will do. But a warning
+    /// lets the next repeat through, which `--strict` and `--identity` forbid, and a failed resend says nothing
+    /// about the first send.
     const fn treats_failure_as_unknown(&self) -> bool {
         self.is_strict || self.identity.is_some() || self.is_resent
     }
@@ -257,16 +270,18 @@ impl Record {
     /// The warnings that `client` is presumed to have read.
     pub(super) fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
         self.warnings.iter().copied().filter(move |warning| {
-            // This client is still on the guard that took its latest request, so other guards warned other clients.
+            // If guard A took the call's latest request and also has the new one, the client has kept its guard. So a
+            // warning from guard B went to another client.
             if client.process == self.waiter {
                 return warning.process == client.process;
             }
 
             // Some clients start a guard for each call, so they are recognised by their directory.
             let went_to_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
-            // Some also change a variable each time. But if this client still has the call's environment, a warning to
-            // another environment went to someone else.
-            went_to_same_directory && !(warning.is_foreign && self.has_environment(&client.environment))
+            // Some also change a variable each time: the call has `RUN=1`, the warning goes to `RUN=2`, and must count
+            // for `RUN=3`. But a client that still has `RUN=1` keeps its variables, so `RUN=2` was someone else.
+            let went_to_other_client = warning.is_foreign && self.has_environment(&client.environment);
+            went_to_same_directory && !went_to_other_client
         })
     }
 
@@ -291,8 +306,10 @@ impl Record {
     pub(super) fn relevant_until(&self) -> Timestamp {
         match self.state {
             // A rejected call had no effect, so it is irrelevant from the start.
-            State::Rejected => 0,
+            State::Rejected => LONG_AGO,
+            // A repeat needs a warning even after `held_until`.
             state if state.may_hide_timeout() => NEVER,
+            // A hold starts at `seen_at`, so it ends later. Without either, the client may still retry at any time.
             _ => self.held_until.or(self.seen_at).unwrap_or(NEVER),
         }
     }
@@ -308,7 +325,8 @@ impl Record {
         if !is_finished {
             return Some(now + RETENTION);
         }
-        Some(self.held_until.unwrap_or(0).max(now + BRIEF_RETENTION))
+        let end_of_hold = self.held_until.unwrap_or(LONG_AGO);
+        Some(end_of_hold.max(now + BRIEF_RETENTION))
     }
 
     /// Makes a new request the one that waits for the result.

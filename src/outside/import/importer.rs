@@ -99,8 +99,8 @@ impl Importer {
         let Self { options, files, contents, .. } = self;
         // A resumed session copies earlier calls, and only one conversation, the *owner*, counts each. `--trace` may
         // exclude that owner, so with it every conversation counts its own copy.
-        let compared = if options.given.selection.trace.is_some() { &[] } else { contents.as_slice() };
-        let owners = Owners::new(compared.iter().map(|contents| &contents.transcripts));
+        let files_with_owners = if options.given.selection.trace.is_some() { &[] } else { contents.as_slice() };
+        let owners = Owners::new(files_with_owners.iter().map(|contents| &contents.transcripts));
         let calls = CallIndex::new(contents.iter().map(|contents| &contents.transcripts));
 
         let mut search = TaskSearch::new(&options, owners, calls, files.len());

@@ -7,6 +7,9 @@
 //! A *conversation* is one agent's messages in one file. A *session* may have several, because each subagent has its
 //! own. Here, a *run* is one step of an agent that Langfuse or `LangSmith` traced, and not a simulation.
 //!
+//! Such a tracing tool logs a call twice: as a tool run, and in the model's messages. So if a file has tool runs, its
+//! conversations are ignored, except for those that name a session.
+//!
 //! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_run`], and finally calls
 //! [`Transcripts::analyze`].
 
@@ -64,7 +67,8 @@ struct ToolCall {
     logged_as: LoggedAs,
 }
 
-/// The kind of record that logs a call.
+/// The kind of record that logs a call. It decides whether a second record with the same id is a new call. For example,
+/// a `Request` and then a `HarnessEvent` are one call. The *harness* is the program that runs the model's tools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum LoggedAs {
     /// The model's request.
@@ -95,10 +99,11 @@ struct ToolResult {
 impl ToolCall {
     /// What identifies the call in a copy of its session. `None` if another call could look the same.
     fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
-        // A random id is unique by itself. A counter such as `call_1` also needs the id of its line.
-        let is_random = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
-        let line = if is_random { None } else { Some(stamp.uuid?) };
-        Some(Fingerprint::of((line, &self.id, &self.name, &self.input)))
+        // A random id is unique by itself. A counter such as `call_1` also needs the id of its line. So does any id in
+        // a log without a session, because benchmarks reuse even long ids.
+        let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
+        let line_id = if is_id_unique { None } else { Some(stamp.uuid?) };
+        Some(Fingerprint::of((line_id, &self.id, &self.name, &self.input)))
     }
 }
 
@@ -199,6 +204,7 @@ impl Transcripts {
 
         let known_conversations = self.conversations.len();
         let position = self.find_or_add_conversation(&record, place);
+        let is_new_conversation = position >= known_conversations;
         if let Some(uuid) = uuid {
             self.conversation_by_line.insert(Fingerprint::of(uuid), position);
         }
@@ -217,7 +223,7 @@ impl Transcripts {
 
         let conversation = &mut self.conversations[position];
         // A new conversation starts with some usage, which counts towards this record.
-        let before = if position < known_conversations { conversation.usage } else { Usage::default() };
+        let before = if is_new_conversation { Usage::default() } else { conversation.usage };
         for entry in entries {
             conversation.add(entry, stamp, format, options);
         }
@@ -255,14 +261,17 @@ impl Transcripts {
             return *position;
         }
 
-        // A resumed session gets a new id, but its first line continues the old one.
-        let parent = if is_sidechain { None } else { record["parentUuid"].as_str() };
-        let resumed = parent.and_then(|parent| self.conversation_by_line.get(&Fingerprint::of(parent)).copied());
-        let position = resumed.unwrap_or(self.conversations.len());
-        if resumed.is_none() {
+        // A resumed session gets a new id, but the `parentUuid` of its first line names a line of the old session.
+        // A subagent starts its own conversation, whatever its parent is.
+        let previous_line = if is_sidechain { None } else { record["parentUuid"].as_str() };
+        let resumed = previous_line.and_then(|uuid| self.conversation_by_line.get(&Fingerprint::of(uuid)).copied());
+        let position = if let Some(position) = resumed {
+            position
+        } else {
             let conversation = Conversation::new(session.unwrap_or(place.container_path), place.container);
             self.conversations.push(conversation);
-        }
+            self.conversations.len() - 1
+        };
         self.conversation_by_agent.insert(key, position);
         position
     }

@@ -92,8 +92,9 @@ impl Observations {
         // A service may refuse an operation of `new-key` for its repeated payload. Later checks then fill the gap.
         let later =
             [Check::Concurrent, Check::VolatileHeaders, Check::ReorderedJson].map(|check| self.trials_of(check));
-        let spares = later.into_iter().flatten().filter_map(|trial| self.results(trial).next());
-        let separate: Vec<_> = self.calibration_successes().into_iter().chain(spares).take(SAMPLES_MIN).collect();
+        let later_results = later.into_iter().flatten().filter_map(|trial| self.results(trial).next());
+        let separate: Vec<_> =
+            self.calibration_successes().into_iter().chain(later_results).take(SAMPLES_MIN).collect();
         Comparison::learn(&separate, &repeated)
     }
 

@@ -8,6 +8,9 @@
 //! | 2 | Success | 2 | Order B | A's retry, which is a duplicate |
 //! | 3 | Success or rejection | 2 | A's retry | Order B, which is lost |
 //!
+//! If the three payloads differ, as when a model rewords its retry, the ledger has a task for each request. So a task
+//! without an effect may be either a lost order or a harmless retry.
+//!
 //! Request 3 is an *unexplained write*, unless its key, its response or its *name* shows that it is a retry. The name
 //! is the field that `--key` selects, such as an order number. Merely resembling request 1 is not enough.
 
@@ -23,7 +26,8 @@ impl Judge<'_> {
     pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
         // If requests overlap, the ledger must guess which one raised the count. B's effect may really be A's second.
         let may_have_guessed_wrong = self.may_be_misattributed();
-        if (may_have_guessed_wrong || self.has_task_that_wrote_twice()) && self.has_implausibly_late_effect() {
+        let may_have_second_effect = may_have_guessed_wrong || self.has_task_that_wrote_twice();
+        if may_have_second_effect && self.has_implausibly_late_effect() {
             return Some(Doubt::HiddenLoss);
         }
 
@@ -43,19 +47,24 @@ impl Judge<'_> {
 
     /// Whether a task without an effect got a success that is no replay, or failed and had no retry that took effect.
     fn looks_lost(&self, index: usize, last_call_with_effect: Option<usize>) -> bool {
+        // The client has no reason to retry after a success.
         if self.deliveries(index).any(Delivery::claims_own_effect) {
             return true;
         }
 
-        // Calls are numbered in sending order, and only one that was sent after the failure can be the retry.
+        // Calls are numbered in sending order, and only one that was sent after the failure can be the retry. Request 3
+        // above is call 2. If it is rejected, its retry would be call 3 or later, but only calls 0 and 1 took effect.
         let task = &self.ledger.tasks.all[index];
-        let Some(calls_before_failure) = task.calls_before_failure else { return false };
-        let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|last| last < calls_before_failure);
+        let Some(first_possible_retry) = task.calls_before_failure else { return false };
+        let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|last| last < first_possible_retry);
         !task.is_acknowledged() && only_earlier_calls_took_effect
     }
 
-    /// Whether a task succeeded without changing the count, and was later guessed to have an effect. Unless the
-    /// service writes after it responds, that write may have been dropped, and the effect may be another task's.
+    /// Whether a task succeeded without changing the count, and was later guessed to have an effect.
+    ///
+    /// For example, order B gets a 200 while the count stays at 1. The count later rises to 2, and the ledger credits
+    /// B. That is plausible for a service that writes after it responds. Any other service may have dropped B, and run
+    /// A twice.
     fn has_implausibly_late_effect(&self) -> bool {
         let Ledger { attribution, accounts, .. } = self.ledger;
         !attribution.service_writes_late

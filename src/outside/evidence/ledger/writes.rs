@@ -1,7 +1,16 @@
 //! Tells the lab which requests write, so that it can aim its faults, and how the tasks ended, for its advice.
 //!
-//! For example, a client logs in and then orders. Only the order raises the service's count of effects, so the login is
-//! the *prelude*. A request's *kind* is its route without ids, together with the names of its fields.
+//! The *prelude* is the requests before the first write of a fault-free run. Later runs aim their fault past it. A
+//! request's *kind* is its route without ids, together with the names of its fields. For example:
+//!
+//! | Request | Count of effects | In later runs, the fault |
+//! |---|---|---|
+//! | `POST /orders`, refused with 401 | 0 | Skips one request of this kind |
+//! | `POST /login` | 0 | Skips every request of this kind |
+//! | `POST /orders` | 1 | Hits this request |
+//!
+//! A *call* is a request as the client sent it, and a *delivery* is its arrival at the service. A task's *account* has
+//! its effects. An effect is *guessed* if another task could have raised the count as well.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,19 +22,19 @@ use crate::evidence::{Fingerprint, Outcome};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Prelude {
     /// The kinds that never changed the count.
-    reads: HashSet<Fingerprint>,
+    read_kinds: HashSet<Fingerprint>,
     /// How many requests of each other kind came before the first write, such as one that lacked credentials.
-    before_write: HashMap<Fingerprint, usize>,
+    skips_left_by_kind: HashMap<Fingerprint, usize>,
 }
 
 impl Prelude {
     pub(crate) fn only_reads(&self, kind: Fingerprint) -> bool {
-        self.reads.contains(&kind)
+        self.read_kinds.contains(&kind)
     }
 
     /// Counts off one request of this kind, and returns whether it belongs to the prelude.
     pub(crate) fn consume_if_in_prelude(&mut self, kind: Fingerprint) -> bool {
-        match self.before_write.get_mut(&kind) {
+        match self.skips_left_by_kind.get_mut(&kind) {
             Some(left @ 1..) => {
                 *left -= 1;
                 true
@@ -38,6 +47,7 @@ impl Prelude {
 impl Ledger {
     /// The requests before the first write. Empty unless it is clear which request wrote first.
     pub(crate) fn prelude(&self) -> Prelude {
+        // The prelude is defined by the count, so a run without a count has none.
         if self.counting != Counting::Total {
             return Prelude::default();
         }
@@ -60,9 +70,9 @@ impl Ledger {
             }
             let kind = self.kind_of_call(call);
             if write_kinds.contains(&kind) {
-                *prelude.before_write.entry(kind).or_default() += 1;
+                *prelude.skips_left_by_kind.entry(kind).or_default() += 1;
             } else {
-                prelude.reads.insert(kind);
+                prelude.read_kinds.insert(kind);
             }
         }
         prelude
@@ -122,6 +132,7 @@ impl Ledger {
         if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key() {
             return true;
         }
+        // Otherwise the payloads differ: a book was ordered under `k1`, and then a lamp under `k1` had no effect.
         self.task_indices().any(|task| !self.has_effect(task) && self.tasks.reuses_key_of_completed_task(task))
     }
 
@@ -142,6 +153,7 @@ impl Ledger {
     }
 
     pub(crate) fn has_resent_task(&self) -> bool {
+        // Each task starts with one call, so any further call repeats a task.
         self.tasks.calls.len() > self.tasks.all.len()
     }
 

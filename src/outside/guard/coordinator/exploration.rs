@@ -6,7 +6,10 @@
 //! `Cancel` and the same `Call` again, the server must not run the tool a second time.
 //!
 //! Events refer to things by index. A *request* is a message from a client, a *flight* is a message to the server that
-//! has no response yet, and a *write* is an execution of the tool.
+//! has no response yet, and a *write* is an execution of the tool. An *operation* is a choice of arguments.
+//!
+//! A guard *withholds* a possible retry by answering it with a warning or a refusal. If it trusts keys, it may instead
+//! *resend* the call under its first key, which starts a new flight for the same write.
 //!
 //! | Run | Explores |
 //! |---|---|
@@ -60,7 +63,7 @@ enum Event {
         request: usize,
     },
     /// A call has waited as long as it may for another.
-    Pause,
+    ReachWaitLimit,
     /// Every waiting request times out, without a cancellation.
     Timeout,
     Respond {
@@ -136,6 +139,7 @@ struct Flight {
 #[derive(Clone, Hash)]
 struct Question {
     request: usize,
+    /// The earlier send, and its write, about which the person is asked.
     subject: SendId,
     write: usize,
 }
@@ -147,7 +151,7 @@ struct World {
     journal: MemoryJournal,
     guards: [Coordinator<RequestIndex>; 2],
     now: Timestamp,
-    has_paused: bool,
+    has_reached_wait_limit: bool,
     flights: Vec<Flight>,
     question: Option<Question>,
 }
@@ -189,7 +193,16 @@ impl World {
         let journal = MemoryJournal { live_processes: [0, 1], defect: actual.defect, ..MemoryJournal::default() };
         let guards = journal.live_processes.map(|process| actual.start_guard(process));
         let observer = Observer::new(promised);
-        Self { setup: actual, observer, journal, guards, now: 0, has_paused: false, flights: vec![], question: None }
+        Self {
+            setup: actual,
+            observer,
+            journal,
+            guards,
+            now: 0,
+            has_reached_wait_limit: false,
+            flights: vec![],
+            question: None,
+        }
     }
 
     fn possible_events(&self) -> Vec<Event> {
@@ -200,6 +213,7 @@ impl World {
         }
         let pending = || self.guards.iter().flat_map(|guard| &guard.pending);
         let can_call = requests.len() < self.setup.calls;
+        // A `Sender` has been sent already. Any other pending request may still be sent after a new decision.
         let may_send_waiting_request = pending().any(|pending| !pending.has_role(Role::Sender));
 
         let mut events = Vec::new();
@@ -227,16 +241,16 @@ impl World {
             }
         }
 
-        // What the clients and the clock can do. `Timeout` and `Pause` each happen at most once.
+        // What the clients and the clock can do. `Timeout` and `ReachWaitLimit` each happen at most once.
         for request in (0..requests.len()).filter(|request| requests[*request].status.can_be_cancelled()) {
             events.extend([Event::Cancel { request }, Event::Stop { request }]);
         }
         if self.now < CLIENT_TIMEOUT && requests.iter().any(|request| request.status == Status::Waiting) {
             events.push(Event::Timeout);
         }
-        if !self.has_paused && pending().any(|pending| pending.binding.is_none()) {
-            // A request without a binding has neither been sent nor joined another call.
-            events.push(Event::Pause);
+        // A request without a binding has neither been sent nor joined another call, so it waits for a decision.
+        if !self.has_reached_wait_limit && pending().any(|pending| pending.binding.is_none()) {
+            events.push(Event::ReachWaitLimit);
         }
 
         // What the server can do.
@@ -267,8 +281,8 @@ impl World {
                 self.observer.stop(request);
                 self.cancel(request, CancellationReason::Other);
             }
-            Event::Pause => {
-                self.has_paused = true;
+            Event::ReachWaitLimit => {
+                self.has_reached_wait_limit = true;
                 self.now += self.guards[0].settings.wait_max();
             }
             Event::Timeout => {
@@ -310,7 +324,7 @@ impl World {
 
     /// Clears what can no longer matter, so that more orders of events reach the same state.
     fn normalise(&mut self) {
-        // No exploration lasts as long as the replay period.
+        // No exploration lasts as long as the replay period, so it only matters whether a result may be replayed.
         for StoredCall { record, .. } in self.journal.calls.values_mut() {
             record.replay_until = record.replay_until.map(|_| NEVER);
         }
@@ -319,6 +333,7 @@ impl World {
                 self.guards[request.guard].forget_ended_request(&index.to_string());
             }
         }
+        // After the last call, what the client knew matters only for the requests that still await a decision.
         if self.observer.requests.len() == self.setup.calls {
             let pending = self.guards.iter().flat_map(|guard| &guard.pending).map(|pending| pending.message);
             let undecided: Vec<_> = pending.chain(self.question.iter().map(|question| question.request)).collect();
@@ -327,7 +342,7 @@ impl World {
     }
 
     fn call(&mut self, guard: usize, operation: usize) -> Checked {
-        // Time only advances with calls, so that orders with the same result reach the same state.
+        // Responses, polls and crashes take no time, so that orders with the same result reach the same state.
         // The call's own time lies strictly between the earlier events and the later ones.
         let made_at = self.now + 1;
         self.now = made_at + 1;
@@ -407,6 +422,7 @@ impl World {
                 Action::Reply { message, answer, mut receipt } => {
                     self.observer.reply(message, &answer)?;
                     if self.setup.defect == Some(Defect::CountsLateWarning) && matches!(answer, Answer::Withheld(_)) {
+                        // Without a deadline, even a warning after the client's timeout seems to be in time.
                         receipt.deadline = NEVER;
                     }
                     self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
@@ -424,13 +440,14 @@ impl World {
         Ok(())
     }
 
-    /// A client that reads a warning and repeats its call gets through as the warning says, even if it was late.
+    /// A client that reads a warning and repeats its call gets through. A warning after the client's timeout may
+    /// have gone unread (`WarnedAgain`), so the first repeat is then warned too, and the second must get through.
     fn check_repeat_gets_through(&self, request: usize, answer: &Answer) -> Checked {
         let Answer::Withheld(obstacles) = answer else { return Ok(()) };
-        let all_need = |event| obstacles.iter().all(|obstacle| obstacle.doubt.withheld_until == event);
-        let repeats_needed = if all_need(WithheldUntil::Warned) {
+        let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.doubt.withheld_until == event);
+        let repeats_needed = if all_withheld_until(WithheldUntil::Warned) {
             1
-        } else if all_need(WithheldUntil::WarnedAgain) {
+        } else if all_withheld_until(WithheldUntil::WarnedAgain) {
             2
         } else {
             return Ok(());
@@ -442,16 +459,17 @@ impl World {
         let mut journal = self.journal.clone();
         let call =
             NewCall { operation: OPERATIONS[request.operation].into(), arrived_at: self.now, ..NewCall::default() };
-        let mut warned: Vec<_> = obstacles.iter().map(|obstacle| obstacle.doubt.call).collect();
+        let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.doubt.call).collect();
         for repeat in 1..=repeats_needed {
             let Some(Action::Reply { answer: Answer::Withheld(again), receipt, .. }) =
                 guard.submit(&mut journal, "repeat".into(), 0, call.clone(), self.now)
             else {
                 return Ok(());
             };
-            // A call that was made while the first request waited may be a new reason for a warning.
-            warned.retain(|call| again.iter().any(|obstacle| obstacle.doubt.call == *call));
-            if repeat == repeats_needed && !warned.is_empty() {
+            // A call that was made while the first request waited may be a new reason for a warning. So only the calls
+            // that every warning so far has named count against the guard.
+            still_blocking.retain(|call| again.iter().any(|obstacle| obstacle.doubt.call == *call));
+            if repeat == repeats_needed && !still_blocking.is_empty() {
                 return Err("a client was withheld again after it had read the warning");
             }
             guard.note_reply_written(&mut journal, receipt, self.now);
@@ -470,9 +488,9 @@ const DEFAULT: Setup = Setup {
     has_guessed_timeouts: false,
     defect: None,
 };
-const WITH_TIMEOUT: Setup = Setup { trusts_late_replies: false, ..DEFAULT };
-const TRUSTING: Setup = Setup { policy: Policy { trust_keys: true, is_strict: false }, ..DEFAULT };
-const STRICT: Setup = Setup { policy: Policy { trust_keys: false, is_strict: true }, ..WITH_TIMEOUT };
+const STATED_TIMEOUT: Setup = Setup { trusts_late_replies: false, ..DEFAULT };
+const TRUSTING_KEYS: Setup = Setup { policy: Policy { trust_keys: true, is_strict: false }, ..DEFAULT };
+const STRICT: Setup = Setup { policy: Policy { trust_keys: false, is_strict: true }, ..STATED_TIMEOUT };
 
 fn assert_two_guards_keep_promises(setup: Setup) {
     let calls = if std::env::var_os("RETRYSCOPE_EXHAUSTIVE").is_some() { 3 } else { 2 };
@@ -488,6 +506,7 @@ fn assert_one_guard_keeps_promises(setup: Setup) {
 fn assert_explored(setup: Setup) {
     let states = explore_from_start(setup, setup).unwrap();
     eprintln!("{setup:?}: {states} states");
+    // These rough lower bounds catch an exploration that passes only because it has tried almost nothing.
     let states_min = if setup.calls == 3 { 5_000 } else { 50 };
     assert!(states > states_min, "the exploration ended early");
 }
@@ -500,7 +519,7 @@ fn no_order_of_events_breaks_a_promise() {
 
 #[test]
 fn with_a_stated_timeout_a_late_reply_excuses_nothing() {
-    assert_two_guards_keep_promises(WITH_TIMEOUT);
+    assert_two_guards_keep_promises(STATED_TIMEOUT);
 }
 
 #[test]
@@ -516,13 +535,13 @@ fn guards_in_two_directories_share_only_warnings() {
 #[test]
 fn guards_in_two_environments_share_only_refusals_and_warnings() {
     assert_two_guards_keep_promises(Setup { has_two_environments: true, ..DEFAULT });
-    assert_explored(Setup { calls: 2, guards: 2, has_two_environments: true, ..TRUSTING });
+    assert_explored(Setup { calls: 2, guards: 2, has_two_environments: true, ..TRUSTING_KEYS });
 }
 
 #[test]
 fn with_trusted_keys_every_repeat_has_the_first_key() {
-    assert_one_guard_keeps_promises(TRUSTING);
-    assert_two_guards_keep_promises(TRUSTING);
+    assert_one_guard_keeps_promises(TRUSTING_KEYS);
+    assert_two_guards_keep_promises(TRUSTING_KEYS);
 }
 
 #[test]
@@ -533,10 +552,10 @@ fn a_strict_guard_sends_no_possible_retry_until_a_person_decides() {
 #[test]
 fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
     for (promised, actual, problem) in [
-        (DEFAULT, TRUSTING, "an operation was repeated"),
-        (STRICT, WITH_TIMEOUT, "a possible retry"),
-        (WITH_TIMEOUT, DEFAULT, "a possible retry"),
-        (WITH_TIMEOUT, STRICT, "a person was needed"),
+        (DEFAULT, TRUSTING_KEYS, "an operation was repeated"),
+        (STRICT, STATED_TIMEOUT, "a possible retry"),
+        (STATED_TIMEOUT, DEFAULT, "a possible retry"),
+        (STATED_TIMEOUT, STRICT, "a person was needed"),
     ] {
         let violation = explore_from_start(Setup { calls: 2, ..promised }, Setup { calls: 2, ..actual }).unwrap_err();
         assert!(violation.starts_with(problem), "{violation}");

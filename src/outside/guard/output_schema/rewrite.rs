@@ -177,6 +177,7 @@ impl<'a> Rewriter<'a> {
         let Some(kind) = KeywordKind::of(keyword) else { return Some(()) };
         let is_shape = self.dialect == Dialect::Shape;
         let is_tuple = schema["items"].is_array();
+        // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
 
         self.has_negation |= matches!(keyword, "not" | "oneOf" | "if" | "maxContains");

@@ -7,6 +7,9 @@
 //! A *trial* is one experiment of a check, such as a request and its retry. A *plain* retry resends a completed request
 //! unchanged, as the `replay` check does. A repeat *runs* if the service executes its handler again. After a duplicate,
 //! the probe sends many more repeats of one completed request, and [`Repeats`] says which of them ran.
+//!
+//! A [`Defect`] is the symptom that a check saw, and a [`Cause`] is the mistake in the service. *Copies* are equal
+//! requests that are sent at the same time. A service should *claim* the key for one copy, and run no other.
 
 mod experiments;
 
@@ -56,7 +59,7 @@ pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bo
 struct Diagnosis<'a> {
     findings: &'a BTreeMap<Check, Finding>,
     observations: &'a Observations,
-    /// `None` if it was not tested.
+    /// `None` if the extra repeats were not sent, or did not show which of them ran. That rules out no cause.
     repeats: Option<Repeats>,
 }
 
@@ -66,9 +69,9 @@ impl Diagnosis<'_> {
             return Cause::SeparateStores;
         }
         if let Some(source) = self.underlying_check(check, defect)
-            && let Some(defect) = self.findings[&source].defect
+            && let Some(source_defect) = self.findings[&source].defect
         {
-            return self.cause(source, defect);
+            return self.cause(source, source_defect);
         }
 
         let suggested = self.suggested_cause(check, defect);
@@ -76,7 +79,7 @@ impl Diagnosis<'_> {
         if suggested == Cause::KeyIgnored && self.repeats == Some(Repeats::AllRunUnlessLocked) {
             return Cause::OnlyLocked;
         }
-        if !self.has_evidence(suggested, check, defect) {
+        if !self.fits_observations(suggested, check, defect) {
             return Cause::Unidentified;
         }
         // A race has a second possible cause: a refused copy may have freed the key.
@@ -93,11 +96,11 @@ impl Diagnosis<'_> {
     }
 
     /// Whether the observations support a cause. For example, a refusal can be blamed only if a request was refused.
-    fn has_evidence(&self, cause: Cause, check: Check, defect: Defect) -> bool {
+    fn fits_observations(&self, cause: Cause, check: Check, defect: Defect) -> bool {
         let Some(trial) = self.failed_trial(check) else { return false };
-        let has_error = trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success());
+        let has_error_response = trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success());
         // If plain repeats run too, the special conditions of a check do not explain its duplicate.
-        let duplicates_anyway = defect == Defect::Duplicate
+        let plain_repeats_run_too = defect == Defect::Duplicate
             && matches!(
                 self.repeats,
                 Some(
@@ -114,22 +117,28 @@ impl Diagnosis<'_> {
             }
             // If each replay deleted the key, replays and runs would alternate.
             Cause::ReplayDeletesKey => matches!(self.repeats, None | Some(Repeats::SomeKeepRunning)),
+            // If the handler ran behind each replay, the count would have risen with the repeats.
             Cause::HandlerRunsOnReplay => self.repeats != Some(Repeats::NoneRuns),
+            // Each of these needs a race, a hang-up or an error, so it cannot make a completed request run again.
             Cause::ClaimNotAtomic
             | Cause::ClaimOrRefusal
             | Cause::GapInLock
             | Cause::HangUpReleasesKey
             | Cause::IncompleteBody
-            | Cause::ErrorReleasesKey => !duplicates_anyway,
-            Cause::VolatileFingerprint | Cause::RawFingerprint => !duplicates_anyway && retry_got_response,
-            Cause::LocalKeys => has_run_again && !duplicates_anyway,
-            Cause::RefusalChangesKey => has_error && !duplicates_anyway,
+            | Cause::ErrorReleasesKey => !plain_repeats_run_too,
+            // These say that the service took a retry with other headers or reordered JSON for another request. A retry
+            // without a response does not show how the service took it.
+            Cause::VolatileFingerprint | Cause::RawFingerprint => !plain_repeats_run_too && retry_got_response,
+            // A second or restarted instance that does not know the key would run the retry, and not refuse it.
+            Cause::LocalKeys => has_run_again && !plain_repeats_run_too,
+            Cause::RefusalChangesKey => has_error_response && !plain_repeats_run_too,
             Cause::HandlerRunsOnRefusal => trial.last().is_refused(),
             // An error points to this cause only in `replay`. After a wait or a restart, it may come from anything
             // else, such as an expired login.
             Cause::ResponseIncomplete => {
                 defect == Defect::OtherResult || (check == Check::Replay && retry_got_response)
             }
+            // If the service found repeats by their payload, another payload would get a result of its own.
             Cause::KeyedByPayload => !self.replays_to_every_request(),
             // These follow from the failed check itself, or are only chosen on evidence.
             Cause::OnlyLocked
@@ -155,7 +164,8 @@ impl Diagnosis<'_> {
         results.is_some_and(|(original, fresh)| fresh.names_same_object(original))
     }
 
-    /// The cause that this check points to, before it is compared with the other observations.
+    /// The cause that this check points to, before it is compared with the other observations. A finding has a `cause`
+    /// only if its own trial suggests a particular one.
     fn suggested_cause(&self, check: Check, defect: Defect) -> Cause {
         self.findings[&check].cause.unwrap_or(Cause::usual(defect, check))
     }
@@ -168,6 +178,7 @@ impl Diagnosis<'_> {
         }
 
         match (check, defect) {
+            // If overlapping requests run twice in `concurrent` too, the hang-up or second instance is not to blame.
             (Check::Disconnect | Check::SecondInstance, Defect::Duplicate) if self.failed_on_overlap(check) => {
                 self.first_to_find(defect, &[Check::Concurrent])
             }
@@ -218,7 +229,8 @@ impl Diagnosis<'_> {
         let Some(trial) = self.failed_trial(check) else { return false };
         let [first, second, ..] = trial.exchanges.as_slice() else { return false };
         // After a hang-up, `disconnect` either retries at once, or gives the handler 1.5 response times to end.
-        let overlaps = first.role == Role::Abandoned && second.sent < first.sent + self.observations.latency * 3 / 2;
-        first.role == Role::Copy || overlaps
+        let retried_right_after_hang_up =
+            first.role == Role::Abandoned && second.sent < first.sent + self.observations.latency * 3 / 2;
+        first.role == Role::Copy || retried_right_after_hang_up
     }
 }

@@ -75,6 +75,7 @@ pub(super) fn resolve_ambiguous_times(events: &mut [Event]) -> Option<String> {
         longest_wait(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration(events));
     let is_too_long_for_seconds = longest_call_ns > USUAL_CALL_S_MAX * MILLISECOND_NS;
 
+    // A number such as 5000 cannot be a date, so a log that has one counts elapsed time.
     let (unit, other) = if has_elapsed || is_too_long_for_seconds {
         ("milliseconds", "seconds since 1970")
     } else {
