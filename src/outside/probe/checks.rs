@@ -169,7 +169,8 @@ impl Runner<'_> {
 
     /// Adds the effects since the previous count to the latest request.
     async fn count_without_waiting(&mut self) {
-        self.await_effects(0).await;
+        let effects_to_wait_for = 0;
+        self.await_effects(effects_to_wait_for).await;
     }
 
     /// Whether any trial of the check so far has failed or is unknown.

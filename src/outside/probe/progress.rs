@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 use super::Check;
 use super::target::{Target, std_duration};
 
-/// A run ends by testing its count of effects: it stays idle for about this long, and then sends one more request.
+/// After the last check, the probe sends nothing for about this long, to verify that the service's number of effects
+/// does not rise by itself. One more request then verifies that a write does raise the number.
 const FINAL_IDLE_TIME: Duration = Duration::from_secs(1);
 
 /// The state of a running probe.
@@ -23,10 +24,12 @@ pub struct Progress {
     pub remaining: Option<Duration>,
 }
 
-/// How long one response takes, and one wait for the count of effects.
+/// The service's measured speed.
 #[derive(Clone, Copy)]
 pub(super) struct Pace {
+    /// The time from a request to its response.
     pub(super) response: Duration,
+    /// The time that it takes to count one experiment's effects, including the wait for late ones.
     pub(super) count: Duration,
 }
 

@@ -30,7 +30,7 @@ use super::outline::{Cut, Outline};
 const MOMENTS_MAX: usize = 7;
 /// The start, the end, the two moments of the proof, and one cause.
 const MOMENTS_MIN: usize = 5;
-/// The most events that a line narrates, beside those of the proof.
+/// Once a line narrates this many events, only those of the proof are added.
 const EVENTS_MAX: usize = 3;
 
 /// Why a moment matters. The most important kind comes first, and so compares as the smallest.

@@ -8,8 +8,17 @@
 //! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
 //! | An order gets 500, and a different order then takes effect | `Unknown` |
 //!
-//! The lab can mistake a changed retry for a new task, so most rules look for a similar task that did take effect.
-//! A task has *failed* if its client received no success. Its *name* is its `--key` field, such as an order number.
+//! The lab can mistake a changed retry for a new task, so most rules look for a similar task that did take effect. A
+//! [`Link`] says what the two must have in common. Suppose that task A times out, and its retry counts as task B:
+//!
+//! - If A took effect, B's lack of an effect is explained by `failed_task_took_effect(B, link)`.
+//! - If B took effect, A's lack of an effect is explained by `later_task_took_effect(A, link)`.
+//!
+//! A task has *failed* if its client received no success, even if the service sent one. Its *key* is its idempotency
+//! key. Its *name* is the field that the option `--key` selects, such as an order number.
+//!
+//! [`Counting`] decides how certain the absence is. With `PerCall`, each effect is reported. With `Total`, the lab
+//! reads a *count*, which may not cover every endpoint. With `Responses`, effects are only inferred from responses.
 
 use super::judgement::Judge;
 use super::links::Link;
@@ -31,10 +40,11 @@ pub(super) enum Absence {
 impl Judge<'_> {
     pub(super) fn explain_absence(&self, task: usize) -> Absence {
         let ledger = self.ledger;
-        // The effect may exist without having been seen, or may be still to come.
+        // Without a count, a request may have had an effect that its response does not show.
         if ledger.counting == Counting::Responses && self.deliveries(task).any(Delivery::may_have_uncredited_effect) {
             return Absence::Unknown(Doubt::Uncounted);
         }
+        // After "202 Accepted", the effect may be still to come.
         if self.has_outcome(task, Outcome::Accepted) {
             return Absence::Unknown(Doubt::Unsettled);
         }
@@ -47,10 +57,15 @@ impl Judge<'_> {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
 
-        if ledger.got_success(task) { self.explain_success_without_effect(task) } else { self.explain_failure(task) }
+        let service_sent_success = ledger.got_success(task);
+        if service_sent_success {
+            self.explain_success_without_effect(task)
+        } else {
+            self.explain_task_without_success(task)
+        }
     }
 
-    fn explain_failure(&self, task: usize) -> Absence {
+    fn explain_task_without_success(&self, task: usize) -> Absence {
         if self.was_resent_after_challenge(task) {
             Absence::Retried
         } else if self.links.later_task_took_effect(task, Link::SameKeyAndPayload) {
@@ -99,10 +114,12 @@ impl Judge<'_> {
             return self.explain_replay_of_other_task(task);
         }
 
+        // A job may have run again, and the service has rightly recognised an order that was already complete.
         if got_only_replays && self.is_rerun_of_task_with_effect(task) {
             return Absence::Unknown(Doubt::PossibleRepeat);
         }
         // A replay repeats an original success under the same key. If this run has none, an earlier run used the key.
+        // This task got no original, so that takes another task with its key, and a success that was no replay.
         let original_may_be_from_this_run = shares_key && self.has_original_response;
         if got_only_replays && !original_may_be_from_this_run {
             return Absence::Unknown(Doubt::StaleKey);
@@ -155,7 +172,8 @@ impl Judge<'_> {
 
     /// Whether a later request supplied the credentials or the input that the service asked for, and took effect.
     fn was_resent_after_challenge(&self, task: usize) -> bool {
-        // Other credentials are another user's, unless the client received the rejection that told it to change them.
+        // A client that has received a 401 may resend with a new token, so `SameRequest` allows any caller. If the 401
+        // was lost, the client had no reason to change its token, so another token means another user.
         let may_change_credentials = self.ledger.tasks.all[task].was_rejected();
         let link = if may_change_credentials { Link::SameRequest } else { Link::SameCallerAndPayload };
         self.was_challenged(task) && self.links.later_task_took_effect(task, link)

@@ -1,12 +1,28 @@
 //! Every way in which the journal's record of a call can change after the call was sent.
 //!
-//! An ordinary call has two changes. [`Change::Finish`] stores the server's outcome, and [`Change::Deliver`] notes that
-//! the client has seen it. Several guard processes share the journal, so a change may be out of date when it arrives.
-//! To detect that, `send` numbers the call's messages to the server, and `attempt` the client's requests for it. For
-//! example, a reply to attempt 1 is ignored once the client has made attempt 2.
+//! The record decides what happens to a *repeat*: a later request with the same arguments. For example, a client sends
+//! an email, and times out:
 //!
-//! A *task* is MCP's background job, and a *Stop* is a cancellation by a person. While a call is *held* (`held_until`),
-//! a repeat gets one warning before it is sent.
+//! | [`Change`] | Sets | A repeat then |
+//! |---|---|---|
+//! | `GiveUp`: the client cancels | `was_abandoned`, `overdue_at` | waits for the server's response |
+//! | `Finish`: the server reports a success | `state` | gets the stored result |
+//! | `Deliver`: that result reaches the client | `seen_at` | is sent, as a new email |
+//!
+//! If the client sees an error instead, the email may still have gone out, so `Deliver` also sets `held_until`. During
+//! this *hold*, the guard answers the first repeat with a *warning* for the model to read, and sends only the second.
+//!
+//! Three fields say who is still waiting:
+//!
+//! - `request_deadline`: until then, the client is presumed to wait for its latest request. It is `NO_OPEN_REQUEST`
+//!   once that request is answered or cancelled.
+//! - `overdue_at`: if the server is still silent then and no client waits, the outcome is unknown, and repeats are
+//!   refused. It is `NEVER` until a client gives up.
+//! - `was_abandoned`: a client has given up, and may retry in other words. Until `seen_at` is set, a call to the same
+//!   tool with other arguments therefore gets a warning.
+//!
+//! Several guard *processes* share the journal. Their clients are told apart by the guard's working *directory* and its
+//! *environment* variables. A *task* is MCP's background job, and a *Stop* is a cancellation by a person.
 
 use super::{
     Client, DirectoryId, HOLD_PERIOD, NEVER, NO_OPEN_REQUEST, ProcessId, Record, Resolution, State, Timestamp, Warning,
@@ -20,7 +36,7 @@ const WARNINGS_MAX: usize = 16;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum Outcome {
     Success,
-    /// A success on whose result the client's SDK may throw.
+    /// A success that the client's SDK may turn into an error, as when a value breaks the tool's `outputSchema`.
     DisputedSuccess,
     /// The work is still going on.
     StillWorking,
@@ -61,7 +77,11 @@ impl Outcome {
     }
 }
 
-/// An event in the life of a call. A `send` or `attempt` of `None` means the latest.
+/// An event in the life of a call.
+///
+/// A change may be out of date when it reaches the journal. To detect that, `send` numbers the call's messages to the
+/// server, and `attempt` the client's requests for it. For example, the delivery of a reply to attempt 1 is ignored
+/// once the client has made attempt 2. A `send` or `attempt` of `None` means the latest.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum Change {
     /// The server has responded, or no response will come.
@@ -74,7 +94,8 @@ pub(in crate::guard) enum Change {
     LoseTask,
     /// A request has reached the client's presumed timeout. The client may still be waiting.
     PassDeadline,
-    /// The client cancelled a request or left, or the reply did not reach it.
+    /// The client cancelled a request or left, or the reply did not reach it. The earliest `overdue_at` counts, so
+    /// `NEVER` leaves the server's time limit as it is.
     GiveUp { attempt: Option<u32>, overdue_at: Timestamp },
     /// A person stopped the last request that `process` had for this send. It comes before that request's `GiveUp`.
     Stop { process: ProcessId, send: u32 },
@@ -82,7 +103,7 @@ pub(in crate::guard) enum Change {
     Deliver { attempt: Option<u32>, state: State, is_late: bool, at: Timestamp },
     /// A later call of `client` got a warning about this one. `is_repeat` says that both are the same operation.
     Warn { client: Client, is_repeat: bool, at: Timestamp },
-    /// A write to the same server has succeeded.
+    /// A write to the same server has succeeded. A write from an old journal has no `directory`, and counts in all.
     LaterWrite { directory: Option<DirectoryId>, sent_at: Timestamp },
     /// A person has checked whether the call took effect.
     Resolve(Resolution),
@@ -110,9 +131,8 @@ impl Record {
             Change::GiveUp { attempt, overdue_at } => {
                 if self.is_latest_attempt(attempt) {
                     self.request_deadline = NO_OPEN_REQUEST;
-                    // A reply may have been written as the client gave up, so take back what `Deliver` has noted.
-                    self.seen_at = None;
-                    self.held_until = None;
+                    // A reply may have been written as the client gave up, and never been read.
+                    self.mark_result_unseen();
                 }
                 self.was_abandoned = true;
                 self.overdue_at = self.overdue_at.min(overdue_at);
@@ -158,7 +178,7 @@ impl Record {
     }
 
     /// A Stop in `process` must not cancel a call for which the client of another process still waits. That can be the
-    /// process that sent the call, or the one with the latest request (`waiter`).
+    /// process that sent the call (`sender`), or the one with the latest request (`waiter`).
     fn can_stop(&self, process: ProcessId) -> bool {
         let sender_waits_elsewhere = self.sender != process && !self.was_abandoned;
         let latest_request_waits_elsewhere = self.waiter != process && self.request_deadline != NO_OPEN_REQUEST;
@@ -183,6 +203,7 @@ impl Record {
             }
             // An error from a resend says nothing about the first send, which may have taken effect.
             _ if self.is_resent => State::Unknown,
+            // With `--strict` or `--identity`, a warning is not enough: a person must check for an effect.
             Outcome::Failed | Outcome::GuessedTimeout | Outcome::HiddenCause if self.treats_failure_as_unknown() => {
                 State::Unknown
             }
@@ -197,6 +218,11 @@ impl Record {
         if self.state != State::StillWorking {
             self.forget_repeat_warnings();
         }
+        self.mark_result_unseen();
+    }
+
+    /// Takes back what `Deliver` has noted about the result, so that a repeat counts as a retry again.
+    const fn mark_result_unseen(&mut self) {
         self.seen_at = None;
         self.held_until = None;
     }
@@ -233,15 +259,21 @@ impl Record {
 
         if self.state.has_result() {
             self.seen_at = Some(at);
-            let leaves_doubt = is_late || matches!(self.state, State::Failed | State::Disputed | State::StillWorking);
-            self.held_until = if leaves_doubt { Some(at + HOLD_PERIOD) } else { None };
+            // The client may have missed a late reply, and the other three replies invite a retry.
+            let may_cause_retry =
+                is_late || matches!(self.state, State::Failed | State::Disputed | State::StillWorking);
+            self.held_until = if may_cause_retry { Some(at + HOLD_PERIOD) } else { None };
         } else if self.state.may_hide_timeout() {
-            // The response may hide a timeout, so it does not count as a result that the client has seen.
+            // "Error executing tool send" may hide a timeout, so `seen_at` stays unset, and a repeat needs a warning at
+            // any time. Here, the hold limits how long calls with other arguments need one too.
             self.held_until = Some(at + HOLD_PERIOD);
         }
     }
 
+    /// Remembers that `client` has had its warning, so that its next try can be sent.
     fn warn(&mut self, client: Client, is_repeat: bool, at: Timestamp) {
+        // A *foreign* client has other environment variables than this call had, such as another account's token. A
+        // warning to that client must not let a repeat from the original environment through.
         let is_foreign = !self.has_environment(&client.environment);
         let warning = Warning { process: client.process, directory: Some(client.directory), is_repeat, is_foreign, at };
 

@@ -37,7 +37,8 @@ pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<T
     }
 
     for task in &mut tasks {
-        if trace.knows_ledger() {
+        let has_all_effects = trace.knows_ledger();
+        if has_all_effects {
             task.evidence = EffectVisibility::Observed;
             task.effect_source = Some(Source::Observed);
         } else {

@@ -36,13 +36,14 @@ enum RunKind {
     FunctionSpan,
     Model,
     Other,
+    /// Only a patch has been read so far, and a patch has no type.
+    PatchOnly,
 }
 
 #[derive(Debug)]
 struct Run {
     format: Format,
-    /// `None` while only a patch has been read.
-    kind: Option<RunKind>,
+    kind: RunKind,
     line: usize,
     name: Value,
     trace: Value,
@@ -61,7 +62,7 @@ pub(super) struct Runs {
     /// `LangSmith` sends a run in two parts, `post` and `patch`, with the same id.
     index_by_id: HashMap<String, usize>,
     /// The ids of the calls that models asked for, by the tool's name.
-    requested: HashMap<String, HashSet<String>>,
+    requested_call_ids: HashMap<String, HashSet<String>>,
 }
 
 impl Runs {
@@ -75,22 +76,24 @@ impl Runs {
             // A record without any type is a patch.
             (None, None) => (Format::LangSmith, None),
         };
-        let kind = run_type.map(|run_type| RunKind::of(run_type, &record, options));
+        let kind = run_type.map_or(RunKind::PatchOnly, |run_type| RunKind::of(run_type, &record, options));
 
         let index = self.find_or_insert(record["id"].as_str(), format, line);
         let run = &mut self.all[index];
-        run.kind = run.kind.or(kind);
+        if run.kind == RunKind::PatchOnly {
+            run.kind = kind;
+        }
 
         // Of a model's output, only the requested calls and the text are kept.
         let output = take_field(&mut record, &["output", "outputs"]);
         match (run.kind, output) {
-            (Some(RunKind::Model), Some(output)) => {
+            (RunKind::Model, Some(output)) => {
                 for (name, id) in unread::requested_calls(&output) {
-                    self.requested.entry(name).or_default().insert(id);
+                    self.requested_call_ids.entry(name).or_default().insert(id);
                 }
                 run.output = JsonText::of(&reply_text(&output).into());
             }
-            (Some(RunKind::Other), _) | (_, None) => {}
+            (RunKind::Other, _) | (_, None) => {}
             (_, Some(output)) => run.output = JsonText::of(&output),
         }
         run.update(&mut record);
@@ -133,7 +136,7 @@ impl Runs {
         let names = self.tool_names();
         let is_traced = |tool: &str| names.iter().any(|name| is_named_after(name, tool));
         // A framework runs nothing for `final_result` or `final_answer`.
-        self.requested
+        self.requested_call_ids
             .iter()
             .filter(|(tool, _)| !is_traced(tool) && !tool.starts_with("final_"))
             .map(|(_, ids)| ids.len())
@@ -143,27 +146,33 @@ impl Runs {
     /// The line of each patch that ends a run whose start is missing. Nothing shows whether that run was a tool's.
     pub(super) fn lines_of_results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
         let has_result = |run: &Run| run.is_error() || !run.output.is_empty();
-        let patches = self.all.iter().filter(|run| run.kind.is_none() && has_result(run));
+        let patches = self.all.iter().filter(|run| run.kind == RunKind::PatchOnly && has_result(run));
         patches.filter(|run| options.selects_trace(&content::identifier(&run.trace))).map(|run| run.line).collect()
     }
 
     /// The names of the runs that count as tool calls. If one span counts, so do all others with its name.
+    ///
+    /// A general span counts if a model asked for that tool, and the tool has no marked run. Otherwise:
+    ///
+    /// | Span | The export marks some tools | The export marks none |
+    /// |---|---|---|
+    /// | `WriteSpan` | Counts if it failed | Counts |
+    /// | `FunctionSpan` | Does not count | Counts if it failed, and looks like a function call |
     fn tool_names(&self) -> HashSet<&str> {
         let mut names = self.marked_tool_names();
         let export_marks_tools = !names.is_empty();
 
-        // If a model asked for a tool that has no marked run, a span with that name is the tool.
-        let missing_tools: Vec<&String> =
-            self.requested.keys().filter(|tool| !names.iter().any(|name| is_named_after(name, tool))).collect();
-        let is_missing_tool = |run: &Run| missing_tools.iter().any(|tool| is_named_after(run.name(), tool));
+        let unmarked_requested_tools: Vec<&String> = self
+            .requested_call_ids
+            .keys()
+            .filter(|tool| !names.iter().any(|name| is_named_after(name, tool)))
+            .collect();
+        let was_requested = |run: &Run| unmarked_requested_tools.iter().any(|tool| is_named_after(run.name(), tool));
 
         for run in &self.all {
-            // In an export that marks its tools, a span counts only if it is a missing tool or a failed write.
             let is_tool = match run.kind {
-                Some(RunKind::WriteSpan) => !export_marks_tools || run.has_error_level || is_missing_tool(run),
-                Some(RunKind::FunctionSpan) => {
-                    is_missing_tool(run) || (!export_marks_tools && run.is_failed_function())
-                }
+                RunKind::WriteSpan => !export_marks_tools || run.has_error_level || was_requested(run),
+                RunKind::FunctionSpan => was_requested(run) || (!export_marks_tools && run.is_failed_function()),
                 _ => false,
             };
             if is_tool {
@@ -174,16 +183,15 @@ impl Runs {
     }
 
     fn marked_tool_names(&self) -> HashSet<&str> {
-        self.all.iter().filter(|run| run.kind == Some(RunKind::MarkedTool)).map(Run::name).collect()
+        self.all.iter().filter(|run| run.kind == RunKind::MarkedTool).map(Run::name).collect()
     }
 
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
         // If `pay` has marked runs, a general span named `pay` is dropped. Otherwise such spans are the tool's calls.
         let marked = self.marked_tool_names();
         let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
-        self.all.retain(|run| {
-            matches!(run.kind, Some(RunKind::MarkedTool | RunKind::Model)) || unmarked.contains(run.name())
-        });
+        self.all
+            .retain(|run| matches!(run.kind, RunKind::MarkedTool | RunKind::Model) || unmarked.contains(run.name()));
 
         let mut traces: BTreeMap<String, Vec<EntrySlot>> = BTreeMap::new();
         for (index, run) in self.all.iter().enumerate() {
@@ -277,7 +285,7 @@ impl Run {
     fn new(format: Format, line: usize) -> Self {
         Self {
             format,
-            kind: None,
+            kind: RunKind::PatchOnly,
             line,
             name: Value::Null,
             trace: Value::Null,
@@ -310,7 +318,7 @@ impl Run {
         if let Some(level) = take_field(record, &["level"]) {
             self.has_error_level = level == "ERROR";
         }
-        if !matches!(self.kind, Some(RunKind::Model | RunKind::Other))
+        if !matches!(self.kind, RunKind::Model | RunKind::Other)
             && let Some(input) = take_field(record, &["input", "inputs"])
         {
             self.input = JsonText::of(&input);
@@ -340,13 +348,13 @@ impl Run {
         let slot =
             |time: Option<u64>, kind| EntrySlot { time: time.max(self.start), run_start: self.start, run_index, kind };
         match self.kind {
-            Some(RunKind::Model) => vec![slot(self.end, EntryKind::Reply)],
-            Some(RunKind::MarkedTool | RunKind::WriteSpan | RunKind::FunctionSpan) => {
+            RunKind::Model => vec![slot(self.end, EntryKind::Reply)],
+            RunKind::MarkedTool | RunKind::WriteSpan | RunKind::FunctionSpan => {
                 let has_ended = self.end.is_some() || self.is_error() || !self.output.is_empty();
                 let call = slot(self.start, EntryKind::Call);
                 if has_ended { vec![call, slot(self.end, EntryKind::Result)] } else { vec![call] }
             }
-            Some(RunKind::Other) | None => Vec::new(),
+            RunKind::Other | RunKind::PatchOnly => Vec::new(),
         }
     }
 

@@ -7,7 +7,11 @@
 //! [`Engine::judgement`] does both at any time. When the run ends, `State::conclude` keeps the result of step 1 as
 //! final. It also writes to the *trace*, the run's list of events, so that a saved trace agrees with the report.
 //!
-//! A *call* is one write request. `Live`, the simulator, numbers calls from 1, and the ledger from 0.
+//! A *call* is one write request. `Live`, the simulator, numbers calls from 1, and the ledger from 0. The *ledger*
+//! groups the calls into tasks, and counts each task's effects.
+//!
+//! For example, an order gets an injected error, and the client retries with an empty body: a *defective retry*. If the
+//! ledger finds the right number of effects, step 1 says `ExactlyOnce`. Step 2 makes that verdict `None`, or unknown.
 
 mod warnings;
 
@@ -133,7 +137,7 @@ impl Judgement {
 
     fn write_to_trace(&self, attempts: &Attempts, live: &mut Live) {
         // This runs before `with_lab_facts`, so `self.retry_body` is not set yet.
-        let has_defect = matches!(attempts.retry_body(self, live), Some(RetryBody::Defective(_)));
+        let has_defective_retry = matches!(attempts.retry_body(self, live), Some(RetryBody::Defective(_)));
 
         for warning in &self.warnings {
             live.warn(warning);
@@ -141,7 +145,8 @@ impl Judgement {
         let Assessment { verdict, doubts, missing, .. } = &self.assessment;
         live.mark_missing(*missing);
 
-        // Explain any disagreement between the verdict and the events.
+        // The events show a duplicate if one task has several charges. The verdict also considers how many effects the
+        // client intended, so the two can disagree in either direction. A warning then explains why.
         let is_duplicate = *verdict == Some(Verdict::Duplicate);
         let events_show_duplicate = live.charged_each().iter().any(|charges| *charges > 1);
         if is_duplicate && !events_show_duplicate {
@@ -152,7 +157,7 @@ impl Judgement {
 
         // If the events do not show why the run failed, the trace must not read as a pass.
         let hides_duplicate = is_duplicate && (!events_show_duplicate || live.dropped_events() > 0);
-        let hides_defect = has_defect && *verdict == Some(Verdict::ExactlyOnce);
+        let hides_defect = has_defective_retry && *verdict == Some(Verdict::ExactlyOnce);
         if !doubts.is_empty() || hides_duplicate || hides_defect {
             live.mark_unknown();
         }
@@ -228,6 +233,7 @@ impl State {
         judgement.has_path_change = self.current.attempts.path_change.is_some();
         judgement.has_skipped_write = self.has_skipped_write();
         judgement.has_unmatched_request = self.has_unmatched_request();
+        // An unrecognised retry looks like a second kind of request, although the client has only one.
         judgement.has_several_request_kinds =
             !judgement.has_unrecognised_retry() && self.current.undeclared_kinds.len() > 1;
         judgement.has_repeated_put_with_query = self.has_repeated_put_with_query();
@@ -238,9 +244,9 @@ impl State {
         judgement.key_refusal = self.current.key_refusal;
 
         // How the client ended.
-        let is_last = |call: u32| call as usize == self.live.calls();
-        judgement.has_ended_with_error = self.current.last_error_call.is_some_and(is_last);
-        judgement.has_ended_within_latency = self.current.abandoned_within_latency.is_some_and(is_last);
+        let is_last_call = |call: u32| call as usize == self.live.calls();
+        judgement.has_ended_with_error = self.current.last_error_call.is_some_and(is_last_call);
+        judgement.has_ended_within_latency = self.current.abandoned_within_latency.is_some_and(is_last_call);
         judgement.has_stopped_at_injected_error = judgement.protocol == Protocol::Http
             && !judgement.has_unrecognised_retry()
             && self.stopped_at_injected_error();
@@ -254,6 +260,8 @@ impl State {
             Some(Shortfall::MissedWrite { .. }) if judgement.has_defective_retry() => None,
             shortfall => shortfall,
         };
+
+        // `--at-most-once` adds its own reason to fail only if the run has made a valid test.
         let fails_anyway = judgement.is_untested() || judgement.has_defective_retry() || self.live.calls() == 0;
         if options.at_most_once && !fails_anyway {
             judgement.violation = match (self.violation(&judgement.assessment, options), judgement.shortfall) {
@@ -368,6 +376,7 @@ impl Evidence {
 
         // List each request at most once. A retry is no task, so it is not listed as untested. A task that is both
         // untested and uncounted is listed as untested, because that fails `--strict`.
+        // Each of these lists holds call indices, counted from 0.
         let defective = attempts.defective_calls(&judgement, live);
         let mut untested = if has_fault { judgement.assessment.untested.clone() } else { Vec::new() };
         untested.retain(|call| !repeats.calls.contains(call) && !defective.contains(call));

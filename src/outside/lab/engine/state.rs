@@ -54,8 +54,8 @@ pub(super) struct State {
     pub is_interrupted: bool,
     /// What replaces a lost response, such as a gateway's 502, in the latest fault that was added while the lab ran.
     pub armed_substitute: Option<LostResponseSubstitute>,
-    /// `--expect`, with which every run starts.
-    stated_effects: Option<NonZeroU32>,
+    /// The number of effects that every run expects at its start, from `--expect`.
+    default_expected_effects: Option<NonZeroU32>,
     /// Whether the mock takes every path.
     pub is_any_path: bool,
     /// Whether the user gave no `--match`.
@@ -150,7 +150,7 @@ impl State {
             upstream: None,
             is_interrupted: false,
             armed_substitute: None,
-            stated_effects: options.expect,
+            default_expected_effects: options.expect,
             is_any_path: options.any_path.is_some(),
             has_default_match: options.has_default_match,
             has_earlier_write: false,
@@ -187,7 +187,7 @@ impl State {
     /// Expects `effects`, or else the number from the command line.
     pub(super) fn expect_stated(&mut self, effects: Option<NonZeroU32>) {
         self.set_expectation(
-            effects.or(self.stated_effects).map(|effects| Expectation::Stated(effects.get() as usize)),
+            effects.or(self.default_expected_effects).map(|effects| Expectation::Stated(effects.get() as usize)),
         );
     }
 
@@ -281,8 +281,8 @@ impl State {
         if let Some(UrlWrite::Resource(write)) = call.url_write {
             declare_next_write(&mut self.live, write);
         }
-        let wants_progress = waiter.hooks.in_hand.is_some();
-        let number = self.live.request(AgentId::default(), key, call.args, wants_progress)?;
+        let wants_arrival_notice = waiter.hooks.in_hand.is_some();
+        let number = self.live.request(AgentId::default(), key, call.args, wants_arrival_notice)?;
         self.current.attempts.assign_call(number as usize - 1);
         if let Some(UrlWrite::PutWithQuery(request)) = call.url_write {
             self.current.puts_with_query.insert(number, request);

@@ -11,6 +11,17 @@
 //! For example, request 0 causes write 0, and its client times out. Write 0 is now among the client's
 //! [`Knowledge::doubts`]. If request 1 reaches the server before the client has had the result or a warning, the first
 //! promise is broken.
+//!
+//! Requests with the same arguments have the same *operation*. Each guard has one client, a working *directory* and an
+//! *environment* of variables. A write from another environment is *foreign*, and may belong to another account.
+//!
+//! | The guard's [`Answer`] | What the client gets |
+//! |---|---|
+//! | `Response` | The server's response to this request |
+//! | `Joined`, or `Replay` with a text | The server's response to an earlier request |
+//! | `Replay` without a text | A statement that an earlier write took effect |
+//! | `Withheld` | A *warning* about earlier writes, its *obstacles*. The request was not sent. |
+//! | `Refused` | An error, until a person has *resolved* an earlier write by checking its effect |
 
 use super::Setup;
 use crate::guard::coordinator::Answer;
@@ -92,6 +103,7 @@ pub(super) struct Request {
     pub(super) made_at: Timestamp,
     pub(super) status: Status,
     known_when_made: Knowledge,
+    /// The writes whose result must not answer this request. See [`Observer::stale`].
     stale_when_made: Writes,
     /// Whether the server has run the tool for this request, and not only looked up its key.
     has_executed: bool,
@@ -243,7 +255,8 @@ impl Observer {
         let failed = self.writes_of_operation(guard, operation) & self.knowledge(guard).errors;
         let own_requests = self.requests.iter().filter(|request| request.guard == guard);
         let warned = own_requests.fold(NO_WRITES, |warned, request| warned | request.learned.repeat_warnings);
-        failed & !self.possibly_fixed & !warned == NO_WRITES
+        let may_cause_warning = failed & !self.possibly_fixed & !warned;
+        may_cause_warning == NO_WRITES
     }
 
     /// A client makes a new request.
@@ -262,8 +275,8 @@ impl Observer {
         });
     }
 
-    /// Clears knowledge, so that more states are equal. After the last request, it matters only to the `undecided`
-    /// requests, which may still be sent.
+    /// Clears knowledge, so that more states are equal and the model checker has fewer to visit. After the last
+    /// request, knowledge matters only to the `undecided` requests, which may still be sent.
     pub(super) fn forget_all_but(&mut self, undecided: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
             request.learned = Knowledge { errors: request.learned.errors, ..Knowledge::default() };
@@ -275,6 +288,7 @@ impl Observer {
         }
     }
 
+    /// Ends the moment in which a cancellation can still cross a reply.
     fn close_answered(&mut self) {
         for request in self.requests.iter_mut().filter(|request| request.status == Status::JustAnswered) {
             request.status = Status::Done;
@@ -379,7 +393,7 @@ impl Observer {
     /// No lost write: a request may get a success only if the tool ran for it, or if the success is from a matching
     /// write that was not stale when the request was made.
     fn check_no_lost_write(&self, index: usize, answer: &Answer) -> Checked {
-        let source = match answer {
+        let answering_call = match answer {
             Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
                 // A guessed timeout may be a success that quotes stored data.
                 let (Response::Success | Response::GuessedTimeout, write) = Response::parse(text) else {
@@ -391,7 +405,7 @@ impl Observer {
             _ => return Ok(()),
         };
         let request = &self.requests[index];
-        let shareable = self.writes_of_call(source) & self.matching_writes(index) & !request.stale_when_made;
+        let shareable = self.writes_of_call(answering_call) & self.matching_writes(index) & !request.stale_when_made;
         if request.has_executed || shareable != NO_WRITES {
             Ok(())
         } else {
@@ -412,6 +426,7 @@ impl Observer {
             if obstacle.payload.response.is_some() && writes & foreign != NO_WRITES {
                 return Err("a result from another environment was quoted");
             }
+            // The guard quotes only results from the client's own directory and environment.
             let is_quoted =
                 obstacle.doubt.relation != Relation::SameOperationElsewhere && writes & foreign == NO_WRITES;
             if is_quoted && obstacle.earlier.state.has_result() {
@@ -521,8 +536,9 @@ impl Observer {
         // Rule 3: a retry may also be reworded, or come from another directory. So the client must have had a warning
         // or an error about each write that it has a reason to retry.
         let possibly_retried = at_risk & known.doubts & (same_directory | same_operation);
-        let warned = ((known.warnings & same_directory) | known.repeat_warnings | known.errors) & excusable;
-        if possibly_retried & !warned != NO_WRITES {
+        let warned = (known.warnings & same_directory) | known.repeat_warnings;
+        let may_retry = (warned | known.errors) & excusable;
+        if possibly_retried & !may_retry != NO_WRITES {
             return Err("a possible retry was sent without a warning");
         }
         Ok(())

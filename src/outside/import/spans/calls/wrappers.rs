@@ -21,7 +21,7 @@ impl Builder<'_> {
         // The number of successful calls so far, by wrapper and route.
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
         // The first route that each tool calls in a trace.
-        let mut first_routes: HashMap<Fingerprint, Fingerprint> = HashMap::new();
+        let mut first_route_by_tool: HashMap<Fingerprint, Fingerprint> = HashMap::new();
 
         for node_index in 0..self.calls.nodes.len() {
             let wrappers = self.wrappers(self.calls.nodes[node_index].span);
@@ -32,6 +32,7 @@ impl Builder<'_> {
 
             // Equal requests from different tools are different tasks. So are two successful charges in one run of a
             // tool. The wrapper's route and its number of earlier successes therefore become part of the call's route.
+            // For the responses 500, 201, 201, that number is 0, 0, 1, so only the first two calls share a route.
             if let Some(&nearest) = wrappers.first()
                 && self.tree.spans[node.span].request().is_some_and(|request| request.protocol != Protocol::Tool)
             {
@@ -41,14 +42,15 @@ impl Builder<'_> {
                 if node.call.succeeded() {
                     *successes += 1;
                 }
-                first_routes.entry(tool_in_trace(&self.tree.spans[nearest])).or_insert(node.route);
+                first_route_by_tool.entry(tool_in_trace(&self.tree.spans[nearest])).or_insert(node.route);
             }
         }
 
         // If a tool timed out, the span of its request may be missing, so that the tool's own span is the call. That
         // call gets the route of the request in the tool's other runs, so that it can be linked to its retry.
+        // The lookup uses the call's own span, so it finds nothing for an HTTP request inside a tool.
         for node in self.calls.nodes.iter_mut().filter(|node| node.is_from_tool) {
-            if let Some(&route) = first_routes.get(&tool_in_trace(&self.tree.spans[node.span])) {
+            if let Some(&route) = first_route_by_tool.get(&tool_in_trace(&self.tree.spans[node.span])) {
                 node.route = route;
             }
         }
@@ -69,7 +71,7 @@ fn has_payload(call: &Call) -> bool {
 fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls_in_wrapper: usize) {
     let wrapper_span = &tree.spans[wrapper_index];
     let (Some(request), Some(wrapper)) = (tree.spans[node.span].request(), wrapper_span.request()) else { return };
-    let is_nearest = node.outermost_span == node.span;
+    let wraps_call_directly = node.outermost_span == node.span;
     let enclosed_tool = tree.spans[node.outermost_span].tool_request();
     node.outermost_span = wrapper_index;
     node.is_from_tool |= wrapper.protocol == Protocol::Tool;
@@ -80,21 +82,23 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
         return;
     }
 
+    // `Key::Absent` means that the call had no key, and `Key::Unknown` that the log does not show it. `fill_from` keeps
+    // a known key, and otherwise copies the wrapper's, unless that is `Absent`.
     if wrapper.arguments.is_some() && !has_payload(&node.call) {
         node.call.arguments.clone_from(&wrapper.arguments);
-        // The inner tool's key was unknown for lack of arguments. If these have a key, it is filled in below.
+        // `pay` logged no arguments, but `shop_pay` around it did. If those have no key, the call had none.
         if node.call.key == Key::Unknown && enclosed_tool.is_some() {
             node.call.key = Key::Absent;
         }
     }
-    // A wrapper that logged no arguments knows less about the key than a call whose payload was logged.
-    let call_knows_more = wrapper.key == Key::Unknown && wrapper.arguments.is_none() && has_payload(&node.call);
-    if !call_knows_more {
+    // If the call's payload shows no key, a wrapper that logged nothing must not turn `Absent` into `Unknown`.
+    let call_knows_key_better = wrapper.key == Key::Unknown && wrapper.arguments.is_none() && has_payload(&node.call);
+    if !call_knows_key_better {
         node.call.key.fill_from(&wrapper.key);
     }
     node.task_name = node.task_name.or(wrapper.task_name);
 
-    let tool_names_this_call = wrapper.protocol == Protocol::Tool && (is_nearest || enclosed_tool.is_some());
+    let tool_names_this_call = wrapper.protocol == Protocol::Tool && (wraps_call_directly || enclosed_tool.is_some());
     if tool_names_this_call {
         node.access = access_inside_tool(node.access, wrapper.access);
     }
@@ -117,6 +121,7 @@ const fn access_inside_tool(by_request: Access, by_tool_name: Access) -> Access 
 /// Gives a successful call the result or the failure of its wrapper. A failed call keeps its own error.
 fn inherit_ending(node: &mut CallNode, request: &Request, wrapper: &Request, wrapper_ended_at: Option<u64>) {
     let failure = wrapper.outcome.filter(|outcome| !outcome.is_success());
+    // Whatever the request's outcome, the agent sees the wrapper's failure, so its next call may be a retry.
     if failure.is_some() {
         node.tool_failed_at = node.tool_failed_at.or(wrapper_ended_at);
     }
@@ -143,6 +148,7 @@ fn inherit_ending(node: &mut CallNode, request: &Request, wrapper: &Request, wra
     } else {
         // The tool failed after its request took effect. The call must not get an outcome that means "no effect".
         match failure {
+            // These would deny the effect, so the call keeps its success.
             Outcome::Status(..500) | Outcome::Declined | Outcome::NotSent => return,
             Outcome::Failed => Outcome::AmbiguousError,
             other => other,

@@ -36,26 +36,27 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
         return None;
     }
 
-    // Without a count, responses that are all alike show nothing.
+    // Without a count, the responses must tell a run from a replay. `{"ok": true}` every time does not.
     let comparison = observations.comparison();
-    let shows_which_ran =
-        observations.effects(trial).is_some() || comparison.has_identifiers() || has_two_results(trial, &comparison);
+    let has_count = observations.effects(trial).is_some();
+    let shows_which_ran = has_count || comparison.has_identifiers() || has_two_results(trial, &comparison);
     if !shows_which_ran {
         return None;
     }
 
-    let copies_run = handler_runs(trial, observations, |exchange| exchange.role == Role::Copy);
-    let retries_run = handler_runs(trial, observations, |exchange| exchange.role == Role::Retry);
-    let repeats = if copies_run == 0 && retries_run == 0 {
+    let copies_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Copy);
+    let retries_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Retry);
+    let repeats = if copies_that_ran == 0 && retries_that_ran == 0 {
         Repeats::NoneRuns
-    } else if retries_run == 0 {
+    } else if retries_that_ran == 0 {
         // Only copies ran. They either replaced the stored result, or reached workers that did not know the key yet.
         if has_lost_first_result(trial, &comparison) { Repeats::FewRunThenStop } else { Repeats::OnePerWorker }
-    } else if retries_run < retries_sent && replays_older_result(trial, &comparison) {
+    } else if retries_that_ran < retries_sent && replays_older_result(trial, &comparison) {
+        // The results 1, 2, 1 show that two stored results exist at once.
         Repeats::OnePerWorker
-    } else if retries_run == 1 {
+    } else if retries_that_ran == 1 {
         Repeats::FewRunThenStop
-    } else if retries_run < retries_sent {
+    } else if retries_that_ran < retries_sent {
         Repeats::SomeKeepRunning
     } else if trial.with_role(Role::Copy).any(|copy| copy.is_refused_with(409)) {
         Repeats::AllRunUnlessLocked
@@ -68,7 +69,8 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
 /// How often the handler ran for the selected requests of a trial: by the count, or else by their new results.
 pub(super) fn handler_runs(trial: &Trial, observations: &Observations, select: impl Fn(&Exchange) -> bool) -> u64 {
     let selected = trial.exchanges.iter().enumerate().filter(|(_, exchange)| select(exchange));
-    if observations.effects(trial).is_some() {
+    let has_count = observations.effects(trial).is_some();
+    if has_count {
         // One run of the handler may write several rows.
         return selected
             .filter_map(|(_, exchange)| exchange.count_increase)
@@ -155,6 +157,7 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
     original.success()?;
     let has_duplicate = handler_runs(trial, observations, |_| true) > 1;
     if !was_turned_away(first_copy) {
+        // The first copy ran before anything was refused, so no refusal was needed for a duplicate.
         let ran_without_refusal = has_duplicate && first_copy.success().is_some();
         return ran_without_refusal.then_some(Cause::ClaimNotAtomic);
     }
@@ -169,6 +172,7 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
         let original_was_running = second_copy.ended < original.ended;
         return original_was_running.then_some(Cause::ClaimNotAtomic);
     }
+    // The key was held for the first copy. If the second copy ran, the refusal in between has freed the key.
     has_duplicate.then_some(Cause::RefusalChangesKey)
 }
 
