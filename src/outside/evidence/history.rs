@@ -165,7 +165,8 @@ impl LoggedCall<'_> {
         self.arguments?.payload
     }
 
-    /// The payload, or else the logged attributes (*labels*) if one of them names an object, as `order.id` does.
+    /// The payload without volatile fields and free text, such as `timestamp` and `note`. If no payload was logged, the
+    /// attributes (*labels*) stand in for it, provided that one of them names an object, as `order.id` does.
     fn content(&self) -> Option<Fingerprint> {
         if let Some(payload) = self.payload() {
             return Some(payload.essential);

@@ -12,6 +12,19 @@
 //!
 //! A repeat has the same arguments, apart from the idempotency key. With `--identity`, the user names the arguments
 //! that count, and says that each operation may run only once. A *task* here is MCP's background job.
+//!
+//! A *warning* is a reply to the model in place of the tool's result. It describes the earlier call, and normally lets
+//! the next try through. Several clients share the journal of calls, so each call records its guard's working
+//! *directory* and *environment* variables. A call with other variables is *foreign*: it may be for another account.
+//!
+//! These fields of call 7's [`Record`] say what its client knows:
+//!
+//! | Field | Is set when | Decides that a repeat |
+//! |---|---|---|
+//! | `seen_at` | the result reaches the client | is a new write, if it arrives after that time |
+//! | `held_until` | a doubtful reply, such as an error, reaches the client | needs a warning until that time |
+//! | `was_abandoned` | the client times out or cancels | may be a retry, unless the result has been seen since |
+//! | `overdue_at` | the client shows that it has stopped waiting | no longer joins the unawaited call after that time |
 
 mod sharing;
 #[cfg(test)]
@@ -61,8 +74,7 @@ impl Case<'_> {
     /// `earlier_calls` must be sorted from the oldest to the latest.
     pub(super) fn decide(&self, earlier_calls: &[EarlierCall]) -> Decision {
         // First, a call of the same operation may have a result to share, or may forbid a repeat. The latest is tried
-        // first. *Foreign* calls, made with other environment variables, go last: they may be for another account, so
-        // their results cannot be shared.
+        // first. Foreign calls go last, because their results cannot be shared.
         let mut same_operation: Vec<_> = earlier_calls
             .iter()
             .rev()
@@ -157,7 +169,8 @@ impl Case<'_> {
             return Some(Decision::Replay(record.id));
         }
 
-        let means_new_write = self.has_seen(record) && !self.call.may_run_only_once();
+        // A client that has read "sent" and asks again wants a second email, unless `--identity` forbids one.
+        let means_new_write = self.had_seen_result(record) && !self.call.may_run_only_once();
         if !earlier.state.has_result() || means_new_write {
             return None;
         }
@@ -181,13 +194,13 @@ impl Case<'_> {
     fn withheld_until(&self, earlier: &EarlierCall, relation: Relation) -> Option<WithheldUntil> {
         let record = &earlier.record;
         // If a person has already confirmed the effect, there is nothing left to resolve.
-        let is_confirmed = earlier.state == State::Applied;
+        let is_confirmed_by_person = earlier.state == State::Applied;
         if relation.is_repeat() && self.call.may_run_only_once() {
-            return Some(if is_confirmed { WithheldUntil::Forever } else { WithheldUntil::Resolved });
+            return Some(if is_confirmed_by_person { WithheldUntil::Forever } else { WithheldUntil::Resolved });
         }
 
         let is_in_doubt = self.is_outcome_in_doubt(earlier, relation);
-        if self.policy.is_strict && is_in_doubt && !is_confirmed {
+        if self.policy.is_strict && is_in_doubt && !is_confirmed_by_person {
             return Some(WithheldUntil::Resolved);
         }
 
@@ -218,12 +231,12 @@ impl Case<'_> {
 
         let stopped_waiting_without_result = !self.is_awaited_by_other_request(earlier) && record.seen_at.is_none();
         let gave_up = record.was_abandoned || stopped_waiting_without_result;
-        gave_up && !self.has_seen(record)
+        gave_up && !self.had_seen_result(record)
     }
 
     /// Whether a repeat needs a warning, even if the earlier call's outcome is not in doubt.
     fn repeat_needs_warning(&self, earlier: &Record) -> bool {
-        if self.has_seen(earlier) {
+        if self.had_seen_result(earlier) {
             self.is_on_hold(earlier)
         } else {
             // The result was still on its way when the repeat arrived. That matters only in the same environment.
@@ -259,7 +272,7 @@ impl Case<'_> {
         !record.has_environment(&self.client.environment)
     }
 
-    fn has_seen(&self, record: &Record) -> bool {
+    fn had_seen_result(&self, record: &Record) -> bool {
         record.seen_at.is_some_and(|at| at <= self.call.arrived_at)
     }
 

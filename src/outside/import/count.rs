@@ -11,6 +11,10 @@
 //! | Two deliveries, each with an `INSERT` | 2 observed |
 //! | Two deliveries with status 201, and no database spans | 2 inferred |
 //! | Only the client's side | 2 uncertain |
+//!
+//! A delivery has one entry in `effect_times` for each observed or inferred effect. To *doubt* an effect is to move it
+//! from there to `uncertain_effects`. The task's `evidence` then decides whether it gets a verdict: `Observed` and
+//! `Inferred` give one, and `Partial` (one effect, and maybe more) and `Unobserved` do not.
 
 mod service;
 
@@ -23,7 +27,7 @@ use super::write_kind::WriteKind;
 use crate::evidence::{self, Fingerprint, Outcome, Source};
 
 /// With how many earlier objects a response is compared. This keeps the time linear.
-const COMPARED_MAX: usize = 32;
+const COMPARED_OBJECTS_MAX: usize = 32;
 
 /// What is known about the completeness of a task's log.
 #[derive(Clone, Copy, Debug)]
@@ -116,9 +120,12 @@ fn count_from_client(task: &mut Task) {
 fn add_effect_per_object(task: &mut Task, responses: &[evidence::Response]) {
     let mut distinct: Vec<&evidence::Response> = Vec::new();
     for (call, response) in task.calls.iter_mut().zip(responses) {
-        let is_new =
-            distinct.iter().rev().take(COMPARED_MAX).all(|earlier| response.same_object(earlier) == Some(false));
-        // `same_object` returns `None` if a response names no object.
+        let is_new = distinct
+            .iter()
+            .rev()
+            .take(COMPARED_OBJECTS_MAX)
+            .all(|earlier| response.same_object(earlier) == Some(false));
+        // `same_object` needs an object on both sides, so comparing a response with itself shows whether it has one.
         let names_object = response.same_object(response).is_some();
         if response.outcome == Outcome::Success && names_object && is_new {
             distinct.push(response);
@@ -180,7 +187,7 @@ fn doubt_smaller_writes_and_overwrites(task: &mut Task, strongest_write: Option<
     let is_idempotent = task.access == Access::Idempotent;
 
     let mut has_earlier_effect = false;
-    let mut doubtful = 0_usize;
+    let mut doubted_effects = 0_usize;
     for delivery in task.deliveries_mut().filter(|delivery| !delivery.effect_times.is_empty()) {
         let wrote_less =
             delivery.write_count > 0 && most_writes_for_one_effect.is_some_and(|most| delivery.write_count < most);
@@ -202,11 +209,11 @@ fn doubt_smaller_writes_and_overwrites(task: &mut Task, strongest_write: Option<
             delivery.is_replay |= certain_effects == 0;
         } else {
             delivery.uncertain_effects += removed_effects;
-            doubtful += removed_effects;
+            doubted_effects += removed_effects;
         }
     }
 
-    if doubtful > 0 {
+    if doubted_effects > 0 {
         task.note(
             "A repeated request wrote less than another, or only overwrote rows, so it may have had no effect. Pass \
              --effect to name the write that counts.",
@@ -229,9 +236,9 @@ fn doubt_effects_of_other_parts(task: &mut Task) {
     let counted_part = effects_by_part.iter().rev().max_by_key(|(_, effects)| **effects).map(|(part, _)| *part);
     let other_calls = task.calls.iter_mut().filter(|call| Some(call.part) != counted_part);
     for delivery in other_calls.flat_map(|call| &mut call.deliveries) {
-        let discounted = std::mem::take(&mut delivery.effect_times).len();
-        delivery.uncertain_effects += discounted;
-        task.uncertain_effects += discounted;
+        let doubted_effects = std::mem::take(&mut delivery.effect_times).len();
+        delivery.uncertain_effects += doubted_effects;
+        task.uncertain_effects += doubted_effects;
     }
 }
 

@@ -83,7 +83,8 @@ impl Source {
         match command {
             Value::String(line) => Some(Self::Shell(line.clone())),
             Value::Array(words) => match words.iter().filter_map(Value::as_str).collect::<Vec<_>>().as_slice() {
-                [_, "-c" | "-lc", line] => Some(Self::Shell((*line).to_owned())),
+                // For example, `["bash", "-lc", "git push"]`.
+                [_shell, "-c" | "-lc", line] => Some(Self::Shell((*line).to_owned())),
                 words => Some(Self::Shell(syntax::quote_and_join(words))),
             },
             _ => None,

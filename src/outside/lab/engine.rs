@@ -133,7 +133,7 @@ struct Shared {
     options: Options,
     state: Mutex<State>,
     suite: Mutex<Suite>,
-    /// Wakes the clock task when an event is due before its alarm.
+    /// Wakes the clock task when an event is due before `State::alarm`, the time until which that task sleeps.
     rescheduled: Notify,
 }
 
@@ -257,6 +257,7 @@ impl Engine {
     pub fn arm(&self, fault: &Fault) {
         let mut state = self.lock();
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
+        // The user has chosen the call, so the lab stops choosing which call gets the fault.
         state.current.aim.is_manual = true;
         // A fault such as `gateway-502` gives the client a substitute for the lost response.
         state.armed_substitute = substitute(&fault);

@@ -77,11 +77,15 @@ impl Link {
 }
 
 /// An index of the failed tasks, by the fingerprints of all their links.
+///
+/// For example, tasks 0, 1 and 2 share a fingerprint. Tasks 0 and 2 failed, and only task 1 took effect, so
+/// `last_task_with_effect` holds 1. Task 1 may be the retry of task 0, but not of task 2, which started after it.
 pub(super) struct Links<'a> {
     ledger: &'a Ledger,
-    /// A failed task enters each of its fingerprints with `None`. Every later task that has the same fingerprint and
-    /// took effect overwrites the value with its own index.
-    last_task_with_effect: HashMap<Fingerprint, Option<usize>>,
+    /// The fingerprints of all failed tasks.
+    failed: HashSet<Fingerprint>,
+    /// For each fingerprint, the last task that has it and took effect after a task with it had failed.
+    last_task_with_effect: HashMap<Fingerprint, usize>,
     /// The fingerprints of the failed tasks that took effect.
     failed_with_effect: HashSet<Fingerprint>,
     /// The fingerprints of the failed tasks that a fault touched.
@@ -92,6 +96,7 @@ impl<'a> Links<'a> {
     pub(super) fn new(ledger: &'a Ledger) -> Self {
         let mut links = Self {
             ledger,
+            failed: HashSet::new(),
             last_task_with_effect: HashMap::new(),
             failed_with_effect: HashSet::new(),
             failed_under_fault: HashSet::new(),
@@ -106,7 +111,7 @@ impl<'a> Links<'a> {
             }
 
             for fingerprint in Link::all_fingerprints(&task.identity) {
-                links.last_task_with_effect.entry(fingerprint).or_insert(None);
+                links.failed.insert(fingerprint);
                 if task.was_faulted {
                     links.failed_under_fault.insert(fingerprint);
                 }
@@ -121,18 +126,19 @@ impl<'a> Links<'a> {
     /// Records a task with an effect under each link that it shares with an earlier failed task.
     fn record_effect_after_failures(&mut self, task: usize, identity: &Identity) {
         // Until a task has failed, there is no need to compute any link.
-        if self.last_task_with_effect.is_empty() {
+        if self.failed.is_empty() {
             return;
         }
 
         for link in Link::ALL {
+            // This link restricts only the later task, which a fingerprint that both tasks share cannot express.
             if matches!(link, Link::AnyUnnamedTask) && identity.name.is_some() {
                 continue;
             }
             if let Some(fingerprint) = link.fingerprint(identity)
-                && let Some(last) = self.last_task_with_effect.get_mut(&fingerprint)
+                && self.failed.contains(&fingerprint)
             {
-                *last = Some(task);
+                self.last_task_with_effect.insert(fingerprint, task);
             }
         }
     }
@@ -144,8 +150,7 @@ impl<'a> Links<'a> {
     /// Whether a later task that is linked to this failed task took effect.
     pub(super) fn later_task_took_effect(&self, failed_task: usize, link: Link) -> bool {
         let Some(fingerprint) = self.fingerprint(failed_task, link) else { return false };
-        let last_with_effect = self.last_task_with_effect.get(&fingerprint).copied().flatten();
-        last_with_effect.is_some_and(|last| last > failed_task)
+        self.last_task_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
     }
 
     /// Whether a linked task took effect without its client learning of it.

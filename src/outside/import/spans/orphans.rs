@@ -8,7 +8,7 @@
 //! - Its trace has no span from the client's side, as in the log of a service alone.
 //! - The client logged a success that has no server span. The missing parent is then only a proxy between the two.
 //! - The service rejected it, or another request has its idempotency key.
-//! - No request on its route follows it soon, and no call in its trace failed before it.
+//! - No request on its route follows it in its trace or within 5 minutes, and no write in its trace failed before it.
 //!
 //! A *route* is the service and what was called there, such as `POST /charges`. A retry has the same route.
 
@@ -37,18 +37,20 @@ pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Orphan> {
         return Vec::new();
     }
 
-    let with_client = traces_with_client(tree, &orphans);
+    let client_traces = traces_with_client(tree, &orphans);
     let mut traffic = Traffic::new(tree, nodes);
     let mut suspects = Vec::new();
     for (span, request) in orphans {
-        // If a shop calls a bank and both have orphans, `with_client` takes neither for a client. The shop is still
-        // known to be traced if another request on the bank's route has its parent in the log.
-        let has_client_side =
-            with_client.contains(&*span.trace) || traffic.traced_routes.contains(&(&*span.trace, route(span, request)));
-        if !has_client_side {
+        let trace_has_client = client_traces.contains(&*span.trace);
+        // If a shop calls a bank and both have orphans, `traces_with_client` takes both for servers. But if another
+        // request on the bank's route has its parent in the log, the shop does export its client spans.
+        let route_has_client = traffic.routes_with_client.contains(&(&*span.trace, route(span, request)));
+        if !trace_has_client && !route_has_client {
             continue;
         }
 
+        // In agent -> proxy -> shop, a missing proxy span leaves the agent's success without a server span, and the
+        // shop's span without a parent. The two are one call, which the client did not abandon.
         let lacks_only_proxy_span = traffic.claim_unpaired_success(span, request);
         if !lacks_only_proxy_span && traffic.may_have_other_attempt(span, request) {
             suspects.push(Orphan { file: span.file, line: span.line });
@@ -86,14 +88,14 @@ struct Traffic<'a> {
     /// When the requests arrived, in order, by route.
     arrivals: HashMap<Fingerprint, Vec<u64>>,
     /// When the last request arrived, by trace and route.
-    last_arrivals: HashMap<(&'a str, Fingerprint), u64>,
+    last_arrival_in_trace: HashMap<(&'a str, Fingerprint), u64>,
     /// The routes on which a trace has a request with its client's span.
-    traced_routes: HashSet<(&'a str, Fingerprint)>,
+    routes_with_client: HashSet<(&'a str, Fingerprint)>,
     /// When the first write with an unknown outcome was sent, by trace.
-    first_failures: HashMap<&'a str, u64>,
+    first_failure_in_trace: HashMap<&'a str, u64>,
     /// How many requests arrived with each key, by route.
     key_uses: HashMap<(&'a str, Fingerprint), usize>,
-    /// How many successful calls have no server span, by trace and endpoint.
+    /// How many successful calls have no server span, by trace and last path segment.
     unpaired_successes: HashMap<(&'a str, &'a str), usize>,
 }
 
@@ -103,13 +105,13 @@ impl<'a> Traffic<'a> {
         for node in nodes {
             let span = &tree.spans[node.span];
             if node.access >= Access::MayWrite && node.call.is_ambiguous() {
-                traffic.first_failures.entry(&span.trace).or_insert(span.start);
+                traffic.first_failure_in_trace.entry(&span.trace).or_insert(span.start);
             }
             if let Some(request) = span.request()
                 && node.server_span.is_none()
                 && node.call.succeeded()
             {
-                *traffic.unpaired_successes.entry((&span.trace, endpoint(request))).or_default() += 1;
+                *traffic.unpaired_successes.entry((&span.trace, last_path_segment(request))).or_default() += 1;
             }
         }
 
@@ -121,9 +123,9 @@ impl<'a> Traffic<'a> {
             let Some(request) = span.request() else { continue };
             let route = route(span, request);
             traffic.arrivals.entry(route).or_default().push(span.start);
-            traffic.last_arrivals.insert((&span.trace, route), span.start);
+            traffic.last_arrival_in_trace.insert((&span.trace, route), span.start);
             if tree.parent(server).is_some() {
-                traffic.traced_routes.insert((&span.trace, route));
+                traffic.routes_with_client.insert((&span.trace, route));
             }
             if let Some(key) = request.key.text() {
                 *traffic.key_uses.entry((key, route)).or_default() += 1;
@@ -134,7 +136,7 @@ impl<'a> Traffic<'a> {
 
     /// Whether a successful call without a server span explains the orphan. Each such call explains only one.
     fn claim_unpaired_success(&mut self, orphan: &'a Span, request: &'a Request) -> bool {
-        let unclaimed = self.unpaired_successes.entry((&orphan.trace, endpoint(request))).or_default();
+        let unclaimed = self.unpaired_successes.entry((&orphan.trace, last_path_segment(request))).or_default();
         let has_call = *unclaimed > 0;
         *unclaimed = unclaimed.saturating_sub(1);
         has_call
@@ -152,13 +154,13 @@ impl<'a> Traffic<'a> {
         let next_arrival = arrivals.get(arrivals.partition_point(|at| *at < orphan.start) + 1);
         let is_followed_soon =
             next_arrival.is_some_and(|at| at.saturating_sub(orphan.end_or_start()) <= ORDER_WINDOW_NS);
-        let is_followed_in_trace = self.last_arrivals[&(&*orphan.trace, route)] > orphan.start;
+        let is_followed_in_trace = self.last_arrival_in_trace[&(&*orphan.trace, route)] > orphan.start;
         if is_followed_soon || is_followed_in_trace {
             return true;
         }
 
-        // The orphan may itself be the retry of an earlier request.
-        let follows_failure = self.first_failures.get(&*orphan.trace).is_some_and(|at| *at < orphan.start);
+        // The orphan may itself be the retry of an earlier request, if its route has any arrival besides its own.
+        let follows_failure = self.first_failure_in_trace.get(&*orphan.trace).is_some_and(|at| *at < orphan.start);
         follows_failure && arrivals.len() > 1
     }
 }
@@ -167,7 +169,7 @@ fn route(server: &Span, request: &Request) -> Fingerprint {
     Fingerprint::of((&server.service, request.route_without_ids.unwrap_or(request.route)))
 }
 
-/// The last segment of a request's path. A proxy may change the others.
-fn endpoint(request: &Request) -> &str {
+/// The part of a path that is expected to survive a proxy, which may rewrite `/api/charges` to `/charges`.
+fn last_path_segment(request: &Request) -> &str {
     request.target.rsplit('/').next().unwrap_or_default()
 }

@@ -7,8 +7,9 @@
 //! - A delay was longer than the client's timeout. A client that waits 120 s *outlasts* a delay of 90 s, and never
 //!   retries.
 //!
-//! A *call* is a request that the lab takes for a write. The simulator (`live`) numbers calls from 1, and the ledger
-//! from 0.
+//! A *call* is a request that the lab takes for a write. `live` is the simulator that injects the faults, and
+//! `evidence.ledger` records what each call did. Only the deprecated `Engine::work_elsewhere` has no `evidence`. A
+//! ledger is *fully acknowledged* if the client has received a success for every task.
 
 use std::collections::HashSet;
 
@@ -90,6 +91,7 @@ impl State {
 
     /// A client that fails by itself may never have reached its write, so its run must not pass.
     fn failed_client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
+        // `--at-most-once` also accepts a run without any effect.
         let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
         let fails_by_itself = self.live.calls() > 0 && self.is_failure_unprovoked();
         if could_pass && fails_by_itself { Some(Shortfall::FailsWithoutFault) } else { None }
@@ -106,7 +108,7 @@ impl State {
             return Some(Shortfall::FailsWithoutFault);
         }
         if self.current.baseline.is_some() {
-            // The client did not fail in the baseline, so it can work with the mock.
+            // A failed baseline was handled above. So the client can work with the mock, and the fault made it fail.
             return None;
         }
         if self.evidence.as_ref()?.ledger.is_fully_acknowledged() {
@@ -151,9 +153,10 @@ impl State {
         };
 
         let ledger = &self.evidence.as_ref()?.ledger;
-        let has_hit_only_reads = live.faulted_calls().all(|call| ledger.succeeded_without_effect(call as usize - 1));
+        let has_hit_only_reads = live.faulted_calls().all(|call| ledger.succeeded_without_effect(ledger_index(call)));
         // For example, the fault hit a login, whose retry succeeded, and the client then failed without any effect.
         let stopped_before_write = has_hit_only_reads && assessment.effective == 0 && self.has_client_failed();
+        // Or the client went on after that login, and its write took effect once without meeting any fault.
         let would_pass_untested = assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_tested_effect;
         if stopped_before_write || would_pass_untested {
             return Some(Shortfall::MissedWrite { request: first_faulted_call });
@@ -162,7 +165,7 @@ impl State {
         // The fault provoked nothing if every call that it hit was only delayed, and was never resent.
         let mut longest_delay = SimDuration::ZERO;
         for call in live.faulted_calls() {
-            if ledger.was_resent(call as usize - 1) {
+            if ledger.was_resent(ledger_index(call)) {
                 return None;
             }
             let delay = self.outlasted_delay(call)?;
@@ -179,6 +182,7 @@ impl State {
         }
 
         // Or it timed out, and could look up the effect: a lookup at 100 s finds a request that was delayed by 90 s.
+        // That holds only if the client reported after the request had arrived. At 60 s, there was nothing to find.
         let live = &self.live;
         let has_completed = live.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
         let is_request_delayed = live.trace().scenario().fault.plan.call(call).is_some_and(delays_request);
@@ -197,10 +201,11 @@ impl State {
         }
 
         let (Some(baseline), Some(evidence)) = (&self.current.baseline, &self.evidence) else { return false };
-        let kinds: HashSet<Fingerprint> = (0..calls).map(|call| evidence.ledger.kind_of_call(call)).collect();
-        // After a request that failed, the client has another reason to stop.
+        let sent_kinds: HashSet<Fingerprint> = (0..calls).map(|call| evidence.ledger.kind_of_call(call)).collect();
+        // For example, the baseline had an order and an email, and this run has only the order. That is suspect only
+        // if everything succeeded, because a failed order would explain the missing email.
         let has_only_successes = evidence.ledger.is_fully_acknowledged() && !self.has_client_failed();
-        has_only_successes && !baseline.write_kinds.is_subset(&kinds)
+        has_only_successes && !baseline.write_kinds.is_subset(&sent_kinds)
     }
 
     /// Whether a fault made a request fail, and the client sent nothing after it.
@@ -225,6 +230,11 @@ impl State {
             && self.current.abandoned.contains(&last)
             && fault.is_some_and(|fault| fault.response == MessageDelivery::Lost)
     }
+}
+
+/// The simulator numbers calls from 1, and the ledger from 0.
+const fn ledger_index(call: u32) -> usize {
+    call as usize - 1
 }
 
 /// Whether a fault delays a call's request or response.

@@ -166,9 +166,10 @@ impl Problem {
         }
 
         // The lab or the mock's contract refused the write.
-        let may_have_lost_write = result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused);
-        let has_lost_write = result.refused.requests > 0 && (result.attempts == 0 || has_client_failed_by_itself);
-        if may_have_lost_write || has_lost_write {
+        let refusal_leaves_verdict_open = result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused);
+        let was_stopped_by_refusal =
+            result.refused.requests > 0 && (result.attempts == 0 || has_client_failed_by_itself);
+        if refusal_leaves_verdict_open || was_stopped_by_refusal {
             return Some(Self::RefusedByLab);
         }
         let has_gone_wrong =

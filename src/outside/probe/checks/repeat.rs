@@ -5,6 +5,9 @@
 //!
 //! `retry` resends a request until it gets a final response, such as the result, or until `--lock-wait` is over.
 //! `retry_until` adds one more reason to stop. `settle` waits for late effects.
+//!
+//! `observations.latency` is the time of one successful request. It serves as an estimate of how long the service's
+//! *handler* runs, so the hang-ups and pauses are scaled to it.
 
 use std::time::Duration;
 
@@ -28,18 +31,21 @@ use crate::probe::{Check, Error};
 /// After a 429, a race ends after this many rounds, because each round uses up a whole period of the rate limit.
 const RATE_LIMITED_ROUNDS: usize = SECOND_INSTANCE_ROUNDS;
 
-/// When the retry follows a hang-up.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum RetryTime {
-    DuringHandler,
-    AfterHandler,
+/// The plan for one trial of `disconnect`: when to hang up, and when to retry.
+#[derive(Clone, Copy)]
+enum HangUp {
+    /// Hang up `after` sending the whole request, and retry while its handler may still be running.
+    ThenRetryAtOnce { after: Duration },
+    /// Hang up `after` sending the whole request, and retry once its handler should have ended.
+    ThenRetryLater { after: Duration },
+    /// Hang up after half of the body, and retry once the service has had time to deal with that half.
+    MidBody,
 }
 
-/// The plan for one trial of `disconnect`.
-struct HangUp {
-    role: Role,
-    delivery: Delivery,
-    retry: RetryTime,
+impl HangUp {
+    const fn is_retried_at_once(self) -> bool {
+        matches!(self, Self::ThenRetryAtOnce { .. })
+    }
 }
 
 /// Whether a trial of `disconnect` tested anything.
@@ -125,17 +131,17 @@ impl Runner<'_> {
 
     /// Hangs up at several points of a request and retries it, until a trial fails.
     pub(super) async fn disconnect(&mut self) {
-        for HangUp { role, delivery, retry } in self.planned_hang_ups() {
+        for hang_up in self.planned_hang_ups() {
             // A retry that meets the running handler may be told to wait, which makes the check slow.
             let waits =
                 self.observations.trials_of(Check::Disconnect).iter().filter(|trial| was_told_to_wait(trial)).count();
-            if retry == RetryTime::DuringHandler && waits >= DISCONNECT_WAITS_MAX {
+            if hang_up.is_retried_at_once() && waits >= DISCONNECT_WAITS_MAX {
                 continue;
             }
 
-            let coverage = self.hang_up_and_retry(role, delivery.clone(), retry).await;
+            let coverage = self.hang_up_and_retry(hang_up).await;
             if coverage == Coverage::MaybeRateLimited && !self.has_failed(Check::Disconnect) {
-                self.hang_up_and_retry(role, delivery, retry).await;
+                self.hang_up_and_retry(hang_up).await;
             }
             if self.has_failed(Check::Disconnect) {
                 return;
@@ -144,48 +150,49 @@ impl Runner<'_> {
     }
 
     fn planned_hang_ups(&self) -> Vec<HangUp> {
-        let abandon = |percent: u32, retry| {
-            let delivery = Delivery::Abandon(self.observations.latency * percent / 100);
-            HangUp { role: Role::Abandoned, delivery, retry }
-        };
-
-        let mut hang_ups = Vec::new();
-        hang_ups.extend(HANG_UPS_RETRIED_AT_ONCE.map(|percent| abandon(percent, RetryTime::DuringHandler)));
-        hang_ups.extend(HANG_UPS_RETRIED_LATER.map(|percent| abandon(percent, RetryTime::AfterHandler)));
-        if self.target.template.can_truncate() {
-            let delivery = Delivery::Truncate(POLL_INTERVAL);
-            hang_ups.push(HangUp { role: Role::Truncated, delivery, retry: RetryTime::AfterHandler });
-        }
-        hang_ups
+        let latency = self.observations.latency;
+        let at_once =
+            HANG_UPS_RETRIED_AT_ONCE.map(|percent| HangUp::ThenRetryAtOnce { after: latency * percent / 100 });
+        let later = HANG_UPS_RETRIED_LATER.map(|percent| HangUp::ThenRetryLater { after: latency * percent / 100 });
+        let mid_body = self.target.template.can_truncate().then_some(HangUp::MidBody);
+        at_once.into_iter().chain(later).chain(mid_body).collect()
     }
 
-    async fn hang_up_and_retry(&mut self, role: Role, delivery: Delivery, retry: RetryTime) -> Coverage {
+    async fn hang_up_and_retry(&mut self, hang_up: HangUp) -> Coverage {
         let latency = self.observations.latency;
         let request = self.target.template.new_request();
-        self.send_once(role, &request, delivery).await;
 
-        match retry {
-            // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
-            RetryTime::DuringHandler => sleep((latency / 8).min(Duration::from_millis(5))).await,
-            RetryTime::AfterHandler if role == Role::Truncated => {
+        match hang_up {
+            HangUp::ThenRetryAtOnce { after } => {
+                self.send_once(Role::Abandoned, &request, Delivery::Abandon(after)).await;
+                // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
+                sleep((latency / 8).min(Duration::from_millis(5))).await;
+            }
+            HangUp::ThenRetryLater { after } => {
+                self.send_once(Role::Abandoned, &request, Delivery::Abandon(after)).await;
+                // Allow the handler half as long again as usual. With a latency of 200 ms, that is 300 ms, of which
+                // 220 ms are left after a hang-up at 80 ms.
+                let handler_time_left = (latency * 3 / 2).saturating_sub(self.trial.first().duration());
+                sleep(handler_time_left + POLL_INTERVAL).await;
+                self.count_without_waiting().await;
+            }
+            HangUp::MidBody => {
+                self.send_once(Role::Truncated, &request, Delivery::Truncate(POLL_INTERVAL)).await;
+                // The service may handle the half body, and store the response under the key. Leave time for both.
                 sleep(2 * latency + STORE_WAIT).await;
                 self.settle().await;
-            }
-            RetryTime::AfterHandler => {
-                // Wait until one and a half response times have passed since the request left.
-                sleep((latency * 3 / 2).saturating_sub(self.trial.first().duration()) + POLL_INTERVAL).await;
-                self.count_without_waiting().await;
             }
         }
 
         self.retry(&request).await;
-        if retry == RetryTime::DuringHandler {
+        if hang_up.is_retried_at_once() {
             // The abandoned handler may still be running.
             sleep(latency).await;
         }
 
         let retry_was_rate_limited = self.trial.resends_after_429 > 0;
         let first_took_effect = self.trial.first().raised_count();
+        // If the retry got a result or "already done", one effect must appear. Otherwise there is none to wait for.
         let expected_effects = u64::from(self.observations.got_final_answer(self.trial.last()));
         self.finish_trial(Check::Disconnect, expected_effects).await;
         if retry_was_rate_limited && !first_took_effect { Coverage::MaybeRateLimited } else { Coverage::Tested }

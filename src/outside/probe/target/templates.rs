@@ -149,7 +149,9 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
     if let Some(url) = &options.second_url {
         // A bare origin, such as `http://localhost:3001`, gets the path and query of the URL under test.
         let url = match parse_url(url) {
-            Ok(host) if host.path() == "/" && host.query().is_none() => origin(&host) + &path_and_query(base_url),
+            Ok(second) if second.path() == "/" && second.query().is_none() => {
+                origin(&second) + &path_and_query(base_url)
+            }
             _ => url.clone(),
         };
         let endpoint = other_endpoint("--second-url", &url, base_url, options)?;

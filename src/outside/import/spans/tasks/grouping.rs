@@ -3,7 +3,18 @@
 //! For example, an agent sends `POST /orders`, and the shop sends `POST /charges` while it handles that. The charge is
 //! one level below the order, whose arrival is the charge's `outer_delivery`. The order is the *top task* of both.
 //!
-//! [`history::group`] has the rules for every log format. This file gives it the facts from the span tree.
+//! [`history::group`] has the rules for every log format. This file gives it the facts from the span tree:
+//!
+//! | Fact | What it decides for two calls on one route |
+//! |---|---|
+//! | `name` | Calls with the same task name are one task. |
+//! | `rerun` | So are unnamed calls with the same value: they are the same step of a job that ran twice. |
+//! | `scope` | A retry is first looked for in the same scope, which is the conversation or else the trace. |
+//! | `origin` | Whether the next call in another trace is taken for a retry, just because it follows a failure. |
+//! | `turn`, `repeat_window` | An equal call after a success is a repeat only in the same turn and within the window. |
+//!
+//! Several nested spans may describe one call. `node.span` is the request's own span, and `node.outermost_span` is its
+//! outermost wrapper, whose parent is the work that made the call.
 
 use std::collections::BTreeMap;
 
@@ -20,6 +31,7 @@ use crate::import::spans::tree::SpanIndex;
 
 /// How long after a success an equal request in a HAR file is a repeat. The file may span a whole browser session.
 const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
+const UNLIMITED_WINDOW_NS: u64 = u64::MAX;
 
 impl Builder<'_> {
     /// Finds each call's task (`memberships`) and top task. The level `above` must already be grouped.
@@ -44,14 +56,15 @@ impl Builder<'_> {
         let request = span.request();
         let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace);
         let conversation = self.surroundings.conversation(node.span);
-        let from_call = node.call.grouping_facts(node.route);
+        let own_facts = node.call.grouping_facts(node.route);
 
         // If the log has only the consumer of a message, a redelivery has the same parent span or message id. It
         // therefore gets the same `rerun` value, which marks calls as repeats of each other.
         let is_consumer =
             !node.call.is_logged_by_client && request.is_some_and(|request| request.protocol == Protocol::Message);
-        let can_recognise_redelivery =
-            is_consumer && (!span.is_root() || request.is_some_and(|request| request.message_id.is_some()));
+        let has_parent_id = !span.is_root();
+        let has_message_id = request.is_some_and(|request| request.message_id.is_some());
+        let can_recognise_redelivery = is_consumer && (has_parent_id || has_message_id);
 
         LoggedCall {
             route_without_ids: request.and_then(|request| request.route_without_ids),
@@ -62,12 +75,12 @@ impl Builder<'_> {
             rerun: can_recognise_redelivery.then(|| span.job_id()),
             scope: conversation.unwrap_or(trace),
             turn: self.turn(node, trace),
-            repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { u64::MAX },
+            repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
             origin: if conversation.is_some() { Origin::Contained } else { self.origin(node) },
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
-            ended_at: from_call.ended_at.min(node.tool_failed_at.unwrap_or(u64::MAX)),
-            succeeded: from_call.succeeded && node.tool_failed_at.is_none(),
-            ..from_call
+            ended_at: node.tool_failed_at.map_or(own_facts.ended_at, |failed_at| failed_at.min(own_facts.ended_at)),
+            succeeded: own_facts.succeeded && node.tool_failed_at.is_none(),
+            ..own_facts
         }
     }
 
@@ -109,7 +122,8 @@ impl Builder<'_> {
     /// Gives equal `rerun` values to the calls that a service repeats because it handles one task twice.
     ///
     /// For example, a shop sends two equal `POST /charges` for each `POST /orders`. If the order is retried, the third
-    /// charge repeats the first, and the fourth repeats the second.
+    /// charge repeats the first, and the fourth repeats the second. Calls are paired as "1 of 2" and "2 of 2", so if
+    /// the retried order sends only one charge, this rule pairs it with neither.
     fn mark_reruns(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>], above: &Level) {
         // The calls by the server or consumer span that made them, and by their route and payload.
         let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
@@ -126,9 +140,10 @@ impl Builder<'_> {
                 .filter(|handler| handler.request().is_some_and(|request| request.protocol == Protocol::Message))
                 .map(Span::job_id);
             for (nth, &node_index) in equal_calls.iter().enumerate() {
-                // Outer calls have the same `part` only if they certainly belong to one task.
-                let outer_task = nodes[node_index].outer_delivery.map(|outer| above.memberships[outer.node].part);
-                let rerun = (outer_task, consumer_job, route_and_payload, nth, equal_calls.len());
+                // Orders share a `part` only if they are certainly one task. A reworded order may be a second purchase,
+                // so this rule must not make its charges repeats.
+                let outer_part = nodes[node_index].outer_delivery.map(|outer| above.memberships[outer.node].part);
+                let rerun = (outer_part, consumer_job, route_and_payload, nth, equal_calls.len());
                 calls[node_index].rerun = Some(Fingerprint::of(rerun));
             }
         }
