@@ -1,6 +1,7 @@
 //! Groups calls into tasks, with a constant number of hash lookups per call.
 //!
-//! A call is one attempt at a task. It joins an earlier task of the same caller by the first rule that applies:
+//! A call is one attempt at a task. Its *route* is its method and path, such as `PUT /orders/7`, and its *endpoint* is
+//! the route without ids: `PUT /orders/ID`. It joins an earlier task of the same caller by the first rule that applies:
 //!
 //! 1. Both have the same *name*: the value of the field that the user chose with `--key`, or the customer in the mock
 //!    payment API. Their routes may differ only in ids. The other rules are for calls without a name, on one route.
@@ -27,9 +28,9 @@ pub(super) struct Task {
     pub last_call: usize,
     /// The number of successes that the client has received.
     successes: u32,
-    /// How its latest call failed, if one has.
-    failure: Option<Failure>,
-    /// How many calls had been sent when that call failed. None of them is a reaction to the failure.
+    /// A later success does not clear this.
+    latest_failure: Option<Failure>,
+    /// How many calls the run had at `latest_failure`. Those calls cannot be reactions to that failure.
     pub calls_before_failure: Option<usize>,
     /// Whether a fault touched any of its calls.
     pub was_faulted: bool,
@@ -61,15 +62,16 @@ impl Task {
         self.successes > 0
     }
 
-    /// Whether the client received a rejection of its latest call.
+    /// Whether its latest failure was a rejection.
     pub(super) fn was_rejected(&self) -> bool {
-        self.failure == Some(Failure::Rejected)
+        self.latest_failure == Some(Failure::Rejected)
     }
 
     pub(super) const fn awaits_retry(&self) -> bool {
-        self.failure.is_some() && !self.is_acknowledged()
+        self.latest_failure.is_some() && !self.is_acknowledged()
     }
 
+    /// How firmly `call` belongs to this task, which one of the four rules has already chosen for it.
     fn bond_of(&self, call: &Identity) -> Bond {
         let first = &self.identity;
         let has_same_key = call.key.is_some() && call.key == first.key;
@@ -77,6 +79,7 @@ impl Task {
         let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
 
         // The user may have chosen a field that two tasks share, so a changed request weakens the bond of the name.
+        // With `--key customer`, charges of 20 and of 35 for one customer may be two orders, unless they share a key.
         if call.is_named_by_user() {
             if has_new_key && !is_identical {
                 return Bond::Weak;
@@ -84,6 +87,8 @@ impl Task {
             return if has_same_key || has_same_content(call, first) { Bond::Firm } else { Bond::Weak };
         }
 
+        // Rule 3 needs an identical request. So a changed request has joined by its key (rules 2 and 4), or else by the
+        // mock's customer (rule 1).
         if !is_identical {
             return if has_same_key { Bond::SameKey } else { Bond::SameCustomer };
         }
@@ -126,8 +131,9 @@ pub(super) struct Call {
     pub has_same_key: bool,
     /// Whether its payload is the first call's, volatile fields aside.
     pub has_same_payload: bool,
-    /// Whether its essential arguments differ from the first call's.
-    is_changed: bool,
+    /// Whether its route or its essential payload differs from the first call's.
+    has_essential_change: bool,
+    /// Whether the client had received a success for the task before it sent this call.
     pub follows_success: bool,
     has_ended: bool,
 }
@@ -169,7 +175,7 @@ impl Tasks {
                 first_call: self.calls.len(),
                 last_call: self.calls.len(),
                 successes: 0,
-                failure: None,
+                latest_failure: None,
                 calls_before_failure: None,
                 was_faulted: false,
                 is_repeated_after_success: false,
@@ -183,13 +189,15 @@ impl Tasks {
         let task = &mut self.all[index];
         task.last_call = self.calls.len();
         let has_same_key = identity.key.is_some() && identity.key == task.identity.key;
-        let is_linked = has_same_key || identity.is_named_by_user();
-        task.is_repeated_after_success |= task.is_acknowledged() && !is_linked;
+        let has_same_key_or_name = has_same_key || identity.is_named_by_user();
+        task.is_repeated_after_success |= task.is_acknowledged() && !has_same_key_or_name;
+
         let has_same_payload = identity.payload.stable == task.identity.payload.stable;
         let is_task_certain = identity.is_named_by_user() || (has_same_key && has_same_payload);
         self.is_inferred |= !is_task_certain;
 
-        let is_changed = identity.route_and_essential_payload() != task.identity.route_and_essential_payload();
+        let has_essential_change =
+            identity.route_and_essential_payload() != task.identity.route_and_essential_payload();
         if let Some(key) = key {
             let usage = self.keys.entry(key).or_insert(KeyUse {
                 first_task: index,
@@ -204,7 +212,7 @@ impl Tasks {
             bond: task.bond_of(identity),
             has_same_key,
             has_same_payload,
-            is_changed,
+            has_essential_change,
             follows_success: task.is_acknowledged(),
             has_ended: false,
         });
@@ -216,27 +224,29 @@ impl Tasks {
         let new_task = self.all.len();
         let Identity { caller, route, endpoint, key, name, payload, .. } = identity;
 
-        // Rule 1. A customer counts as a name only if that customer cannot have several tasks.
+        // Rule 1. A name that is not the user's is the mock's customer. With `--expect 2`, one customer may place both
+        // orders, so the customer no longer identifies a task.
         if identity.is_named_by_user() || (name.is_some() && !self.are_several_expected) {
             return *self.task_by_hash.entry(Fingerprint::of(("name", caller, endpoint, name))).or_insert(new_task);
         }
 
-        let by_request = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
-        let by_payload = Fingerprint::of(("payload", caller, route, payload.exact));
-        let by_key = key.map(|key| Fingerprint::of(("key", caller, key, identity.route_and_essential_payload())));
+        let key_and_stable_hash = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
+        let exact_hash = Fingerprint::of(("payload", caller, route, payload.exact));
+        let key_and_essential_hash =
+            key.map(|key| Fingerprint::of(("key", caller, key, identity.route_and_essential_payload())));
 
-        let task = if let Some(entry) = by_request
-            && let Some(&task) = self.task_by_hash.get(&entry)
+        let task = if let Some(hash) = key_and_stable_hash
+            && let Some(&task) = self.task_by_hash.get(&hash)
         {
             // Rule 2.
             task
-        } else if let Some(&task) = self.task_by_hash.get(&by_payload)
+        } else if let Some(&task) = self.task_by_hash.get(&exact_hash)
             && (!self.are_several_expected || self.all[task].awaits_retry())
         {
             // Rule 3. If tasks may be identical, only a failure shows that this call is a retry.
             task
-        } else if let Some(entry) = by_key
-            && let Some(&task) = self.task_by_hash.get(&entry)
+        } else if let Some(hash) = key_and_essential_hash
+            && let Some(&task) = self.task_by_hash.get(&hash)
             && !self.all[task].is_acknowledged()
         {
             // Rule 4.
@@ -246,8 +256,8 @@ impl Tasks {
         };
 
         // Later calls can find the task by any of the three hashes.
-        for entry in [by_request, Some(by_payload), by_key].into_iter().flatten() {
-            self.task_by_hash.insert(entry, task);
+        for hash in [key_and_stable_hash, Some(exact_hash), key_and_essential_hash].into_iter().flatten() {
+            self.task_by_hash.insert(hash, task);
         }
         task
     }
@@ -287,7 +297,7 @@ impl Tasks {
         match ending {
             Ending::Success => task.successes += 1,
             Ending::Failure(failure) => {
-                task.failure = Some(failure);
+                task.latest_failure = Some(failure);
                 task.calls_before_failure = Some(call_count);
             }
         }
@@ -301,7 +311,7 @@ impl Tasks {
         // A changed payload under the same name may be a reworded retry. But a client stops retrying once it has a
         // success, so a change after one, or a second success, suggests another order.
         let task = &self.all[call.task];
-        call.is_changed && (call.follows_success || task.successes > 1)
+        call.has_essential_change && (call.follows_success || task.successes > 1)
     }
 
     /// Whether an earlier task used the same key.

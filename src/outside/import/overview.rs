@@ -1,4 +1,7 @@
-//! The findings as text.
+//! The text output of `retryscope import`: a summary, the warnings and the numbered findings.
+//!
+//! A *finding* is a task that went wrong or may have, such as a duplicate. It is printed as a headline, followed by
+//! labelled [details](Detail) such as "Where", "Evidence" and "Call 1".
 
 use std::fmt::{self, Display};
 
@@ -12,8 +15,9 @@ use super::finding::{ChangedArgument, Finding, FindingCall, FindingKind};
 
 /// How many findings are printed in full. The rest take one line each.
 const DETAILED_MAX: usize = 10;
-/// How many of a finding's calls, and of its changed arguments, are printed.
+/// How many of a finding's calls are printed.
 const CALLS_MAX: usize = 6;
+const CHANGED_ARGUMENTS_MAX: usize = 6;
 const ARGUMENT_COLUMNS: usize = 160;
 /// The width of a finding, unless the format gives one.
 const DEFAULT_COLUMNS: usize = 100;
@@ -42,14 +46,14 @@ impl Finding {
 
     /// The evidence, the calls, and what the client did about them.
     pub fn details(&self) -> Vec<Detail> {
-        [self.location_detail()].into_iter().chain(self.other_details()).collect()
+        [self.location_detail()].into_iter().chain(self.details_after_location()).collect()
     }
 
     fn location_detail(&self) -> Detail {
         Detail { label: "Where".to_owned(), text: self.location() }
     }
 
-    fn other_details(&self) -> Vec<Detail> {
+    fn details_after_location(&self) -> Vec<Detail> {
         let mut details = Vec::new();
         let mut add = |label: &str, text: String| details.push(Detail { label: label.to_owned(), text });
 
@@ -60,6 +64,7 @@ impl Finding {
         for (index, call) in self.calls.iter().enumerate().take(CALLS_MAX) {
             add(&format!("Call {}", index + 1), call.to_string());
         }
+        // `calls` holds only the first 20 calls, so the remainder is taken from `attempts`.
         if self.attempts > CALLS_MAX {
             add("", format!("and {} more", self.attempts - CALLS_MAX));
         }
@@ -69,11 +74,11 @@ impl Finding {
             if are_arguments_logged && self.changed_arguments.is_empty() {
                 add("Changed", "no argument".to_owned());
             }
-            for change in self.changed_arguments.iter().take(CALLS_MAX) {
+            for change in self.changed_arguments.iter().take(CHANGED_ARGUMENTS_MAX) {
                 add("Changed", change.to_string());
             }
-            if self.changed_arguments.len() > CALLS_MAX {
-                add("", format!("and {} more", self.changed_arguments.len() - CALLS_MAX));
+            if self.changed_arguments.len() > CHANGED_ARGUMENTS_MAX {
+                add("", format!("and {} more", self.changed_arguments.len() - CHANGED_ARGUMENTS_MAX));
             }
             add("Checked", join_or(&self.checks, "no read in between"));
         }
@@ -92,12 +97,14 @@ impl Finding {
     }
 }
 
-/// A command is shown as it was typed, and other arguments as JSON.
+/// Shows a command line as text, and other arguments as JSON: `{"command": "git push"}` becomes `git push`.
+///
+/// A single word does not count as a command line, so `{"command": "create", "path": "a.txt"}` keeps its path.
 fn arguments_text(arguments: &Value) -> String {
-    let command = ["command", "cmd"].iter().find_map(|name| arguments[name].as_str()).filter(|line| line.contains(' '));
+    let command = ["command", "cmd"].iter().find_map(|name| arguments[name].as_str());
     let text = match command {
-        Some(line) => line.split_whitespace().collect::<Vec<_>>().join(" "),
-        None => arguments.to_string(),
+        Some(line) if line.contains(' ') => line.split_whitespace().collect::<Vec<_>>().join(" "),
+        _ => arguments.to_string(),
     };
     fit(&Text::new(&text), ARGUMENT_COLUMNS, "...")
 }
@@ -160,25 +167,31 @@ impl Summary {
     /// `Read 40 tool calls: 6 may write, 2 of those ended ambiguously, and 1 of those was repeated`.
     fn coverage(&self) -> String {
         let number = |count: usize| thousands(count as u64);
-        let (input, writes) = match (self.tool_calls, self.spans) {
-            (calls, 0) => {
-                // Writes can outnumber tool calls, because the calls of an event log are not tool calls.
-                let are_all_tool_calls = self.transcripts > 0 && calls >= self.writes;
-                let noun = if are_all_tool_calls { "tool call" } else { "call" };
-                (counted(calls.max(self.writes), noun), number(self.writes))
-            }
-            (0, spans) => (counted(spans, "span"), counted(self.writes, "call")),
-            (calls, spans) => (
-                format!("{} and {}", counted(calls, "tool call"), counted(spans, "span")),
-                counted(self.writes, "call"),
-            ),
-        };
+
+        // The noun is repeated only after spans: "Read 40 calls: 6 may write", but "Read 90 spans: 6 calls may write".
+        let writes = if self.spans == 0 { number(self.writes) } else { counted(self.writes, "call") };
+        let input = self.describe_input();
         format!(
             "Read {input}: {writes} may write, {} of those ended ambiguously, and {} of those {} repeated",
             number(self.ambiguous_writes),
             number(self.repeated_writes),
             if self.repeated_writes == 1 { "was" } else { "were" }
         )
+    }
+
+    /// How much was read, such as `40 tool calls and 90 spans`.
+    fn describe_input(&self) -> String {
+        if self.spans > 0 && self.tool_calls > 0 {
+            format!("{} and {}", counted(self.tool_calls, "tool call"), counted(self.spans, "span"))
+        } else if self.spans > 0 {
+            counted(self.spans, "span")
+        } else if self.transcripts > 0 && self.tool_calls >= self.writes {
+            counted(self.tool_calls, "tool call")
+        } else {
+            // An event log has neither spans nor tool calls, so its calls are counted only in `writes`. The larger
+            // number avoids "Read 0 calls: 6 may write".
+            counted(self.tool_calls.max(self.writes), "call")
+        }
     }
 }
 
@@ -200,7 +213,7 @@ impl Display for Analysis {
                 writeln!(f)?;
                 write_wrapped(f, &number, &headline, columns)?;
                 write_detail(f, &finding.location_detail(), columns_or_unlimited)?;
-                for detail in finding.other_details() {
+                for detail in finding.details_after_location() {
                     write_detail(f, &detail, columns)?;
                 }
             } else {

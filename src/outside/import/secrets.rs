@@ -12,10 +12,19 @@ use super::task::{Key, Task};
 pub(super) use crate::evidence::secrets::mask_text;
 use crate::evidence::secrets::{Masker, Pass};
 
-/// A *record* is a run saved as JSON Lines. These parts of a line can hold the client's own text.
-const RECORD_POINTERS: [&str; 4] = ["/args", "/run/scenario/task/args", "/run/observed/notes", "/observed/notes"];
+/// A *record* is a run saved as JSON Lines. These JSON Pointers select the parts that can quote the client, and so may
+/// hold a secret. Each pointer is tried on every line.
+const CLIENT_TEXT_POINTERS: [&str; 4] = [
+    // A call's arguments, in a line such as `{"args": {"password": "hunter22"}}`.
+    "/args",
+    // The task's arguments and the notes about the run, in the header line `{"run": {…}}`.
+    "/run/scenario/task/args",
+    "/run/observed/notes",
+    // Updated notes, in a later line `{"observed": {…}}`.
+    "/observed/notes",
+];
 
-/// Masks a task in place. Masks are numbered, and the numbers start again in each task.
+/// Masks a task in place. The masks are `[secret-1]`, `[secret-2]` and so on, from 1 again in each task.
 pub(super) fn mask_task(task: &mut Task) {
     Masker::default().mask(|pass| visit_task(pass, task));
 }
@@ -34,7 +43,7 @@ pub(super) fn mask_record(trace: &Trace) -> Option<Trace> {
 
 fn visit_record_line(pass: &mut Pass<'_>, line: &mut String) {
     let mut json: Value = serde_json::from_str(line).unwrap_or_default();
-    for pointer in RECORD_POINTERS {
+    for pointer in CLIENT_TEXT_POINTERS {
         if let Some(part) = json.pointer_mut(pointer) {
             pass.mask_json(part);
         }
@@ -43,7 +52,9 @@ fn visit_record_line(pass: &mut Pass<'_>, line: &mut String) {
 }
 
 fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
-    // All keys come first, so that they also stay readable where another text quotes them.
+    // People need an idempotency key to find a request, so a key is masked only where it contains a credential such as
+    // `sk_live_…`. The pass remembers the other keys, and leaves them readable in the texts that it visits later.
+    // Any call's result may quote another call's key, so the keys of all calls must be visited first.
     for call in &mut task.calls {
         if let Key::Known(key) = &mut call.key {
             let mut masked = key.to_string();
@@ -54,9 +65,10 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
 
     for call in &mut task.calls {
         if let Some(arguments) = &mut call.arguments {
-            let mut fields = arguments.to_map().into();
-            pass.mask_json(&mut fields);
-            *arguments = Arc::new(arguments.shown_as(&fields));
+            let mut masked: Value = arguments.to_map().into();
+            pass.mask_json(&mut masked);
+            // Only the displayed form is replaced. Calls are still compared by their original arguments.
+            *arguments = Arc::new(arguments.shown_as(&masked));
         }
         if let Some(result) = &mut call.result_excerpt {
             visit_text(pass, result);

@@ -8,6 +8,14 @@
 //!
 //! 1. When a delivery finishes, it gets an effect at once if it is the clear cause. Otherwise it becomes a candidate.
 //! 2. When the batch closes, each remaining effect goes to the candidate with the best [`Claim`].
+//!
+//! Each task has an *account* of its effects. This file also leaves these facts for the verdict:
+//!
+//! | Field | Set if | Consequence |
+//! |---|---|---|
+//! | `overlaps_other_task` | the delivery shared its batch with another task | its effect may be credited elsewhere |
+//! | `has_guessed_effect` | the task got an effect that another may have caused | the effect may be a hidden duplicate |
+//! | `had_success_without_effect` | the task succeeded, but its batch closed without an effect for it | a later guess in its favour is suspect |
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
@@ -17,7 +25,7 @@ use crate::evidence::{Doubt, Fingerprint, Outcome, Remark};
 
 /// The most effects taken from one count. A total that jumps further is not counting rows.
 const GROWTH_MAX: u64 = 10_000;
-/// The usual sizes of a page, other than multiples of five.
+/// The usual sizes of one page of a paginated list, other than multiples of five.
 const PAGE_SIZES: [u64; 8] = [12, 16, 24, 32, 48, 64, 128, 256];
 
 #[derive(Debug, Default)]
@@ -64,12 +72,12 @@ enum Claim {
     /// Its task has an effect, and it finished in an earlier batch.
     OldRepeat,
     /// It has an effect already, or cannot be the cause.
-    None,
+    RuledOut,
 }
 
 impl Claim {
-    /// The number of claims other than `None`.
-    const RANKS: usize = Self::None.rank();
+    /// The number of claims other than `RuledOut`.
+    const RANKS: usize = Self::RuledOut.rank();
 
     /// The best claim has rank 0.
     const fn rank(self) -> usize {
@@ -129,8 +137,10 @@ impl Ledger {
             return is_alone || self.endpoint_writes(task);
         }
 
-        // With `--expect`, a repeat can be a clear cause too. Suppose that task A was lost, and task B is then sent
-        // twice. If A got B's second effect, `--expect 2` would pass.
+        // With `--expect`, a repeat can be a clear cause too. Suppose that task A timed out without an effect, and task
+        // B then takes effect twice. As a candidate, B's `Repeat` would lose to A's `AmbiguousError`. Each task would
+        // have one effect, and `--expect 2` would wrongly pass. So the repeat gets the effect at once, unless its
+        // response or its key suggests that the service deduplicated it.
         let may_be_deduplicated = match returned_object {
             ReturnedObject::New => false,
             ReturnedObject::Unknown => self.tasks.calls[call].has_same_key,
@@ -162,7 +172,8 @@ impl Ledger {
             if is_batch_empty {
                 self.remarks.insert(Remark::UnexplainedEffect);
             }
-            // No candidate is left, so some request had several effects.
+            // No candidate is left, so assume that the latest request with an effect had several. If none has an
+            // effect, take the latest request. One exists, because growth before the first delivery is ignored.
             let last_with_effect = self.deliveries.iter().rposition(|delivery| delivery.effects > 0);
             self.assign(last_with_effect.unwrap_or(self.deliveries.len() - 1));
         }
@@ -202,7 +213,7 @@ impl Ledger {
 
     fn enqueue(&mut self, id: DeliveryId) {
         let claim = self.claim(id);
-        if claim != Claim::None {
+        if claim != Claim::RuledOut {
             self.attribution.candidates[claim.rank()].push_back(id);
         }
     }
@@ -212,26 +223,27 @@ impl Ledger {
         let outcome = delivery.response.outcome;
         let is_in_current_batch = id >= self.attribution.batch_start;
         if delivery.effects > 0 {
-            return Claim::None;
+            return Claim::RuledOut;
         }
 
+        // If task B reuses task A's key and receives A's response, the service has only replayed that response.
         let got_other_tasks_replay =
             delivery.returned_object == ReturnedObject::OfOtherTask && self.tasks.shares_key(delivery.task);
         if !delivery.may_have_uncredited_effect() || got_other_tasks_replay {
-            return if is_in_current_batch { Claim::DeniedByResponse } else { Claim::None };
+            return if is_in_current_batch { Claim::DeniedByResponse } else { Claim::RuledOut };
         }
 
-        let is_queued = outcome == Outcome::Accepted;
+        let is_queued_by_service = outcome == Outcome::Accepted;
         if self.has_effect(delivery.task) {
             if delivery.returned_object == ReturnedObject::New {
                 return Claim::NewObject;
             }
-            return if is_in_current_batch || is_queued { Claim::Repeat } else { Claim::OldRepeat };
+            return if is_in_current_batch || is_queued_by_service { Claim::Repeat } else { Claim::OldRepeat };
         }
 
         if outcome == Outcome::Ambiguous {
             Claim::AmbiguousError
-        } else if is_in_current_batch || is_queued || self.endpoint_writes(delivery.task) {
+        } else if is_in_current_batch || is_queued_by_service || self.endpoint_writes(delivery.task) {
             Claim::FirstSuccess
         } else {
             Claim::LikelyRead
@@ -246,7 +258,9 @@ impl Ledger {
 
         // If the claim is weak, what looks like this task's first effect may be another task's second.
         let may_be_other_tasks_duplicate = match self.claim(id) {
+            // A login is about to get the effect, although another endpoint is known to write.
             Claim::LikelyRead => !self.writing_endpoints.is_empty(),
+            // A rejected or replayed request is about to get the effect, although another task may have written.
             Claim::DeniedByResponse => !is_alone,
             _ => false,
         };

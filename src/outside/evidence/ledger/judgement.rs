@@ -143,6 +143,8 @@ impl<'a> Judge<'a> {
         }
 
         if self.is_tested(index) {
+            // A run passes only if a fault hit a real write. Suppose that the fault hit a login, and an order ran
+            // beside it. If the login was credited with the order's effect by a guess, no write was tested.
             let may_be_effect_of_untested_task = account.has_guessed_effect && self.may_have_untested_cause;
             assessment.has_tested_effect |= !may_be_effect_of_untested_task;
         } else {

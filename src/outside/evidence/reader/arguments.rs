@@ -10,21 +10,22 @@ use serde_json::Value;
 
 use crate::evidence::words;
 
-/// How many bytes are searched for echoes in one response. After that the echoes stay, which can only add a doubt.
+/// Limits the work for one response, since a line is searched again for every possible echo. Past this limit, echoes
+/// are left in the line. At worst, the title "Login timed out" then makes a known outcome look uncertain.
 const SEARCH_BYTES_MAX: usize = 16 << 20;
 
 /// Most responses never need the arguments, so they are indexed on first use.
 #[derive(Debug)]
 pub(super) struct Arguments<'a> {
     value: Option<&'a Value>,
-    echoes: OnceCell<Vec<&'a str>>,
+    possible_echoes: OnceCell<Vec<&'a str>>,
     words: OnceCell<HashSet<String>>,
     searched_bytes: Cell<usize>,
 }
 
 impl<'a> Arguments<'a> {
     pub(super) const fn new(value: Option<&'a Value>) -> Self {
-        Self { value, echoes: OnceCell::new(), words: OnceCell::new(), searched_bytes: Cell::new(0) }
+        Self { value, possible_echoes: OnceCell::new(), words: OnceCell::new(), searched_bytes: Cell::new(0) }
     }
 
     /// Whether each word of `name` occurs in the name or the value of an argument.
@@ -41,17 +42,20 @@ impl<'a> Arguments<'a> {
         !name_words.is_empty() && name_words.iter().all(|word| argument_words.contains(word))
     }
 
-    /// Removes the phrases and compound names that `line` repeats from the arguments.
-    ///
-    /// An argument that is the whole `response` stays, because a tool can time out while it posts "Request timed out".
-    pub(super) fn remove_echoes(&self, mut line: String, response: &str) -> String {
-        for echo in self.echoes() {
+    /// Blanks out the echoes in one `line` of a response: `Created Login timed out` becomes `Created ''`.
+    pub(super) fn remove_echoes(&self, mut line: String, whole_response: &str) -> String {
+        for echo in self.possible_echoes() {
             let searched_bytes = self.searched_bytes.get();
             if searched_bytes > SEARCH_BYTES_MAX {
                 break;
             }
+            // The extra byte makes a search of an empty line count towards the limit too.
             self.searched_bytes.set(searched_bytes + line.len() + 1);
-            if echo.len() <= line.len() && *echo != response {
+
+            // Suppose that a call posts the message "Request timed out", and the response is exactly that text. The
+            // tool may really have timed out, so the text must stay.
+            let is_whole_response = *echo == whole_response;
+            if echo.len() <= line.len() && !is_whole_response {
                 blank_out(&mut line, echo);
             }
         }
@@ -59,8 +63,8 @@ impl<'a> Arguments<'a> {
     }
 
     /// The texts that a response may repeat: each line and each quotation in the arguments, except single words.
-    fn echoes(&self) -> &[&'a str] {
-        self.echoes.get_or_init(|| {
+    fn possible_echoes(&self) -> &[&'a str] {
+        self.possible_echoes.get_or_init(|| {
             let mut echoes = Vec::new();
             self.visit(&mut |part| {
                 let Part::Text(text) = part else { return };

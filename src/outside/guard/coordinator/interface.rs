@@ -5,6 +5,10 @@
 //! 1. For a new request, the coordinator gives the proxy an [`Action::Send`] with a [`SendId`].
 //! 2. The proxy passes the server's response back with that id, and gets an [`Action::Reply`].
 //! 3. The proxy writes the [`Answer`] to the client, and returns the [`Receipt`], which marks the result as seen.
+//!
+//! A *warning* is an error reply that tells the client that its request was not sent, because it may repeat an earlier
+//! call. A [`Doubt`] names that call, and its `withheld_until` says what would let the request through: having had the
+//! warning, the end of the call, or a person *resolving* the call by saying whether it took effect.
 
 use crate::guard::decision::{Doubt, EarlierCall, Policy, Relation, WithheldUntil};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
@@ -27,7 +31,8 @@ pub(in crate::guard) struct Settings {
 }
 
 impl Settings {
-    /// When to stop expecting the server's response, if the client stops waiting at `now`.
+    /// When to stop expecting the server's response, if the client stops waiting at `now`. With a client timeout of
+    /// 60 s, that is 10 minutes later.
     pub(in crate::guard) fn overdue_at(&self, now: Timestamp) -> Timestamp {
         now + (OVERDUE_FACTOR * self.client_timeout).max(OVERDUE_MIN)
     }
@@ -170,7 +175,8 @@ impl Receipt {
             ReplyContent::Warning(_) if is_late => Vec::new(),
             ReplyContent::Warning(ref doubts) => doubts
                 .iter()
-                // A warning that only says "wait" does not count. The client gets another when that call has ended.
+                // A warning that only says "wait, the earlier call is still running" is not recorded either. It tells
+                // the client nothing about that call's outcome, so it must not let a later request through.
                 .filter(|doubt| doubt.withheld_until != WithheldUntil::CallEnds)
                 .map(|doubt| {
                     let is_repeat = doubt.relation.is_repeat();
@@ -184,7 +190,8 @@ impl Receipt {
     /// clients send a cancellation after every reply.
     pub(super) fn update_if_lost(&self) -> Option<Update> {
         let ReplyContent::Result { target, attempt, .. } = &self.content else { return None };
-        // The journal keeps the earliest `overdue_at`, so `NEVER` leaves it unchanged.
+        // `GiveUp` can also bring forward the time at which the server's response is overdue, which is not wanted here.
+        // The journal keeps the earlier of its own time and this one, so `NEVER` changes nothing.
         Some(Update::new(target.clone(), Change::GiveUp { attempt: *attempt, overdue_at: NEVER }))
     }
 }

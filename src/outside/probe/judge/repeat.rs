@@ -2,6 +2,8 @@
 //!
 //! Each method judges one *trial*, such as a request and its retry. It applies rules such as `ensure_no_duplicate` in
 //! order. The first rule that decides the trial returns its finding as `Err`, so `?` skips the rest.
+//!
+//! `self.effects` is the number of effects counted in the trial, or `None` if the probe has no reliable count.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
 use crate::probe::Check;
@@ -33,8 +35,8 @@ impl Judge<'_> {
         let status = refusal.describe_status();
         let has_original_body = refusal.has_same_content(original);
         let has_original_id = refusal.names_same_object(original);
-        let is_like_changed_body = !has_original_body && self.resembles_changed_body_refusal(refusal);
-        let changed_body_note = if is_like_changed_body { ", exactly as a changed payload does" } else { "" };
+        let resembles_payload_conflict = !has_original_body && self.resembles_changed_body_refusal(refusal);
+        let changed_body_note = if resembles_payload_conflict { ", exactly as a changed payload does" } else { "" };
 
         // A bare 409 may mean "already done", or come from a lock that is never released. Only the `retention` check
         // can tell, because it retries after any lock should have expired.
@@ -46,7 +48,7 @@ impl Judge<'_> {
             ));
         }
 
-        let remark = if is_like_changed_body {
+        let remark = if resembles_payload_conflict {
             ", so a client cannot tell an identical retry from a conflict"
         } else if has_original_body || refusal.status == Some(422) {
             // A locked key would get neither the result nor 422 (Unprocessable), so a longer wait would not help.

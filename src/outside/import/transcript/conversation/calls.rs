@@ -88,7 +88,8 @@ impl Conversation {
             self.limits.extend(limits.into_iter().map(|limit| (limit, stamp.line)));
         }
 
-        // A call has one *use*, unless it is a command with several writes. So the first use decides.
+        // A *use* is one operation of a call. Only a command with several writes has more than one, and all of those
+        // write. So the first use shows whether the call writes.
         let first_use = &uses[0];
         if first_use.access == Access::Read && first_use.is_command() {
             // A command such as `gh auth login` is no write, but may explain why a failed write later succeeds.
@@ -147,6 +148,7 @@ impl Conversation {
 
         let operation: Arc<str> = tool.operation.into();
         self.latest_call_by_operation.insert(Arc::clone(&operation), tool_call_index);
+        // In "charge, refund, charge", the charges get different undo counts, so the second may be intended.
         // The operation's own undos do not count: a refund may undo a charge, but not an earlier refund.
         let earlier_undo_count = self.undo_count - self.undo_count_by_operation.get(&operation).unwrap_or(&0);
         self.writes.push(Write {

@@ -2,6 +2,21 @@
 //!
 //! A *call* is one write request. The simulator numbers calls from 1, and the ledger from 0. A *waiter* is the client
 //! that waits for a call's response. Dropping a waiter without a response resets the client's connection.
+//!
+//! For example, the fault `broken-response` takes these steps:
+//!
+//! 1. The simulator emits `Lost`. `break_response` saves the lost response as the waiter's `partial_response`, arranges
+//!    for its HTTP body to end early, and resets the simulated connection.
+//! 2. The simulator emits an `Answer` of `Broken`. `respond` sends the saved response, of which the client gets a part.
+//!
+//! `respond` also records facts in `current`, the state of this run, for the final report:
+//!
+//! | Field | What the report learns from it |
+//! |---|---|
+//! | `aim` | The client has had a success since the fault chose its target. |
+//! | `key_refusal` | The mock refused the client's idempotency key, which may explain a failed run. |
+//! | `outlasted_delays` | The client waited for a delayed call to the end, instead of timing out. |
+//! | `last_error_call` | If this is the run's last call, the client stopped after an error. |
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};
@@ -58,7 +73,8 @@ impl State {
             ledger.reject_call(call as usize - 1);
         }
         // A response after the client has finished acknowledges nothing, even if the connection is still open.
-        let succeeded = matches!(answer, Response::Success { .. }) && !self.current.is_closed;
+        let has_client_finished = self.current.is_closed;
+        let succeeded = matches!(answer, Response::Success { .. }) && !has_client_finished;
         self.end_call(call, succeeded);
 
         let Some(waiter) = self.current.waiters.remove(&call) else { return };
@@ -73,7 +89,7 @@ impl State {
             self.current.outlasted_delays.insert(call, self.live.now().since(waiter.sent_at));
         }
 
-        // The simulator only knows that the connection broke. The waiter has any response that is to be sent in part.
+        // `Broken` does not say whether the client gets part of a response first. `partial_response` decides that.
         let to_send = match (answer, waiter.partial_response) {
             (Response::Broken { .. }, Some(partial)) => partial,
             // Dropping the waiter resets its connection.
@@ -112,6 +128,8 @@ impl State {
         }
     }
 
+    /// Resets the simulated connection. If the client can resume its event stream, only that stream is cut, and the
+    /// call stays open.
     fn end_connection(&mut self, call: u32) {
         match self.hooks(call).and_then(|hooks| hooks.cut.take()) {
             Some(cut_resumable_stream) => cut_resumable_stream(),
