@@ -132,15 +132,15 @@ impl Identity {
 
     /// A value that stays the same if a job runs again, and sends this request with a new key and the new time.
     pub(super) fn rerun_fingerprint(&self) -> Fingerprint {
-        self.fingerprint_with_sender(self.outline.content)
+        self.fingerprint_with_caller_and_name(self.outline.content)
     }
 
     /// Like [`Identity::rerun_fingerprint`], and also ignores the UUIDs in fields such as `run_id`.
     pub(super) fn rerun_fingerprint_without_run_ids(&self) -> Fingerprint {
-        self.fingerprint_with_sender(self.outline.without_run_ids)
+        self.fingerprint_with_caller_and_name(self.outline.without_run_ids)
     }
 
-    fn fingerprint_with_sender(&self, content: Fingerprint) -> Fingerprint {
+    fn fingerprint_with_caller_and_name(&self, content: Fingerprint) -> Fingerprint {
         // The job may have logged in again, so the user's name for the task outweighs the credentials.
         let caller = if self.is_named_by_user() { None } else { self.caller };
         Fingerprint::of((caller, self.name, content))
@@ -162,10 +162,16 @@ fn endpoint(route: &str, payload: &Value) -> Fingerprint {
     let mut segments = path.split('/');
     let method_or_tool = segments.next();
     // A segment with a digit is taken for an id.
-    let fixed: Vec<&str> = segments.filter(|segment| !segment.bytes().any(|byte| byte.is_ascii_digit())).collect();
+    let segments_without_ids: Vec<&str> =
+        segments.filter(|segment| !segment.bytes().any(|byte| byte.is_ascii_digit())).collect();
     // JSON-RPC and GraphQL put every endpoint on one path, and name it in the payload.
     let rpc_method = payload.get("jsonrpc").and(payload.get("method"));
-    Fingerprint::of((method_or_tool, fixed, rpc_method, payload["query"].as_str().and_then(graphql_mutation_name)))
+    Fingerprint::of((
+        method_or_tool,
+        segments_without_ids,
+        rpc_method,
+        payload["query"].as_str().and_then(graphql_mutation_name),
+    ))
 }
 
 /// The first field of a GraphQL mutation: `pay` in `mutation { alias: pay(id: 1) }`. All queries share the empty name.

@@ -246,7 +246,12 @@ impl Sink for FileSink<'_> {
         self.contents.spans.len()
     }
 
-    fn end_container(&mut self, id: usize, first_span: usize, metadata: Map<String, Value>) -> Result<(), ImportError> {
+    fn end_container(
+        &mut self,
+        container: usize,
+        first_span: usize,
+        metadata: Map<String, Value>,
+    ) -> Result<(), ImportError> {
         let has_spans = first_span < self.span_count();
         for (key, value) in metadata {
             match key.as_str() {
@@ -264,7 +269,7 @@ impl Sink for FileSink<'_> {
                 // The other keys are spellings of the session id, such as `sessionId` and `conversation_id`.
                 _ => {
                     if let Some(session) = value.as_str() {
-                        self.contents.transcripts.set_session_id(id, session);
+                        self.contents.transcripts.set_session_id(container, session);
                     }
                 }
             }

@@ -36,7 +36,7 @@ pub(super) struct KeyLocation {
     query: Option<String>,
     /// A field of an MCP call's `_meta`.
     pub(super) meta: Option<String>,
-    /// Whether the key is in `_meta` only because nothing else was named.
+    /// Whether the key is in `_meta` only because the sample has no key and `--key` was not given.
     is_fallback: bool,
 }
 

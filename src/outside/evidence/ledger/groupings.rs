@@ -7,7 +7,14 @@
 //! - Two tasks may really be one. A client orders "a book", gets no response, and orders "one book". If the second
 //!   request was a retry and both took effect, that is a duplicate.
 //!
-//! A task is *acknowledged* if its client received a success, and has otherwise *failed*.
+//! A task is *acknowledged* if its client received a success, and has otherwise *failed*. Its *name* is a value
+//! that identifies it, such as the order number under `--key order_id`. Two flags say what the client knew at the time:
+//!
+//! | The client sends | It receives | Flag |
+//! |---|---|---|
+//! | Order A | No response | |
+//! | Order B | A success | Task B `follows_failure`: A was waiting for a retry, which B may be. |
+//! | Order B again | A success | This call `follows_success`: B needed no retry, so it may be a second order. |
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,15 +27,17 @@ impl Judge<'_> {
     /// Why a task with one effect may be two tasks, one of them lost.
     pub(super) fn doubt_if_one_task_is_two(&self) -> Option<Doubt> {
         let tasks = &self.ledger.tasks;
-        let calls = tasks.calls.iter().filter(|call| self.ledger.accounts[call.task].effects == 1);
-        if calls.clone().any(|call| tasks.may_be_other_task(call)) {
+        let calls_of_tasks_with_one_effect =
+            tasks.calls.iter().filter(|call| self.ledger.accounts[call.task].effects == 1);
+        if calls_of_tasks_with_one_effect.clone().any(|call| tasks.may_be_other_task(call)) {
             return Some(Doubt::ChangedPayload);
         }
 
         let shared_keys = self.keys_of_several_tasks();
-        for call in calls {
+        for call in calls_of_tasks_with_one_effect {
             // The bond is the reason why the call was grouped with the first call of its task.
             let may_be_separate_task = match call.bond {
+                // The requests are identical, or have the same name.
                 Bond::Firm => false,
                 // Only the key ties the calls together, which proves nothing if several tasks use that key.
                 Bond::SameKey => {
@@ -65,7 +74,8 @@ impl Judge<'_> {
         shared
     }
 
-    /// Whether the service handled a task's first call, so that a later one can only have been deduplicated against it.
+    /// Whether the service handled a task's first call. If it did, a single effect shows that the service itself took
+    /// the later call for a retry. If the first call was lost, two separate orders would also leave a single effect.
     fn service_handled_first_call(&self, task: usize) -> bool {
         let first_call = self.ledger.tasks.all[task].first_call;
         let mut deliveries = self.deliveries(task).filter(|delivery| delivery.call == first_call);
@@ -80,7 +90,7 @@ impl Judge<'_> {
         }
         if self.tasks_with_effect().any(|task| self.may_be_duplicated_by_other_task(task))
             || self.repeats_named_task_after_failure()
-            || self.has_request_between_attempts()
+            || self.has_rerouted_request_between_attempts()
         {
             return Some(Doubt::PossibleRetry);
         }
@@ -117,26 +127,28 @@ impl Judge<'_> {
     ///
     /// For example, `POST /orders` times out, `POST /backup/orders` takes effect, and `POST /orders` then succeeds. The
     /// second request may be the real retry, although the third makes the first task look acknowledged.
-    fn has_request_between_attempts(&self) -> bool {
+    fn has_rerouted_request_between_attempts(&self) -> bool {
         let tasks = &self.ledger.tasks;
-        // The last call of each earlier task, by its request and the key that it kept between attempts.
-        let mut last_calls = HashMap::new();
+        // Calls are numbered in order. In the example, the first task has calls 0 and 2, and the second has call 1.
+        let mut last_call_by_request_and_kept_key = HashMap::new();
         for index in self.tasks_with_effect() {
             let task = &tasks.all[index];
             let identity = &task.identity;
             let request = (identity.caller, identity.payload.stable);
 
-            // A client that keeps its key would send it on the other route too. So this task can only be a retry of
-            // one that kept no key, or the same key.
-            for key in [None, identity.key] {
-                let is_between_attempts = last_calls.get(&(request, key)).is_some_and(|last| *last > task.first_call);
+            // A client that keeps its key between attempts would send it on the other route too. So the earlier task
+            // must have kept either no key or this task's key.
+            for kept_key in [None, identity.key] {
+                let earlier_last_call = last_call_by_request_and_kept_key.get(&(request, kept_key));
+                let is_between_attempts = earlier_last_call.is_some_and(|last_call| task.first_call < *last_call);
                 if task.follows_failure && is_between_attempts {
                     return true;
                 }
             }
 
-            let kept_key = if tasks.calls[task.last_call].has_same_key { identity.key } else { None };
-            last_calls.insert((request, kept_key), task.last_call);
+            let last_call_has_first_key = tasks.calls[task.last_call].has_same_key;
+            let kept_key = if last_call_has_first_key { identity.key } else { None };
+            last_call_by_request_and_kept_key.insert((request, kept_key), task.last_call);
         }
         false
     }
@@ -154,11 +166,13 @@ impl Judge<'_> {
                 || self.links.later_task_took_effect(index, Link::SameCallerAndKey);
         }
 
+        // The other attempt may come after this task, or before it.
         let may_be_retry_of_earlier_task = task.follows_failure && task.identity.name.is_none();
         self.links.may_have_been_retried(index) || may_be_retry_of_earlier_task
     }
 
-    /// Whether a task's only response was a success after all, although its body read like an error.
+    /// Whether a task's only response was a success after all, although its body read like an error. For example,
+    /// a 201 returns a new support ticket that mentions a timeout, and the service's count of effects rises by one.
     fn only_looked_like_error(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let [id] = ledger.accounts[task].deliveries[..] else { return false };

@@ -9,6 +9,17 @@
 //! | Task B | Order 1 | `OfOtherTask` |
 //!
 //! The last row may mean that A and B *share a key*: the service takes B for a retry, and replays its response to A.
+//!
+//! To *credit* an effect is to add it to a task's *account*, which also lists that task's deliveries. How much must be
+//! inferred depends on [`Counting`]:
+//!
+//! | Counting | Effects are known from | Responses that can add an effect here |
+//! |---|---|---|
+//! | `PerCall` | A report with each call | Replays |
+//! | `Total` | The *count*: the service's total number of effects | Replays of an earlier run's effect |
+//! | `Responses` | Nothing but the responses | Successes and replays |
+//!
+//! If only a count could decide, [`Doubt::Uncounted`] asks the user for one.
 
 use super::effects::Cause;
 use super::{Counting, Delivery, DeliveryId, Ledger, ReturnedObject};
@@ -48,11 +59,12 @@ impl Ledger {
         let is_of_other_task = first_recipient != task
             && (self.tasks.shares_key(task) || self.endpoint(first_recipient) == self.endpoint(task));
 
-        let is_first_mention =
+        // If a task receives orders 1, 2 and 2, the third response differs from the first, but is not new.
+        let is_new_to_task =
             response.object_fingerprint().is_some_and(|object| self.returned_objects.insert((task, object)));
         let first_success_id = *self.accounts[task].first_success.get_or_insert(id);
-        let first = &self.deliveries[first_success_id].response;
-        let both_name_an_object = response.same_object(first).is_some();
+        let first_success = &self.deliveries[first_success_id].response;
+        let both_name_an_object = response.same_object(first_success).is_some();
 
         if is_of_other_task {
             ReturnedObject::OfOtherTask
@@ -61,7 +73,7 @@ impl Ledger {
         } else if first_success_id == id {
             // There is no earlier success to compare with.
             ReturnedObject::Unknown
-        } else if is_first_mention && response.is_distinct_from(first) {
+        } else if is_new_to_task && response.is_distinct_from(first_success) {
             ReturnedObject::New
         } else if both_name_an_object {
             ReturnedObject::Same
@@ -102,6 +114,7 @@ impl Ledger {
         }
 
         // B got A's order, so only a count could confirm whether B wrote. Under A's key, assume that it did not.
+        // Otherwise the service had no key by which to mistake B for A, so assume that it did.
         if returned_object == ReturnedObject::OfOtherTask {
             if !response.counts_every_success {
                 self.doubts.insert(Doubt::Uncounted);
@@ -114,7 +127,7 @@ impl Ledger {
     }
 
     /// A replay shows that an earlier request took effect. This credits that effect, if the ledger does not have it
-    /// yet.
+    /// yet. For example, a request gets 504, which proves no effect, and its retry gets order 1, marked as a replay.
     pub(super) fn infer_earlier_effect(&mut self, id: DeliveryId) {
         let Delivery { task, response, returned_object, .. } = self.deliveries[id];
         let is_replay_of_own_task = response.outcome == Outcome::Replay
@@ -140,14 +153,18 @@ impl Ledger {
         }
 
         if account.effects == 0 {
+            // A replayed 202 shows that the work was queued, and not that it was done.
             let is_only_queued = response.status == Some(202);
-            let original_may_still_arrive = !self.is_idle() && account.deliveries.len() > 1;
-            return !is_only_queued && !original_may_still_arrive;
+            // A replay can overtake the original's response, which will then show the effect itself.
+            let original_may_be_in_flight = !self.is_idle() && account.deliveries.len() > 1;
+            return !is_only_queued && !original_may_be_in_flight;
         }
 
         // The task has an effect already. A replay of another object under another key reveals a second effect.
+        // For example, key k1 returns order 1. Key k2 first gets 504, and then a replay of order 2.
         let Some(earlier_success) = account.first_success.filter(|first| *first != id) else { return false };
-        let has_new_key = self.tasks.calls[call].deduplication_key.is_some() && !self.key_has_effect(call);
-        has_new_key && response.same_object(&self.deliveries[earlier_success].response) == Some(false)
+        let has_key_without_effect = self.tasks.calls[call].deduplication_key.is_some() && !self.key_has_effect(call);
+        let names_other_object = response.same_object(&self.deliveries[earlier_success].response) == Some(false);
+        has_key_without_effect && names_other_object
     }
 }

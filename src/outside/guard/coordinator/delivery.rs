@@ -6,7 +6,17 @@
 //! cancellation. [`Coordinator::cancel`] then finds the reply's [`Receipt`], which says what the client would have
 //! learned, and marks the result as not seen again.
 //!
-//! A request and its retries are *bound* to one *call* in the journal, and all wait for that call's result.
+//! A request and its retries are *bound* to one *call* in the journal, and all wait for that call's result. A request's
+//! *deadline* is the time at which its client presumably times out. These events change the journal:
+//!
+//! | Event before the reply | Change | Meaning |
+//! |---|---|---|
+//! | The deadline passes | `PassDeadline` | The client may have given up, but still gets its reply. |
+//! | The client reports a timeout, or leaves | `GiveUp` | The call runs on, so that a retry can get its result. |
+//! | A person cancels the last waiting request | `Stop`, `GiveUp` | The server should cancel the call too. |
+//!
+//! "Not seen" must survive a power loss, or a retry could pass for a new write. Losing "seen" only makes the guard more
+//! cautious, so that needs only to survive a process crash. An update that cannot be committed is queued in `backlog`.
 
 use super::{CancellationReason, Coordinator, PendingRequest, Receipt};
 use crate::guard::record::{BRIEF_RETENTION, CallId, Change, State, Timestamp};
@@ -14,7 +24,8 @@ use crate::guard::store::{Durability, Store, Target, Update};
 
 /// How many ended requests are remembered, in case a cancellation follows.
 const ENDED_REQUESTS_MAX: usize = 256;
-/// The deadline of a request whose client has disconnected. It is always in the past.
+/// The deadline of a request whose client has disconnected. It is always in the past, so the request no longer
+/// counts as waiting, and any reply to it is late.
 const DISCONNECTED_DEADLINE: Timestamp = 0;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -35,6 +46,7 @@ impl EndedRequest {
 impl<M: Clone> Coordinator<M> {
     /// Records that a reply was written to the client. `at` is the time at which the writing began.
     pub(in crate::guard) fn note_reply_written(&mut self, store: &mut impl Store, receipt: Receipt, at: Timestamp) {
+        // Late replies are trusted by default, because without `--client-timeout` the deadline is only a guess.
         let is_before_client_timeout = at < receipt.deadline;
         if is_before_client_timeout || self.settings.trusts_late_replies {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
@@ -71,7 +83,8 @@ impl<M: Clone> Coordinator<M> {
                     // that the client has no result, and the cancellation must come soon after the reply.
                     let lacks_result =
                         reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
-                    if lacks_result && now < replied_at + BRIEF_RETENTION {
+                    let is_soon_after_reply = now < replied_at + BRIEF_RETENTION;
+                    if lacks_result && is_soon_after_reply {
                         self.note_reply_lost(store, &receipt);
                     }
                 }
@@ -88,6 +101,7 @@ impl<M: Clone> Coordinator<M> {
         reason: CancellationReason,
         now: Timestamp,
     ) -> Vec<Update> {
+        // A request without a binding was never sent and has joined no call, so there is no call to update.
         let Some(binding) = cancelled.binding else { return Vec::new() };
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
@@ -100,6 +114,8 @@ impl<M: Clone> Coordinator<M> {
         if may_be_timeout(reason, cancelled.deadline, now) {
             return vec![give_up];
         }
+
+        // It was no timeout, so a person has pressed Stop.
         let stop = Change::Stop { process: self.settings.client.process, send: binding.send_id.send };
         vec![Update::of_call(call, stop), give_up]
     }
@@ -147,8 +163,13 @@ impl<M: Clone> Coordinator<M> {
     pub(in crate::guard) fn disconnect(&mut self, store: &mut impl Store, now: Timestamp) {
         self.pending.retain(|pending| pending.binding.is_some());
         let mut updates = Vec::new();
-        for pending in self.pending.iter_mut().filter(|pending| pending.deadline != DISCONNECTED_DEADLINE) {
+        for pending in &mut self.pending {
+            let is_already_disconnected = pending.deadline == DISCONNECTED_DEADLINE;
+            if is_already_disconnected {
+                continue;
+            }
             pending.deadline = DISCONNECTED_DEADLINE;
+            // `GiveUp` includes the effect of `PassDeadline`, so `note_passed_deadlines` can skip this request.
             pending.is_past_deadline = true;
             updates.extend(pending.binding.map(|binding| binding.give_up(self.settings.overdue_at(now))));
         }

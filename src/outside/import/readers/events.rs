@@ -27,8 +27,22 @@ use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Delivery, End, Key, Outcome, Task, TimedReport, split_into_tasks};
 use crate::import::tool::Payload;
 
-/// The task name of the calls for which the log names no task.
-const UNNAMED: &str = "";
+/// The task that the log gives for an event.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum TaskName<'a> {
+    Named(&'a str),
+    /// All calls without a task are collected under this value, and split into tasks afterwards.
+    Unnamed,
+}
+
+impl<'a> TaskName<'a> {
+    const fn as_str(self) -> &'a str {
+        match self {
+            Self::Named(name) => name,
+            Self::Unnamed => "",
+        }
+    }
+}
 
 /// In the order in which they happen to one call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString)]
@@ -190,15 +204,15 @@ impl EventLog {
         self.events.sort_by_key(|event| (event.at, event.kind));
 
         // Tasks keep the order of their first events.
-        let mut tasks: Vec<(&str, Vec<&Event>)> = Vec::new();
+        let mut tasks: Vec<(TaskName<'_>, Vec<&Event>)> = Vec::new();
         let mut positions = HashMap::new();
-        let mut unassigned = 0_usize;
+        let mut ambiguous_reports = 0_usize;
         for (event, name) in self.events.iter().zip(task_names(&self.events)) {
             let Some(name) = name else {
-                unassigned += 1;
+                ambiguous_reports += 1;
                 continue;
             };
-            if options.given.selection.trace.as_deref().is_some_and(|selected| selected != name) {
+            if options.given.selection.trace.as_deref().is_some_and(|selected| selected != name.as_str()) {
                 continue;
             }
             let position = *positions.entry(name).or_insert(tasks.len());
@@ -212,8 +226,9 @@ impl EventLog {
         for (name, events) in tasks {
             emit_tasks(name, events, emit);
         }
-        if unassigned > 0 {
-            warnings.push(format!("Ignored {} that could belong to several tasks.", counted(unassigned, "report")));
+        if ambiguous_reports > 0 {
+            warnings
+                .push(format!("Ignored {} that could belong to several tasks.", counted(ambiguous_reports, "report")));
         }
         warnings
     }
@@ -221,7 +236,7 @@ impl EventLog {
 
 /// The name of the task of each event. An event without a `task` takes that of its call, or else the only one in the
 /// log. `None` for a report that could belong to several tasks.
-fn task_names(events: &[Event]) -> Vec<Option<&str>> {
+fn task_names(events: &[Event]) -> Vec<Option<TaskName<'_>>> {
     let mut all_names: BTreeSet<&str> = BTreeSet::new();
     let mut by_call: HashMap<&str, &str> = HashMap::new();
     for event in events.iter().filter(|event| !event.task.is_empty()) {
@@ -235,13 +250,13 @@ fn task_names(events: &[Event]) -> Vec<Option<&str>> {
     let mut names = Vec::with_capacity(events.len());
     for event in events {
         let name = if !event.task.is_empty() {
-            Some(event.task.as_str())
+            Some(TaskName::Named(&event.task))
         } else if let Some(&task_of_call) = by_call.get(event.call.as_str()) {
-            Some(task_of_call)
+            Some(TaskName::Named(task_of_call))
         } else if all_names.len() == 1 {
-            all_names.first().copied()
+            all_names.first().copied().map(TaskName::Named)
         } else if all_names.is_empty() || !event.call.is_empty() {
-            Some(UNNAMED)
+            Some(TaskName::Unnamed)
         } else if in_progress.len() == 1 {
             // A report that names neither a task nor a call is about the only task that has not reported yet.
             in_progress.first().copied()
@@ -250,7 +265,7 @@ fn task_names(events: &[Event]) -> Vec<Option<&str>> {
         };
         match (event.kind, name) {
             (EventKind::Sent, Some(name)) => _ = in_progress.insert(name),
-            (EventKind::Reported, Some(name)) => _ = in_progress.remove(name),
+            (EventKind::Reported, Some(name)) => _ = in_progress.remove(&name),
             _ => {}
         }
         names.push(name);
@@ -284,20 +299,21 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
     calls
 }
 
-/// Emits the events of one name as one task. [`UNNAMED`] calls are split into tasks by their keys, arguments and order.
-fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
+/// Emits the events of one name as one task. Unnamed calls are split into tasks by their keys, arguments and order.
+fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
     let last_report = events.iter().rfind(|event| event.kind == EventKind::Reported);
     let report = last_report.and_then(|event| Some(TimedReport { at: event.at, status: event.report? }));
     let calls = collect_calls(events);
 
     // `history::group` compares calls on the same route, and puts those with the same `name` in one task. An event log
     // has no routes, so all of these calls get the same one.
-    let name_fingerprint = Fingerprint::of(name);
+    let name_fingerprint = Fingerprint::of(name.as_str());
+    let shared_route = name_fingerprint;
     let logged: Vec<_> = calls
         .iter()
         .map(|CollectedCall { call, task_field }| history::LoggedCall {
-            name: if name == UNNAMED { *task_field } else { Some(name_fingerprint) },
-            ..call.grouping_facts(name_fingerprint)
+            name: if name == TaskName::Unnamed { *task_field } else { Some(name_fingerprint) },
+            ..call.grouping_facts(shared_route)
         })
         .collect();
     let memberships = history::group(&logged);
@@ -305,13 +321,13 @@ fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
 
     let is_only_task = groups.len() == 1;
     for group in groups {
-        let operation: Arc<str> = if name == UNNAMED { "calls" } else { name }.into();
+        let operation: Arc<str> = if name == TaskName::Unnamed { "calls" } else { name.as_str() }.into();
         let mut task = Task::new(
             Format::EventLog,
             Arc::clone(&operation),
             group.into_iter().map(|collected| collected.call).collect(),
         );
-        task.trace_id = if name == UNNAMED { None } else { Some(operation) };
+        task.trace_id = if name == TaskName::Unnamed { None } else { Some(operation) };
         // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
@@ -328,6 +344,8 @@ fn apply_to_call(event: &Event, call: &mut Call) {
     if call.arguments.is_none() {
         call.arguments.clone_from(&event.payload.arguments);
     }
+
+    // A log may omit `received`, because an effect or a reply also shows that the request arrived.
     let implies_arrival = matches!(event.kind, EventKind::Effect | EventKind::Replied) && call.deliveries.is_empty();
     if event.kind == EventKind::Received || implies_arrival {
         call.deliveries.push(Delivery { arrived_at: at, ..Delivery::default() });
@@ -342,6 +360,7 @@ fn apply_to_call(event: &Event, call: &mut Call) {
         (EventKind::Effect, Some(delivery)) => {
             delivery.effect_times.push(at);
             delivery.source = Some(Source::Observed);
+            // The log states this effect, so it counts even if the response is marked as a replay.
             delivery.has_user_named_effects = true;
         }
         (EventKind::Replied, Some(delivery)) => {

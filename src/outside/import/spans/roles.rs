@@ -3,13 +3,16 @@
 //! A *handler* is a server's or consumer's span, and a *hop* is a handler or a client span that may write. A call
 //! through a gateway has these spans, each the parent of the next:
 //!
-//! | Span | Role |
-//! |---|---|
-//! | The agent's tool | `Wrapper` |
-//! | Its `POST /charges` | `Call` |
-//! | The gateway's handler | `Proxy` |
-//! | The gateway's own `POST /charges` | `None` |
-//! | The service's handler | `Delivery` |
+//! | Span | Role | Its `upstream`, when its role is decided |
+//! |---|---|---|
+//! | The agent's tool | `Call` at first, then `Wrapper` | `None` |
+//! | Its `POST /charges` | `Call` | `Call` |
+//! | The gateway's handler | `Proxy` | `Call` |
+//! | The gateway's own `POST /charges` | `Call` at first, then `None` | `Proxy` |
+//! | The service's handler | `Delivery` | `Proxy` |
+//!
+//! Every client span that may write starts as a `Call`. One pass from the top then decides each role by the span's
+//! `upstream`: the role of the nearest hop above it, skipping any hop whose role is `None`.
 
 mod proxies;
 
@@ -42,8 +45,6 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole>
     let hops = tree.nearest(|index| roles[index] == PathRole::Call || is_handler(&tree.spans[index]));
     let only_forwards = proxies::find_forwarders(tree, &roles, &hops);
 
-    // A request's role depends on its `upstream`: the role of the nearest hop above it, skipping any that are `None`.
-    // In the table above, that is `Proxy` both for the gateway's own request and for the service's handler.
     let mut upstream = vec![PathRole::None; tree.spans.len()];
     for &index in &tree.top_down {
         let Some(request) = tree.spans[index].request() else { continue };
@@ -110,7 +111,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
         Activity::Client(request) => request.protocol == Protocol::Tool,
         _ => false,
     });
-    // `--match` overrides these guesses.
+    // With `--match`, the user has named the calls, so none is dropped for being under a model or of unknown protocol.
     let uses_conventions = !options.has_match_option();
 
     let mut roles = vec![PathRole::None; tree.spans.len()];
@@ -134,7 +135,7 @@ fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [P
         |index: SpanIndex, protocol| tree.spans[index].request().is_some_and(|request| request.protocol == protocol);
 
     // Such a span is no call if it wraps a model request or a read such as a `GET`.
-    let mut has_server = HashSet::new();
+    let mut spans_answered_by_server = HashSet::new();
     for (index, span) in tree.spans.iter().enumerate() {
         let Some(parent) = tree.parent(index).filter(|parent| has_protocol(*parent, Protocol::Unknown)) else {
             continue;
@@ -142,7 +143,7 @@ fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [P
         if matches!(span.activity, Activity::Model) || span.request().is_some_and(Request::is_read_by_method) {
             roles[parent] = PathRole::None;
         } else if span.kind.is_server_or_consumer() {
-            has_server.insert(parent);
+            spans_answered_by_server.insert(parent);
         }
     }
 
@@ -150,7 +151,7 @@ fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [P
     for (index, role) in roles.iter_mut().enumerate() {
         if has_protocol(index, Protocol::Unknown)
             && steps.above(index).is_some_and(|step| has_protocol(step, Protocol::Tool))
-            && !has_server.contains(&index)
+            && !spans_answered_by_server.contains(&index)
         {
             *role = PathRole::None;
         }

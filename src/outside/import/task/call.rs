@@ -98,6 +98,7 @@ impl Outcome {
     /// Whether the call failed, but may have had an effect.
     pub(in crate::import) fn is_ambiguous(self) -> bool {
         match self {
+            // 200 to 303 are no failures, because a form post that succeeds is usually answered with a redirect.
             Self::Status(status) => !(200..=303).contains(&status) && !failure::is_rejection(status),
             Self::TimedOut | Self::Reset | Self::AmbiguousError | Self::Unconfirmed => true,
             Self::NotSent | Self::Declined | Self::Failed => false,
@@ -161,7 +162,7 @@ pub(in crate::import) struct Delivery {
     pub has_reads: bool,
     /// The consumer, if this is a message from a queue. Each of several consumers may process the message once.
     pub consumer: Option<Fingerprint>,
-    /// Whether the effects are spans that `--effect` names.
+    /// Whether the effects are spans that `--effect` names, or `effect` lines of an event log.
     pub has_user_named_effects: bool,
     /// Whether the service recognised a repeat, and returned its first response.
     pub is_replay: bool,

@@ -5,13 +5,17 @@
 //!
 //! | Setting | Change |
 //! |---|---|
-//! | A scenario's `expect`, passed here as `expected` | The outcome must match, even if it is a duplicate. |
+//! | A scenario's `expect` | The outcome must match, even if it is a duplicate. |
 //! | `--at-most-once` | A task may have no effect, but the client's report must be true. |
 //! | `--strict` | An untested task, a delay that provoked no retry, or a false report of failure also fails the run. |
 //!
 //! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
 //! passes with `--at-most-once`. A client that never works could pass in the same way, so the lab checks it in a
-//! *fault-free run*: a run of the same client without a fault.
+//! *fault-free run*: a run of the same client without a fault. The steps are:
+//!
+//! 1. [`RunSummary::new`] lets the run pass for now, with a note, and `needs_fault_free_run` returns true.
+//! 2. The caller makes that run, and passes it to `apply_fault_free_run`.
+//! 3. The note is removed. If the client did not complete its task even then, the first run fails as untested.
 
 use retryscope_core::model::Text;
 use retryscope_core::model::number::counted;
@@ -38,6 +42,7 @@ const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it 
 pub struct RunSummary {
     #[serde(flatten)]
     pub result: LabResult,
+    /// `None` if the summary has only the result, without the engine's judgement.
     pub evidence: Option<Sources>,
     /// The reasons why the evidence allows more than one verdict.
     pub doubts: Vec<Doubt>,
@@ -184,8 +189,10 @@ impl RunSummary {
         }
 
         let context = Context::of(engine, &judgement);
-        // An error in the lab or the upstream has its own message.
-        if self.failure(None).is_some() && self.result.trouble.is_none() {
+        let fails_without_expect = self.failure(None).is_some();
+        // An error in the lab or the upstream has its own message, and needs no advice.
+        let has_lab_error = self.result.trouble.is_some();
+        if fails_without_expect && !has_lab_error {
             let problem = engine.inspect(|live, _| Problem::of(self, &judgement, live, engine.options()));
             self.advice = problem.map(|problem| problem.advice(&context));
         }
@@ -193,9 +200,10 @@ impl RunSummary {
         // A single run is judged by its scenario's `expect`, and a row in the table of `--faults` is not. This run may
         // be either, so try both.
         let setup = engine.setup();
-        let may_pass = self.failure(None).is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
+        let may_pass = !fails_without_expect || self.failure(setup.scenario.expect.as_ref()).is_none();
         let is_test_suite = engine.suite().is_active();
-        if judgement.lacks_fault_free_run && !is_test_suite && may_pass {
+        let has_never_completed = judgement.lacks_fault_free_run;
+        if has_never_completed && !is_test_suite && may_pass {
             self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
             let fallback_advice = Problem::Shortfall(Shortfall::FailsWithoutFault).advice(&context);
             self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
@@ -211,8 +219,8 @@ impl RunSummary {
     pub(crate) fn apply_fault_free_run(&mut self, fault_free: &Self) {
         let Some(UncheckedCompletion { fallback_advice }) = self.unchecked_completion.take() else { return };
         self.result.notes.retain(|note| note.as_str() != COMPLETION_UNCHECKED);
-        let LabResult { charges, verdict, cut_off, .. } = &fault_free.result;
-        let has_effect = *charges > 0 && *verdict != Some(Verdict::Missing);
+        let LabResult { charges: effects, verdict, cut_off, .. } = &fault_free.result;
+        let has_effect = *effects > 0 && *verdict != Some(Verdict::Missing);
         if has_effect && !cut_off && fault_free.report == Some(Report::Completed) {
             return;
         }
@@ -227,7 +235,7 @@ impl RunSummary {
         self.advice = Some(fault_free.advice.clone().unwrap_or(fallback_advice));
     }
 
-    /// Why the run fails, if it does.
+    /// Why the run fails, if it does. `expected` is the scenario's `expect`. Without it, the default rule applies.
     pub fn failure(&self, expected: Option<&Expect>) -> Option<String> {
         if let Some(suite) = &self.suite {
             return suite.failure.clone();
@@ -269,7 +277,7 @@ impl RunSummary {
         let LabResult { verdict, attempts, refused, cut_off, .. } = &self.result;
         let has_allowed_verdict = match verdict {
             Some(Verdict::ExactlyOnce) => true,
-            // A write that the lab refused was not tested.
+            // No effect proves nothing if the client sent no request, or the lab refused one as unreadable.
             Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
             Some(Verdict::Duplicate) | None => false,
         };
@@ -368,13 +376,13 @@ impl Engine {
         }
         self.set_baseline(fault_free.baseline.clone());
 
-        let LabResult { charges, verdict, cut_off, .. } = fault_free.result;
+        let LabResult { charges: effects, verdict, cut_off, .. } = fault_free.result;
         let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.has_tested_nothing;
         // Only the count of a run that passed shows how many effects the client intends.
         self.expect_by_default(if has_passed {
-            Expectation::FaultFree(charges)
+            Expectation::FaultFree(effects)
         } else {
-            Expectation::FailedFaultFree(charges)
+            Expectation::FailedFaultFree(effects)
         });
     }
 

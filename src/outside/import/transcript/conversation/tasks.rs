@@ -1,4 +1,5 @@
-//! Groups the writes of a finished conversation into tasks.
+//! Groups the writes of a finished conversation into tasks. A *tool call* is one use of a tool by the agent. It can
+//! contain several *writes*, such as the two requests in case 2 below.
 //!
 //! Each *finding*, such as a possible duplicate, must be reported once, although it can appear several times:
 //!
@@ -39,7 +40,8 @@ impl Conversation {
         let memberships = assign_to_tasks(&writes);
         let mut writes_by_task = split_into_tasks(writes, &memberships, |write| &mut write.call);
 
-        // Case 1: drop a task if one other conversation owns all of it.
+        // Case 1: drop a task if one other conversation owns all of it. If the owners differ, this may be the only
+        // conversation that shows the calls together, as when a resumed session retries a copied call.
         let other_owner = |write: &Write| owners.other_owner(self.call_identities[write.tool_call_index], id);
         writes_by_task.retain(|writes| {
             let first_owner = other_owner(&writes[0]);
@@ -64,6 +66,7 @@ impl Conversation {
         let mut scripts_with_event_finding = HashSet::new();
         for writes in writes_by_task {
             let tool_calls: Vec<usize> = writes.iter().map(|write| write.tool_call_index).collect();
+            // A script is identified by the index of the tool call that ran it.
             let scripts_of_events: Vec<usize> = writes.iter().filter_map(|write| write.parent_script).collect();
             let is_guess_with_events = writes.iter().all(|write| write.is_covered_by_events);
             let task = self.build_task(writes, id);
@@ -73,7 +76,8 @@ impl Conversation {
             }
 
             // Case 2: of the tasks from the same tool calls, keep the first with a finding and the first without one.
-            if !seen_tasks.insert((tool_calls.clone(), has_finding)) {
+            let is_first = seen_tasks.insert((tool_calls.clone(), has_finding));
+            if !is_first {
                 continue;
             }
             if !is_guess_with_events {
@@ -107,8 +111,9 @@ impl Conversation {
 
         let reads = self.reads_between(first, last);
 
-        // So far, all times are positions in the conversation. Timestamps replace them only if none is missing.
-        task.has_timestamps = has_timestamps(&writes) && reads.iter().all(|read| read.start_timestamp.is_some());
+        // So far, all times are *steps*: positions in the conversation. A step cannot be compared with a timestamp, so
+        // timestamps replace either all of a task's steps or none.
+        task.has_timestamps = has_usable_timestamps(&writes) && reads.iter().all(|read| read.start_timestamp.is_some());
         let time =
             |timestamp: Option<u64>, step: u64| if task.has_timestamps { timestamp.unwrap_or(step) } else { step };
         let lookups =
@@ -124,6 +129,7 @@ impl Conversation {
         task
     }
 
+    /// The reads by which the agent may have checked whether `first` took effect, before it sent `last`.
     fn reads_between(&self, first: &Write, last: &Write) -> Vec<&Read> {
         let first_end = first.call.ended_at().unwrap_or(first.call.sent_at);
         let start = self.reads.partition_point(|read| read.lookup.at < first_end);
@@ -132,26 +138,24 @@ impl Conversation {
 }
 
 fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
-    let empty = Arguments::from_payload(Map::new());
+    let empty_arguments = Arguments::from_payload(Map::new());
     let mut calls = Vec::with_capacity(writes.len());
     for write in writes {
-        let mut call = LoggedCall {
-            name: write.task_name,
-            turn: None,
-            ..write.call.grouping_facts(Fingerprint::of(&write.operation))
+        // A repeat after a success joins the same task only if both calls have the same `turn`. So "charge, charge" is
+        // one task with a duplicate. A message from the user starts a new turn, and so does an undo, as in "charge,
+        // refund, charge". Agents repeat tools that create nothing on purpose, so those get `None`, which never joins.
+        let turn = if write.access == Access::Create {
+            Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
+        } else {
+            None
         };
+        let route = Fingerprint::of(&write.operation);
+        let mut call = LoggedCall { name: write.task_name, turn, ..write.call.grouping_facts(route) };
 
         // Missing arguments count as unknown, so any later call could be the retry. But if such a call was declined,
         // its arguments were really empty.
         if write.call.outcome() == Some(Outcome::Declined) {
-            call.arguments.get_or_insert(&empty);
-        }
-
-        // "Charge, charge" is one task with a duplicate, if both calls have the same `turn`. A message from the user
-        // starts a new turn, and so does an undo, as in "charge, refund, charge". Only tools that create get a turn,
-        // because agents repeat other tools on purpose.
-        if write.access == Access::Create {
-            call.turn = Some(Fingerprint::of((write.turn, write.earlier_undo_count)));
+            call.arguments.get_or_insert(&empty_arguments);
         }
         calls.push(call);
     }
@@ -159,7 +163,7 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
 }
 
 /// Whether the timestamps give each call a duration and keep the calls in order.
-fn has_timestamps(writes: &[Write]) -> bool {
+fn has_usable_timestamps(writes: &[Write]) -> bool {
     let has_duration = |write: &Write| {
         write.start_timestamp.is_some() && (write.call.end.is_none() || write.end_timestamp > write.start_timestamp)
     };

@@ -97,6 +97,7 @@ fn compare_contents(
         return BodyComparison::default();
     }
     let sizes = Sizes::of(first_decoded, retry_decoded);
+    // The client has serialised its JSON again, so `{"a":1}` has become the string `"{\"a\":1}"`.
     if content::unquoted(retry_decoded).is_some_and(|inner| inner == first_decoded) {
         return DefectDetail::EncodedTwice.into();
     }
