@@ -13,6 +13,9 @@ use strum::VariantArray as _;
 
 use super::spans::{Actor, Span, spans};
 
+/// The name and category of every arrow, which leads from a span to one of its parts.
+const ARROW_LABEL: &str = "part";
+
 pub fn trace(run: &Trace) -> String {
     let spans = spans(run);
     let tids = thread_ids(&spans);
@@ -23,11 +26,12 @@ pub fn trace(run: &Trace) -> String {
         if let Some(parent) = span.parent
             && spans[parent].actor != span.actor
         {
-            // An arrow starts in the parent's thread, and finishes in this span's thread at the same time.
+            // An arrow starts in the parent's thread, and finishes in this span's thread at the same time. The viewer
+            // pairs the two ends by `id`. A span has only one parent, so its index is unique among the arrows.
             for (ph, endpoint) in [("s", parent), ("f", index)] {
                 events.push(json!({
                     "ph": ph, "bp": "e", "pid": pid(spans[endpoint].actor), "tid": tids[endpoint],
-                    "id": index, "ts": micros(span.from), "name": "part", "cat": "part",
+                    "id": index, "ts": micros(span.from), "name": ARROW_LABEL, "cat": ARROW_LABEL,
                 }));
             }
         }
@@ -54,6 +58,7 @@ fn thread_ids(spans: &[Span]) -> Vec<usize> {
         if let Some(parent) = span.parent
             && spans[parent].actor == span.actor
         {
+            // Parents come before their children in `spans`, so the parent already has its thread.
             tids.push(tids[parent]);
             continue;
         }

@@ -28,7 +28,7 @@ pub(super) struct RecipeCheck {
 
 /// Checks the client's changes alone, and then together with the service's changes if there are any.
 pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeCheck {
-    let client_fix = search_faults(&fixed_client(spec), stop, progress);
+    let client_fix = safety_checked_fix(&fixed_client(spec), stop, progress);
     let changes = Changes::for_check(spec);
     if changes.service().is_empty() {
         if client_fix.swept.is_right() {
@@ -38,10 +38,12 @@ pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
     }
 
     let both_fixed = changes.complete();
-    let full_fix = search_faults(&prepared_for_check(&both_fixed), stop, progress);
-    // Unlike `is_right` above, this lets a policy pass that gives up honestly even without a fault.
-    let may_do_harm = full_fix.swept.wrong.is_some() || full_fix.swept.too_long > 0;
-    if may_do_harm {
+    let full_fix = safety_checked_fix(&prepared_for_check(&both_fixed), stop, progress);
+    // `is_right` above makes these two tests, and also demands that the policy completes if there is no fault. Here, a
+    // policy that gives up honestly without a fault still passes.
+    let has_wrong_outcome = full_fix.swept.wrong.is_some();
+    let has_skipped_runs = full_fix.swept.too_long > 0;
+    if has_wrong_outcome || has_skipped_runs {
         return RecipeCheck { remedy: Remedy::None, stopgap: Some(client_fix) };
     }
 
@@ -53,7 +55,7 @@ pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
 }
 
 /// Runs the safety check, and returns the policy together with its results (`swept`).
-fn search_faults(fixed: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
+fn safety_checked_fix(fixed: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
     let swept = sweep::check(fixed, &bounds(fixed.settings()), stop, progress);
     Fix { strategy: closest_scenario(fixed).strategy, swept }
 }
@@ -78,7 +80,8 @@ fn try_add_rewording(run: &RunSpec) -> Option<RunSpec> {
     }
     let reworded = run.with(|parts| parts.add(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
 
-    // A call that changes a material argument is not a retry.
+    // A call that changes a material argument is not a retry. If a record treats `description` as material, new words
+    // would make the harness ask a person, so such a run gets no rewording.
     for argument in reworded.rewording()?.retry().keys() {
         if fix::client::pins(run).flatten().any(|pin| pin.is_material(argument)) {
             return None;
@@ -106,7 +109,8 @@ pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
     scenario
 }
 
-/// A change to the service, as an answer that patches one field of the contract.
+/// A change to the service, as an answer that patches one field of the contract. For example, support for keys sets
+/// `{"contract": {"keys": "stored"}}`.
 fn as_answer(change: ServiceChange, before: &RunSpec, after: &RunSpec) -> Answer {
     let field = change.field();
     let value = json!(after.settings().contract)[field].take();

@@ -10,12 +10,15 @@ use crate::recipe::STEPS;
 /// the real `once` does.
 pub fn outline() -> &'static Listing {
     static OUTLINE: LazyLock<Listing> = LazyLock::new(|| {
-        // The recipe's page is recognised by its `decisions`: the table of what follows each kind of response.
-        let listing = Talk::built_in().staging.into_iter().find_map(|beat| match beat.page.code {
-            Some(Code::Own(listing)) if !listing.decisions.is_empty() => Some(listing),
-            _ => None,
+        // Only code that is written in the lesson file has a listing. Other code is generated from the run.
+        let pages = Talk::built_in().staging.into_iter().map(|entry| entry.page);
+        let mut listings = pages.filter_map(|page| match page.code {
+            Some(Code::Own(listing)) => Some(listing),
+            Some(Code::Harness | Code::Service) | None => None,
         });
-        let mut listing = listing.expect("the built-in lesson has a page for the recipe");
+        // The recipe is recognised by its `decisions`: the table of what follows each kind of response.
+        let recipe = listings.find(|listing| !listing.decisions.is_empty());
+        let mut listing = recipe.expect("the built-in lesson has a page for the recipe");
 
         // The lesson's steps name an example ID. Advice is shown for any task, so use the general sentences instead.
         for (step, sentence) in listing.steps.iter_mut().zip(STEPS) {

@@ -142,6 +142,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
         swept.plans += 1;
         let calls = events.iter().filter_map(Target::sent_in).filter(|target| !target.is_lookup());
         swept.calls = swept.calls.max(u32::try_from(calls.count()).unwrap_or(u32::MAX));
+        // `kinds` gives one outcome for each agent. A plan counts once, however many agents have that outcome.
         if tally.kinds(&participants).any(|kind| kind == OutcomeKind::HonestUnknown) {
             swept.escalations += 1;
         }
@@ -290,6 +291,7 @@ const fn key_rank(strategy: &Strategy) -> u8 {
 /// The number of settings that differ. All settings beyond the six named here count as one.
 fn changed_settings(one: &Strategy, other: &Strategy) -> usize {
     let Strategy { key, verify, max_attempts, on_exhausted, on_unverified, transport, .. } = one.clone();
+    // Copy these six into `other`. If the two strategies still differ, they do so in a further setting.
     let differs_elsewhere =
         *one != Strategy { key, verify, max_attempts, on_exhausted, on_unverified, transport, ..other.clone() };
     let differences = [

@@ -20,6 +20,14 @@
 //!
 //! Decisions are made in the order of simulated time, and never change earlier events. So each plan is visited once,
 //! and none is built for a call that is never made. A pause does not count as a fault.
+//!
+//! For example, the plan "request 1 is late, and response 2 is lost" is reached along one of two paths. If the retry
+//! is sent at 00:31, they are:
+//!
+//! | Request 1 arrives at | First decision | Second | Third |
+//! |---|---|---|---|
+//! | 00:20 | Request 1 is late. | It arrives at 00:20. | Response 2 is lost, if there still is a call 2. |
+//! | 00:40 | Request 1 is late. | Response 2 is lost. | Request 1 arrives at 00:40. |
 
 mod target;
 
@@ -33,7 +41,7 @@ use crate::model::{Participants, SimDuration, Time};
 use crate::sim::{JitteredPause, Simulator};
 use crate::trace::{Event, EventKind, MessageId, Recorder, Tally};
 
-/// The placeholder for an undecided delay: longer than any run.
+/// The placeholder for an undecided delay: about 1,100 years, which is longer than any run.
 const UNDECIDED: SimDuration = SimDuration::ms(1 << 45);
 
 /// Visits every distinct plan until `visit` breaks. Returns the number of plans skipped for too many events.
@@ -42,7 +50,8 @@ pub(super) fn every_plan_while(
     bounds: &Bounds,
     mut visit: impl FnMut(&FaultPlan, &Tally, &[Event]) -> ControlFlow<()>,
 ) -> u64 {
-    let mut walk = Walk::new(participants, bounds, &|| false);
+    let never_cancelled = || false;
+    let mut walk = Walk::new(participants, bounds, &never_cancelled);
     let mut stack = vec![Node::default()];
     let mut too_long = 0;
     while let Some((node, step)) = walk.next(&mut stack) {
@@ -103,7 +112,7 @@ pub(super) struct Node {
     /// Breaks ties with the last arrival or outage. Suppose that request 1 was decided to arrive at 00:31, when the
     /// client sends request 2 anyway. Request 2 is listed here, and counts as earlier, so no child gives it a fault.
     /// Another branch visits that plan, by choosing the fault first and the arrival second.
-    sent_anyway: Vec<Target>,
+    tied_earlier_targets: Vec<Target>,
 }
 
 /// Simulates nodes and finds their children. The caller keeps the nodes that are still to be visited.
@@ -119,14 +128,14 @@ pub(super) struct Walk<'a> {
     /// A buffer for the same run with one fault removed.
     events_without_fault: Vec<Event>,
     /// Polled for cancellation within a step, which can take thousands of runs.
-    stopped: &'a (dyn Fn() -> bool + Sync),
+    is_cancelled: &'a (dyn Fn() -> bool + Sync),
 }
 
 impl<'a> Walk<'a> {
     pub(super) fn new(
         participants: &'a Participants<'a>,
         bounds: &'a Bounds,
-        stopped: &'a (dyn Fn() -> bool + Sync),
+        is_cancelled: &'a (dyn Fn() -> bool + Sync),
     ) -> Self {
         Self {
             participants,
@@ -135,7 +144,7 @@ impl<'a> Walk<'a> {
             sweep: Sweep::default(),
             events: Vec::new(),
             events_without_fault: Vec::new(),
-            stopped,
+            is_cancelled,
         }
     }
 
@@ -192,14 +201,15 @@ impl<'a> Walk<'a> {
     /// Whether removing any one fault changes the run.
     fn every_fault_matters(&mut self, plan: &FaultPlan) -> bool {
         let seed = self.participants.scenario.seed;
-        let calls = plan.calls.len();
-        let lookups = plan.lookups.len();
+        // The index runs through the faults of calls, then those of lookups, and then the outage.
+        let call_faults = plan.calls.len();
+        let lookup_faults = plan.lookups.len();
         (0..plan.len()).all(|index| {
             let mut reduced = plan.clone();
-            if index < calls {
+            if index < call_faults {
                 reduced.calls.remove(index);
-            } else if index < calls + lookups {
-                reduced.lookups.remove(index - calls);
+            } else if index < call_faults + lookup_faults {
+                reduced.lookups.remove(index - call_faults);
             } else {
                 // A plan of this search has at most one outage.
                 reduced.outages.clear();
@@ -214,6 +224,7 @@ impl<'a> Walk<'a> {
     /// Adds a child for each fault on each message that is sent after the last decision and before event `end_index`.
     fn branch_on_faults(&self, node: &Node, end_index: usize, children: &mut Vec<Node>) {
         let start_index = node.last_pause.map_or(0, |pause| pause.event_index);
+        // Faults are decided in sending order: after a fault on call 2, a child may add one to call 3, but not call 1.
         let mut is_past_last_fault = false;
         for event in &self.events[start_index..end_index] {
             let Some(target) = Target::sent_in(event) else { continue };
@@ -225,7 +236,7 @@ impl<'a> Walk<'a> {
                 }
                 Some(Decision::Fault(_)) => is_past_last_fault,
                 Some(Decision::Arrival(_, at) | Decision::Outage(at)) => {
-                    event.at > at || (event.at == at && !node.sent_anyway.contains(&target))
+                    event.at > at || (event.at == at && !node.tied_earlier_targets.contains(&target))
                 }
             };
             if !follows_last_decision || target.has_fault_in(&node.plan) || target.number() > self.bounds.calls {
@@ -261,15 +272,18 @@ impl<'a> Walk<'a> {
     /// Adds a child for each arrival time of a late message at which the order of events changes, from the last
     /// decision to event `end_index`. Returns whether all were found.
     fn branch_on_late_arrivals(&mut self, node: &Node, end_index: usize, children: &mut Vec<Node>) -> bool {
-        let Self { participants, stopped, .. } = *self;
+        let Self { participants, is_cancelled, .. } = *self;
         let events = &self.events;
         let scenario = participants.scenario;
         let latency = scenario.network.latency;
         let Some(last_report) = events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_))) else {
             return true;
         };
-        // The `horizon` is the time for which a run still awaits late messages after the last report.
-        let end = events.get(end_index).map_or(last_report.at + scenario.horizon, |event| event.at);
+        let end = match events.get(end_index) {
+            Some(start_of_next_pause) => start_of_next_pause.at,
+            // The `horizon` is the time for which a run still awaits late messages after the last report.
+            None => last_report.at + scenario.horizon,
+        };
 
         let mut is_complete = true;
         for (index, &(target, kind)) in node.undecided_delays.iter().enumerate() {
@@ -284,7 +298,7 @@ impl<'a> Walk<'a> {
             let mut plan = node.plan.clone();
             let (ranges, found_all) = self.sweep.stretches(participants, &node.plan, (earliest, latest), |at, run| {
                 target.set_fault(&mut plan, kind, at - start);
-                if !stopped() {
+                if !is_cancelled() {
                     // If the run exceeds the event limit, the events up to that limit are compared.
                     self.simulator.run_under(participants, &plan, scenario.seed, run).ok();
                 }
@@ -307,9 +321,9 @@ impl<'a> Walk<'a> {
             return;
         }
         for at in self.arrivals_at_service(node, end_index) {
-            for sees in &self.bounds.outages {
+            for &response in &self.bounds.outages {
                 let mut child = node.child_at(at, Decision::Outage(at), &self.events);
-                child.plan.outages = vec![Outage { from: at.since(Time::ZERO), until: UNDECIDED, sees: *sees }];
+                child.plan.outages = vec![Outage { from: at.since(Time::ZERO), until: UNDECIDED, sees: response }];
                 children.push(child);
             }
         }
@@ -338,7 +352,7 @@ impl<'a> Walk<'a> {
         let from = last_decision_at.max(node.after_last_pause_start());
         let until = self.events.get(end_index).or(self.events.last()).map_or(Time::ZERO, |event| event.at);
 
-        // Indexed by message ID. The service's own messages have no target.
+        // Messages are numbered in sending order, so their IDs index this list. The service's own get `None`.
         let mut targets = Vec::new();
         let mut arrivals = Vec::new();
         for event in &self.events {
@@ -365,13 +379,13 @@ impl<'a> Walk<'a> {
 
     /// Adds a child for each length of `pause` at which the order of events changes. Returns whether all were found.
     fn branch_on_pause(&mut self, node: &Node, pause: JitteredPause, children: &mut Vec<Node>) -> bool {
-        let Self { participants, stopped, .. } = *self;
+        let Self { participants, is_cancelled, .. } = *self;
         let event_index = pause.event_index as usize;
         let start = PauseStart { event_index, at: self.events[event_index].at };
 
         let possible_ends = (start.at + pause.shortest, start.at + pause.longest);
         let (ranges, is_complete) = self.sweep.stretches(participants, &node.plan, possible_ends, |end, events| {
-            if !stopped() {
+            if !is_cancelled() {
                 let plan = node.plan_with_pause(end - start.at);
                 self.simulator.run_under(participants, &plan, participants.scenario.seed, events).ok();
             }
@@ -384,7 +398,7 @@ impl<'a> Walk<'a> {
             undecided_delays: node.undecided_delays.clone(),
             last_pause: Some(start),
             last_decision: None,
-            sent_anyway: Vec::new(),
+            tied_earlier_targets: Vec::new(),
         }));
         is_complete
     }
@@ -393,15 +407,15 @@ impl<'a> Walk<'a> {
 impl Node {
     /// A child for a decision about an arrival or an outage at time `at`. `events` is the run of this node.
     fn child_at(&self, at: Time, decision: Decision, events: &[Event]) -> Self {
-        let sent_anyway = events.iter().filter(|event| event.at == at).filter_map(Target::sent_in).collect();
-        Self { last_decision: Some(decision), sent_anyway, ..self.clone() }
+        let tied_earlier_targets = events.iter().filter(|event| event.at == at).filter_map(Target::sent_in).collect();
+        Self { last_decision: Some(decision), tied_earlier_targets, ..self.clone() }
     }
 
     fn child_with_fault(&self, target: Target, kind: FaultKind, delay: SimDuration) -> Self {
         let mut child = self.clone();
         target.set_fault(&mut child.plan, kind, delay);
         child.last_decision = Some(Decision::Fault(target));
-        child.sent_anyway.clear();
+        child.tied_earlier_targets.clear();
         child
     }
 
@@ -413,6 +427,8 @@ impl Node {
         plan
     }
 
+    /// The first millisecond that is still open to decisions. The ancestors of this node have covered the time up to
+    /// and including the start of the last decided pause.
     fn after_last_pause_start(&self) -> Time {
         self.last_pause.map_or(Time::ZERO, |pause| pause.at + SimDuration::ms(1))
     }
@@ -422,7 +438,8 @@ impl Node {
         let after_last_decision = match self.last_decision {
             None => Time::ZERO,
             Some(Decision::Fault(faulty)) => sent_at(events, faulty),
-            // Simultaneous arrivals are decided in the order of their targets, so that each plan is visited once.
+            // Simultaneous arrivals are decided in the order of their targets, so that each plan is visited once. If
+            // request 1 arrives at 00:40, request 2 may too. If request 2 was decided first, request 1 must come later.
             Some(Decision::Arrival(other, at)) if other < target => at,
             Some(Decision::Arrival(_, at) | Decision::Outage(at)) => at + SimDuration::ms(1),
         };

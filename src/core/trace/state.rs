@@ -5,13 +5,23 @@
 //!
 //! An attempt usually makes one *call*, which is a request and its response. If a *transport* such as an SDK resends
 //! the request, the same attempt makes further calls, and waits only for the latest. A *charge* is any ledger entry.
+//!
+//! For example, a naive retry whose first response is lost:
+//!
+//! | After | Belief | Charges | *Gap* between the two |
+//! |---|---|---|---|
+//! | Attempt 1 starts. | `Waiting` | 0 | `None` |
+//! | The service commits. | `Waiting` | 1 | `Unseen` |
+//! | Attempt 1 times out. | `Unknown` | 1 | `Unseen` |
+//! | Attempt 2 succeeds. | `Done`, which means one charge | 2 | `Wrong` |
 
 use super::event::{ChargeId, Event, EventKind, Message, MessageId, Payload, Report, Response, service_event};
 use super::log::Log;
 use super::world::{Activity, AttemptEnd, Belief, Gap, InFlight, LookupEnd};
 use crate::model::{AgentId, Scenario, TaskId, Time};
 
-/// The state after some number of events. Append-only lists live in the timeline; only their lengths are here.
+/// The state after some number of events. The lists of attempts, lookups and charges only grow, so the run's
+/// *timeline* holds them once, and a state holds only their lengths.
 #[derive(Clone, Debug, Default)]
 pub(super) struct State {
     pub(super) attempt_count: usize,
@@ -47,7 +57,7 @@ pub(super) struct OpenAttempt {
     agent: AgentId,
     number: u32,
     pub(super) timeline_index: usize,
-    /// The number of the call. `None` while the transport backs off.
+    /// The number of the call. `None` until the request is sent, and while the transport backs off.
     awaited_call: Option<u32>,
 }
 
@@ -219,6 +229,7 @@ impl State {
     }
 
     fn remove_arrived(&mut self, message: MessageId) {
+        // IDs rise in sending order, so the list is sorted.
         if let Ok(index) = self.arriving.binary_search(&message) {
             self.arriving.remove(index);
         }
@@ -270,7 +281,8 @@ impl State {
     /// Records that an agent learned of a charge. If it has seen another one before, it knows of a duplicate.
     fn learn_charge(&mut self, agent: AgentId, charge: ChargeId) {
         // One real client can work on several tasks, and then two different charges need not be a duplicate. In such a
-        // run, `charges_by_task` counts only one task, so it does not add up to `new_charges`.
+        // run, `charges_by_task` counts only one task, so it does not add up to `new_charges`: two tasks with one
+        // charge each give a sum of 1, but 2 new charges.
         let has_uncounted_tasks = self.new_charges > self.charges_by_task.iter().sum::<u32>() as usize;
         let agent = &mut self.agents[agent.index()];
         let previous = agent.last_charge_seen.replace(charge);
@@ -333,7 +345,8 @@ impl State {
 }
 
 impl AgentState {
-    /// Merges new evidence into the belief. The strongest wins: a timeout after a success leaves it at `Done`.
+    /// Merges new evidence into the belief. The strongest wins, in the order `Waiting`, `Refused`, `Unknown`, `Done`,
+    /// `Several`. So a refusal after a timeout leaves it at `Unknown`, and a timeout after a success at `Done`.
     fn learn(&mut self, belief: Belief) {
         self.belief = self.belief.max(belief);
     }

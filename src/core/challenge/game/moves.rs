@@ -123,6 +123,7 @@ impl Game {
         }
     }
 
+    /// A level can forbid late requests, by listing them in its rules under `without`.
     fn may_hold(&self, slot: Slot) -> bool {
         match slot {
             Slot::Request(_) => !self.challenge.rules().without.contains(&Exclusion::LateRequests),

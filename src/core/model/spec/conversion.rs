@@ -62,12 +62,12 @@ impl RunSpec {
     /// The scenario that behaves most like this spec. It loses information, so use it only for a public type or a JSON
     /// field that cannot hold a spec.
     pub fn to_scenario(&self) -> Scenario {
+        // The settings already include each circumstance that only sets a field, such as a longer timeout.
         let mut scenario = Scenario::clone(self.settings());
-        let others = scenario.others.iter_mut().map(|other| other.strategy.as_mut());
-        let strategies = std::iter::once(Some(&mut scenario.strategy)).chain(others);
-        for (agent, strategy) in self.agents().zip(strategies) {
+        imitate_hash_and_rewording(&mut scenario.strategy, self.key(), self.rewording());
+        for (agent, other) in self.agents().skip(1).zip(&mut scenario.others) {
             // An agent without a strategy inherits the first agent's.
-            if let Some(strategy) = strategy {
+            if let Some(strategy) = &mut other.strategy {
                 imitate_hash_and_rewording(strategy, self.key_of(agent), self.rewording());
             }
         }
@@ -88,6 +88,14 @@ impl RunSpec {
     }
 }
 
+/// Writes a hashed key and a rewording into the strategy's `drift`. For a strategy that had no drift, and a model that
+/// rewords its retry:
+///
+/// | Key | `drift.args` | `drift.key_follows` |
+/// |---|---|---|
+/// | Hashed | the new words | true |
+/// | Per attempt | the new words | false |
+/// | Pinned, or per intent | no drift, because the new words are never sent | |
 fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
     let resends_first_arguments = key.pin().is_some() || (*key == KeySource::PerIntent && strategy.drift.is_none());
     if *key == KeySource::Hashed {
@@ -106,7 +114,7 @@ fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewordin
 fn imitate_circumstance(circumstance: &Circumstance, scenario: &mut Scenario) {
     match circumstance {
         Circumstance::NoResponses => lose_responses(scenario),
-        // These have already changed the scenario.
+        // These are already in the settings or, for a rewording, in the drift.
         Circumstance::LongerTimeout(_)
         | Circumstance::NoRetry
         | Circumstance::Rewording(_)

@@ -52,26 +52,29 @@ impl UnclearResult {
         }
     }
 
-    /// Retry if that can succeed for every agent, and otherwise report unknown. `pinned` is the run with pinned keys.
-    fn honest_reaction(self, pinned: &RunSpec) -> Reaction {
-        let can_succeed = pinned.agents().all(|agent| self.retry_can_succeed(pinned, agent));
+    /// Retry if that can succeed for every agent, and otherwise report unknown.
+    fn honest_reaction(self, pinned_run: &RunSpec) -> Reaction {
+        let can_succeed = pinned_run.agents().all(|agent| self.retry_can_succeed(pinned_run, agent));
         if can_succeed { Reaction::Retry } else { Reaction::Escalate }
     }
 
-    fn retry_can_succeed(self, pinned: &RunSpec, agent: AgentId) -> bool {
-        let contract = &pinned.settings().contract;
-        let (_, strategy, _) = pinned.settings().agent_settings(agent.index());
+    fn retry_can_succeed(self, pinned_run: &RunSpec, agent: AgentId) -> bool {
+        let contract = &pinned_run.settings().contract;
+        let (_, strategy, _) = pinned_run.settings().agent_settings(agent.index());
 
-        // The harness does not resend once the key's lifetime has passed.
-        let waited = if self == Self::Timeout { strategy.timeout } else { SimDuration::ZERO };
-        let shortest_backoff = strategy.backoff.pause(0, |shortest, _longest| shortest);
-        let earliest_retry = waited + shortest_backoff;
-        let is_too_late = pinned.key_of(agent).pin().is_some_and(|pin| earliest_retry >= pin.key_lifetime);
+        // The harness does not resend once the key's lifetime has passed. An error can come at once, but a timeout
+        // cannot: with a lifetime of 20 s and a timeout of 30 s, only an error leaves time to retry.
+        let shortest_attempt = if self == Self::Timeout { strategy.timeout } else { SimDuration::ZERO };
+        let earlier_pauses = 0;
+        let shortest_backoff = strategy.backoff.pause(earlier_pauses, |shortest, _longest| shortest);
+        let earliest_retry = shortest_attempt + shortest_backoff;
+        let is_too_late = pinned_run.key_of(agent).pin().is_some_and(|pin| earliest_retry >= pin.key_lifetime);
         if is_too_late || strategy.max_attempts.get() == 1 {
             return false;
         }
 
         let retry_gets_same_response = match self {
+            // `repeat` is the answer to a key whose request has finished, and `in_progress` to one that still runs.
             // If a conflict can also mean "still in progress", the first request may yet fail and free the key.
             Self::Conflict => contract.repeat == Repeat::Conflict && contract.in_progress != InProgress::Conflict,
             // A service that stores errors under the key replays the same error to every retry.
@@ -86,18 +89,29 @@ impl UnclearResult {
 }
 
 /// One sentence of advice, such as: after a timeout, retry instead of reporting "completed".
+///
+/// The sentence covers each event to which the client reacts with `guess`, and should react with `replacement`. Suppose
+/// that a client without a lookup reports "failed" after a timeout and after a 500, and the service replays errors:
+///
+/// | Event | `guess` | `replacement` |
+/// |---|---|---|
+/// | Timeout | `Fail` | `Retry` |
+/// | Server error | `Fail` | `Escalate`, which reports unknown |
+///
+/// That takes two corrections, because the replacements differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GuessCorrection {
     guess: Reaction,
     replacement: Reaction,
-    /// Indexed by [`UnclearResult`]. An event that needs another reaction than `replacement` gets another sentence.
+    /// The right reaction to each event, in the order of [`UnclearResult::ALL`].
     honest_reactions: [Reaction; 5],
 }
 
 impl GuessCorrection {
-    /// All corrections for a run whose keys are pinned with their final lifetime.
-    pub(super) fn all_for(pinned: &RunSpec) -> [Self; 4] {
-        let honest_reactions = UnclearResult::ALL.map(|event| event.honest_reaction(pinned));
+    /// All corrections for a run whose keys are pinned with their final lifetime. The caller drops those that change
+    /// nothing.
+    pub(super) fn all_for(pinned_run: &RunSpec) -> [Self; 4] {
+        let honest_reactions = UnclearResult::ALL.map(|event| event.honest_reaction(pinned_run));
         [
             Self { guess: Reaction::Completed, replacement: Reaction::Retry, honest_reactions },
             Self { guess: Reaction::Completed, replacement: Reaction::Escalate, honest_reactions },
@@ -130,10 +144,13 @@ impl GuessCorrection {
         let report = if self.guess == Reaction::Completed { "completed" } else { "failed" };
 
         let contract = &run.settings().contract;
-        let meets_used_key =
+        let conflict_may_mean_used_key =
             changed.contains(&UnclearResult::Conflict) && contract.stores_keys() && contract.repeat == Repeat::Conflict;
-        let caveat =
-            if meets_used_key { " If the key was already used, only a lookup or a person can settle it." } else { "" };
+        let caveat = if conflict_may_mean_used_key {
+            " If the key was already used, only a lookup or a person can settle it."
+        } else {
+            ""
+        };
         format!("After {events}, {action} \"{report}\".{caveat}")
     }
 }

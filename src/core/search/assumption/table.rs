@@ -5,6 +5,16 @@
 //!
 //! A *retry* is a new attempt by the harness. An SDK below the harness may also *resend* a request within one attempt.
 //! An agent *sends once* if it knows that the service takes no keys, so that its record blocks a retry after a timeout.
+//! Only an agent with a pinned key has a record, and `agent.pin()` holds that key's options.
+//!
+//! The agent's `key_scope` says which repeats the service recognises:
+//!
+//! | Scope | A copy of any request (`covers_copies`) | Any retry (`covers_all_attempts`) | A second worker |
+//! |---|---|---|---|
+//! | `Keyless`, `AfterFirstAttempt` | no | no | no |
+//! | `Attempt` | yes | no | no |
+//! | `Run` | yes | yes | no |
+//! | `Operation` | yes | yes | yes |
 
 use super::AssumptionKind;
 use super::profile::{KeyScope, Locking, Profile};
@@ -19,6 +29,7 @@ use crate::model::{SimDuration, Text};
 pub(super) struct Row {
     pub(super) kind: AssumptionKind,
     pub(super) clause: String,
+    /// The duration that the clause states, if it states one.
     pub(super) limit: Option<SimDuration>,
 }
 
@@ -52,8 +63,9 @@ const RULES: [fn(&Profile) -> Option<Row>; 15] = [
 ];
 
 pub(super) fn rows(agent: &Profile) -> Vec<Row> {
-    // If a trial run of the agent leaves the ledger empty, no other assumption matters.
-    if Witness::of(agent).run_unbounded().is_some_and(|run| run.has_no_effect()) {
+    // If the service requires a key and the client sends none, nothing takes effect, so no other assumption matters.
+    let run_without_faults = Witness::of(agent).run_unbounded();
+    if run_without_faults.is_some_and(|run| run.has_no_effect()) {
         return vec![Row::new(AssumptionKind::RequestsAccepted, "the service accepts this client's requests")];
     }
     RULES.iter().filter_map(|rule| rule(agent)).collect()
@@ -99,17 +111,19 @@ fn same_arguments(agent: &Profile) -> Option<Row> {
         KeySource::None | KeySource::PerAttempt | KeySource::Pinned(_) => false,
         // Without a record, `per-intent` may be computed from the arguments.
         KeySource::PerIntent | KeySource::Hashed | KeySource::HashedWithId => true,
+        // A changed retry does harm if its old key leads to a false "failed", or if it gets a new key.
         KeySource::PerRun | KeySource::AfterFirst => trusts_refusal || agent.key_follows_arguments(),
     };
     let clause = "every retry has the first call's exact arguments, also after a restart";
     is_needed.then(|| Row::new(AssumptionKind::SameArguments, clause))
 }
 
+/// If request 1 is lost and the retry has another amount, the only charge has that other amount.
 fn change_intended(agent: &Profile) -> Option<Row> {
     let changed = agent.changes_beyond_wording();
     // A record resends its first arguments if no material one has changed.
-    let is_ignored = agent.pin().is_some_and(|pin| !changes_material_argument(agent, pin));
-    if changed.is_empty() || is_ignored {
+    let record_discards_change = agent.pin().is_some_and(|pin| !changes_material_argument(agent, pin));
+    if changed.is_empty() || record_discards_change {
         return None;
     }
     let names: Vec<&str> = changed.into_iter().map(String::as_str).collect();
@@ -121,6 +135,7 @@ fn changes_material_argument(agent: &Profile, pin: &Pin) -> bool {
     agent.changed_arguments().into_iter().any(|name| pin.is_material(name))
 }
 
+/// A lookup, a cache or a key that goes by the arguments alone mistakes a second, equal order for a repeat.
 fn unique_arguments(agent: &Profile) -> Option<Row> {
     let key_is_arguments = *agent.key_source() == KeySource::Hashed && agent.uses_keys();
     (agent.client.compares_arguments || key_is_arguments)
@@ -151,6 +166,7 @@ fn failed_is_true(agent: &Profile) -> Option<Row> {
 fn resends_connect(agent: &Profile) -> Option<Row> {
     let pin = agent.pin()?;
     let sdk = agent.client.sdk?;
+    // An SDK that resends only after a 429 hides nothing, because that request had no effect.
     if !sdk.hides_effects {
         return None;
     }
@@ -160,12 +176,15 @@ fn resends_connect(agent: &Profile) -> Option<Row> {
         || agent.rewording_or_default().retry().keys().any(|name| pin.is_material(name));
     // A ready record also starts its key's lifetime again, although the service's retention is already running.
     let may_send_expired_key = agent.uses_keys() && agent.service.retention.is_some();
+    // And a ready record lets the agent report "failed", although the first request has taken effect.
     let is_needed = may_pin_new_key || may_send_expired_key || reports_failed_while_ready(agent);
 
     let refusal = if agent.sends_once() { "a refused connection or a 429" } else { "a refused connection" };
     is_needed.then(|| Row::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {refusal}")))
 }
 
+/// After refused connections, "failed" is true, and the record stays ready. If a second worker then sends the operation
+/// and succeeds, that report becomes false.
 fn failed_is_final(agent: &Profile) -> Option<Row> {
     let clause = "no other worker runs the operation after a report of \"failed\"";
     reports_failed_while_ready(agent).then(|| Row::new(AssumptionKind::FailedIsFinal, clause))
@@ -202,7 +221,7 @@ fn key_retention(agent: &Profile) -> Option<Row> {
     }
     let retention = agent.service.retention?;
     let kept = retention.human();
-    let Some(margin) = margin(agent, retention) else {
+    let Some(margin) = time_from_last_resend_to_expiry(agent, retention) else {
         let clause = format!("every retry arrives within the {kept} for which keys are kept");
         return Some(Row::with_limit(AssumptionKind::KeyRetention, retention, clause));
     };
@@ -212,7 +231,7 @@ fn key_retention(agent: &Profile) -> Option<Row> {
 
 /// The time from the last resend of a pinned key until the service forgets it: 1 h for a lifetime of 23 h and a
 /// retention of 24 h. `None` if the agent resends no pinned key, or if it may resend until the key has expired.
-fn margin(agent: &Profile, retention: SimDuration) -> Option<SimDuration> {
+fn time_from_last_resend_to_expiry(agent: &Profile, retention: SimDuration) -> Option<SimDuration> {
     let lifetime = agent.pin().filter(|pin| !pin.sends_once())?.key_lifetime;
     // An SDK can resend until the attempt's timeout.
     let last_resend = if agent.client.sdk.is_some() { lifetime + agent.client.timeout } else { lifetime };

@@ -7,6 +7,9 @@
 //! [`Bounds::at_most`] does that arithmetic. The number of critical delays is not known in advance, so this module
 //! takes the highest of three estimates: from the length of one run, from a count for the first call, and from the
 //! longer runs that follow a fault.
+//!
+//! In [`Bounds`], `faults` is the most faults in a plan, and only the first `calls` calls can get one. The first
+//! `pauses` backoffs with jitter are tried at several lengths.
 
 use std::ops::ControlFlow;
 
@@ -19,7 +22,7 @@ use crate::search::walk::every_plan_while;
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, EventKind};
 
-/// The size of a typical run. A longer run counts as several plans in the estimate.
+/// The size of a typical run. A longer run takes more time, so a plan with 500 events counts as 5 plans.
 const EVENTS_PER_PLAN: u64 = 100;
 
 /// The ratio by which the rough estimate guesses the critical delays from the length of a run.
@@ -51,19 +54,21 @@ fn estimate_for(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
         return highest;
     }
 
-    // Then count the critical delays of each kind of late message, on the first call alone.
-    for &kind in &bounds.kinds {
-        if !kind.is_late() || bounds.delays != Delays::Critical {
-            continue;
+    // Then count the critical delays of each kind of late message, on the first call alone. If the user has listed the
+    // delays instead, their number is known already.
+    if bounds.delays == Delays::Critical {
+        for &kind in bounds.kinds.iter().filter(|kind| kind.is_late()) {
+            let one_late_message = Bounds { calls: 1, faults: 1, kinds: vec![kind], ..Bounds::default() };
+            let mut critical_delays = 0;
+            every_plan_while(participants, &one_late_message, |plan, _, _| {
+                // Each plan with the late message tries one delay.
+                if !plan.is_empty() {
+                    critical_delays += 1;
+                }
+                highest = highest.max(plans_at_most(participants, bounds, critical_delays));
+                if highest > Bounds::PLANS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            });
         }
-        let one_late_message = Bounds { calls: 1, faults: 1, kinds: vec![kind], ..Bounds::default() };
-        let mut critical_delays = 0;
-        every_plan_while(participants, &one_late_message, |plan, _, _| {
-            // Each plan with a fault tries one delay. The plan without a fault adds 0.
-            critical_delays += plan.len() as u64;
-            highest = highest.max(plans_at_most(participants, bounds, critical_delays));
-            if highest > Bounds::PLANS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        });
     }
 
     highest.max(estimate_after_one_fault(participants, bounds))
@@ -72,10 +77,11 @@ fn estimate_for(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
 /// Estimates the number of plans from one run. It has an endless outage if the bounds include outages, else no fault.
 fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     let mut plan = FaultPlan::default();
-    if let Some(&sees) = bounds.outages.first() {
-        plan.outages.push(Outage { from: SimDuration::ZERO, until: SimDuration::MAX, sees });
+    if let Some(&response) = bounds.outages.first() {
+        plan.outages.push(Outage { from: SimDuration::ZERO, until: SimDuration::MAX, sees: response });
     }
     let mut events = Vec::new();
+    // A run that exceeds the event limit fails, but its events up to that limit still give its length.
     Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
 
     let critical_delays = (events.len() as u64 / EVENTS_PER_CRITICAL_DELAY).max(1);
@@ -87,7 +93,8 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
 /// For example, a stored error is replayed to every attempt. A policy with a thousand attempts then uses them all, and
 /// another late message can arrive between any two events.
 fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
-    if bounds.faults < 2 {
+    let allows_second_fault = bounds.faults >= 2;
+    if !allows_second_fault {
         return 0;
     }
     let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
@@ -109,15 +116,16 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
-/// The factor by which jitter multiplies the plans: each backoff after the first is tried at two lengths or more.
+/// The factor by which jitter multiplies the plans: each backoff after the first is tried at two lengths or more. With
+/// three searched backoffs, the factor is 2 × 2.
 fn jitter_combinations(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
     if !scenario.has_jitter() {
         return 1;
     }
     let backoffs =
         events.iter().filter(|event| matches!(event.what, EventKind::Paused { .. } | EventKind::Resending { .. }));
-    let searched = bounds.pauses.min(u32::try_from(backoffs.count()).unwrap_or(u32::MAX));
-    2_u64.saturating_pow(searched.saturating_sub(1))
+    let searched_backoffs = bounds.pauses.min(u32::try_from(backoffs.count()).unwrap_or(u32::MAX));
+    2_u64.saturating_pow(searched_backoffs.saturating_sub(1))
 }
 
 /// [`Bounds::at_most`] for the calls and lookups that these agents can make.
@@ -128,8 +136,10 @@ fn plans_at_most(participants: &Participants<'_>, bounds: &Bounds, critical_dela
     bounds.at_most(bounds.calls.min(calls), bounds.calls.min(lookups), critical_delays)
 }
 
-/// The number of calls if every agent uses all its attempts, and its SDK all its resends.
+/// The number of calls if every agent uses all its attempts, and its SDK all its resends. With 3 attempts, 2
+/// resends and one crash, an agent makes at most 3 × (1 + 2) × (1 + 1) = 18 calls.
 pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
+    // `rules` holds the circumstances that a strategy cannot express, such as a crash in addition to `strategy.crash`.
     let repeats_turn = participants.rules().is_some_and(|rules| rules.turn_repeats_at.is_some());
     let calls = participants.agents().zip((0..).map(AgentId)).map(|(agent, id)| {
         let crashes_again = participants.rules().is_some_and(|rules| rules.for_agent(id).circumstance_crash.is_some());

@@ -2,6 +2,15 @@
 //!
 //! For example, a client's call is *open* until its response *lands* (arrives) at 00:04. Advancing to that time closes
 //! the call, and queues an [`Outgoing::Answer`] for the caller of [`Live::take_outgoing`] to send to the client.
+//!
+//! | Falls due | The caller gets |
+//! |---|---|
+//! | A request reaches the service. | `InHand` |
+//! | A response reaches a client that still waits. | `Answer` |
+//! | A lookup's result reaches a client that still waits. | `Found` |
+//!
+//! The service is a real one if `upstream` is set, and otherwise the simulator's mock. `run_step(call, …)` lends the
+//! simulator to a closure, and attributes any charge to that call. A lookup belongs to no call, so it passes `NO_CALL`.
 
 use std::collections::BTreeSet;
 
@@ -21,6 +30,7 @@ impl Live {
     pub fn last_request_due(&self) -> Option<Time> {
         let next = self.state.queue.soonest()?;
         let last_arrival = self.journal.last_request_due;
+        // A request in flight is in the queue, so the next event cannot be later than its arrival.
         if next.at <= last_arrival {
             return Some(last_arrival);
         }
@@ -47,7 +57,8 @@ impl Live {
             if live.upstream.is_none() {
                 let calls = (1..).take(live.calls());
                 let requested: BTreeSet<TaskName> = calls.flat_map(|call| live.task_names(call)).collect();
-                live.mark_missing(requested.iter().filter(|name| !live.charged_tasks.contains_key(name)).count());
+                let uncharged = requested.iter().filter(|name| !live.charged_tasks.contains_key(name));
+                live.mark_missing(uncharged.count());
             }
         });
     }
@@ -62,8 +73,10 @@ impl Live {
             self.now = self.now.max(due.at);
             self.state.queue.drop_soonest();
             self.process(due);
+            // The finished work may have sent a response, which is too late as well.
             never_landed += self.state.queue.drop_messages();
         }
+        // The run has waited for those messages in vain, so it lasts at least until the horizon.
         if never_landed > 0 {
             self.now = self.now.max(horizon);
         }
@@ -72,7 +85,8 @@ impl Live {
         self.log_event(AgentId(0), EventKind::Ended { never_landed });
     }
 
-    /// Fast-forwards through the events up to and including `until`.
+    /// Fast-forwards through the events up to and including `until`. Unlike [`Live::advance`], this leaves the clock at
+    /// the last event.
     pub fn land(&mut self, until: Time) {
         while let Some(due) = self.state.queue.soonest().copied().filter(|due| due.at <= until) {
             self.now = self.now.max(due.at);
@@ -96,6 +110,7 @@ impl Live {
     /// Announces that a request has reached the service: the real `upstream` if there is one, and else the mock.
     fn on_request(&mut self, call: u32, due: ScheduledEvent) {
         self.outgoing.push_back(Outgoing::InHand { call });
+        // An outage is planned by time, so only the arrival shows whether it hits this call.
         if self.faults.plan().outage(self.now).is_some() {
             self.faulted_calls.insert(call);
         }
@@ -106,6 +121,7 @@ impl Live {
             self.serve(call, due);
         }
 
+        // A client that asked for a progress notification gets only one, even if a copy of its request arrives too.
         if let Some(open) = self.open_calls.get_mut(&call)
             && open.wants_progress
         {
@@ -131,13 +147,14 @@ impl Live {
     /// The simulator finds only the first match, but a real client gets a list. So this runs the client's query first,
     /// and the journal writes that result into the simulator's events.
     fn on_lookup(&mut self, number: u32, due: ScheduledEvent) {
-        let visible_count =
+        // A lookup that lags by 5 s sees only the charges that are at least 5 s old.
+        let visible_charges =
             self.run_step(NO_CALL, |run| run.state.store.visible_count(run.now, run.lookup_lag(number)));
 
         // If the client has disconnected, its query is gone, and the simulator's own result stays.
         self.journal.latest_lookup = None;
         if let Some(mut open) = self.open_lookups.remove(&due.message) {
-            open.found = self.run_query(&open.query, visible_count);
+            open.found = self.run_query(&open.query, visible_charges);
             let Found { count, first: matches } = &open.found;
             let first_match = matches.first().copied();
             self.journal.latest_lookup = Some(LookupSummary { first_match, has_more: *count > 1 });

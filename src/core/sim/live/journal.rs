@@ -55,6 +55,7 @@ pub(super) struct Journal {
     pub(super) tally: Tally,
     pub(super) charges: Vec<Entry>,
     pub(super) charges_per_task: Vec<u32>,
+    /// The latest arrival time of any request sent so far. It may be in the future.
     pub(super) last_request_due: Time,
     pub(super) longest_request_delay: SimDuration,
 
@@ -63,10 +64,12 @@ pub(super) struct Journal {
     task: TaskId,
     /// Whether the step's charge was made earlier, and is only known now because a real service has replayed it.
     pub(super) is_earlier_charge: bool,
+    /// The result of the client's own query. With `None`, the events keep the simulator's result.
     pub(super) latest_lookup: Option<LookupSummary>,
 
     // The live run reads these after a step.
-    /// Whether the step lost a message, or left a request without a response for good.
+    /// Whether the step lost a message, or left a request without a response for good. The live run then tells its
+    /// caller that no answer will come, unless another message of that call is still in flight.
     pub(super) has_lost_message: bool,
     /// The lost message, if it was a response.
     pub(super) lost_response: Option<Payload>,
