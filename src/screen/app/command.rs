@@ -3,8 +3,17 @@
 //! One action can mean another. Space turns a finished page, and Enter in the menu opens the selected screen. That is
 //! settled first, so that the next step, the *gate*, can refuse or question a command however it was given.
 //!
-//! The open screens, or *places*, form a stack that starts at depth 0. A *cover* may hide the top place: the help, the
-//! menu, or the join screen with the address for the audience's phones.
+//! The open screens, or *places*, form a stack. A place's `View` is what it shows, and its `Origin` is how it was
+//! opened. A *cover* (the help, the details, a list or the join screen for phones) may hide the top place.
+//!
+//! The gate also needs to know which places a command would close. [`App::depth_after`] predicts that:
+//!
+//! ```text
+//! depth  view  origin
+//! 2      Page  Quiz      on screen
+//! 1      Run   Edit      on top after `Action::Quiz` has closed the old quiz
+//! 0      Page  Ordinary  on top after `Action::Lesson`, which skips the quiz's page, and discards the edit
+//! ```
 
 use retryscope_core::model::Time;
 
@@ -67,14 +76,8 @@ impl App {
         }
 
         match self.layer() {
-            // The join screen has keys for the menu, for another address, and for starting a resumed workshop afresh.
-            Layer::Join if action == Action::Menu && self.workshop.is_some() => {
-                self.overlay = None;
-                Command::Act(action)
-            }
-            Layer::Join if action == Action::ShowJoinAddress && self.has_address_choice() => Command::Act(action),
-            Layer::Join if action == Action::Replay && self.has_workshop_just_resumed() => Command::StartAfresh,
-            Layer::Blank | Layer::Join => Command::AnyKey,
+            Layer::Blank => Command::AnyKey,
+            Layer::Join => self.resolve_on_join_screen(action),
             Layer::Place(_) => match self.action_on_page(action) {
                 Action::FirstPage if self.home_restarts() => Command::Restart,
                 action => Command::Act(action),
@@ -83,16 +86,33 @@ impl App {
         }
     }
 
-    /// Whether Home means "restart". Usually the first press jumps to the first page, and only the second restarts.
+    fn resolve_on_join_screen(&mut self, action: Action) -> Command {
+        match action {
+            Action::Menu if self.workshop.is_some() => {
+                self.overlay = None;
+                Command::Act(action)
+            }
+            // The key that opened this screen now switches to another address.
+            Action::ShowJoinAddress if self.has_address_choice() => Command::Act(action),
+            Action::Replay if self.has_workshop_just_resumed() => Command::StartAfresh,
+            _ => Command::AnyKey,
+        }
+    }
+
+    /// Whether Home means "restart". Usually the first press jumps to the first page and opens a prompt for
+    /// `Command::Restart`, which the second press confirms.
     fn home_restarts(&self) -> bool {
         let Some(lesson) = self.lesson_if_on_page() else { return false };
         if self.is_awaiting_confirmation_of(Command::Restart) {
             return true;
         }
 
-        // A jump must not close or reopen an audience's vote by accident. As a restart, it has to be confirmed first.
-        let would_close_vote = !lesson.hides_quiz_answers() && lesson.page().kind == PageKind::Question;
-        let would_reopen_vote = lesson.hides_quiz_answers() && lesson.page().kind == PageKind::Results;
+        // A jump happens at once, but the gate asks before a restart. So Home also counts as a restart if a jump would
+        // disturb an audience's vote: by leaving a lesson's question, or by going from a quiz's results back to its
+        // first question. A jump between the questions of a quiz is harmless.
+        let is_quiz_in_progress = lesson.hides_quiz_answers();
+        let would_close_vote = !is_quiz_in_progress && lesson.page().kind == PageKind::Question;
+        let would_reopen_vote = is_quiz_in_progress && lesson.page().kind == PageKind::Results;
         self.has_voting_audience() && (would_close_vote || would_reopen_vote)
     }
 
@@ -108,6 +128,7 @@ impl App {
             Layer::Modal(Modal::PreparedAnswers { mut selected }) => {
                 audience_questions::actions::act(&mut selected, action, &self.lesson_or_quiz)
             }
+            // The only other cover that gets here is the help, which passes no action on.
             _ => Reply::Handled,
         };
 
@@ -122,67 +143,67 @@ impl App {
         }
     }
 
-    /// The depth of the highest place that stays open after the command. With the stack `Page, Run, Why`, it is 1 for
-    /// Esc, and 0 for "back to the lesson". The gate asks first if a place above it holds edits or answers.
+    /// The depth of the highest place that stays open after the command. This closes nothing itself.
     pub(super) fn depth_after(&self, command: Command) -> usize {
         match command {
             Command::Act(action) | Command::Choose(Target::Screen(action)) => self.depth_after_action(action),
             Command::Choose(Target::Chapter(chapter) | Target::PreparedAnswer(chapter)) => {
-                self.depth_after_opening(chapter)
+                self.depth_after_opening_chapter(chapter)
             }
             Command::Choose(Target::AllPreparedAnswers) => {
-                self.depth_after_opening(self.main_lesson().advanced_chapters().start)
+                self.depth_after_opening_chapter(self.main_lesson().advanced_chapters().start)
             }
-            Command::BackToPage => self.depth_down_to(View::Page, self.depth()),
+            Command::BackToPage => self.depth_of_nearest(View::Page, self.depth()),
             _ => self.depth(),
         }
     }
 
     fn depth_after_action(&self, action: Action) -> usize {
         let top = self.depth();
-        let below_quiz = self.depth_below(Origin::is_quiz);
+        let top_without_quiz = self.depth_below(Origin::is_quiz);
         match action {
             Action::Close if matches!(self.next_escape(), Some(Escape::Back(_))) => top.saturating_sub(1),
 
             // These return to the lesson.
-            Action::Lesson => self.depth_down_to(View::Page, below_quiz),
+            Action::Lesson => self.depth_of_nearest(View::Page, top_without_quiz),
             Action::PageBack | Action::PageForward if self.view() == View::Summary => {
-                self.depth_down_to(View::Page, below_quiz)
+                self.depth_of_nearest(View::Page, top_without_quiz)
             }
             Action::FirstPage | Action::Chapter(StepDirection::Back) if self.place.origin.is_prepared_answer() => {
-                self.depth_down_to(View::Page, self.depth_below(Origin::is_prepared_answer))
+                self.depth_of_nearest(View::Page, self.depth_below(Origin::is_prepared_answer))
             }
 
             // Only one quiz can be open at a time.
-            Action::Quiz | Action::QuizBefore | Action::QuizAfter => below_quiz,
+            Action::Quiz | Action::QuizBefore | Action::QuizAfter => top_without_quiz,
             // Going to the levels closes a workshop's quiz.
             Action::Challenges if self.lesson_or_quiz.workshop_quiz.is_some() => {
-                self.depth_down_to(View::Levels, below_quiz)
+                self.depth_of_nearest(View::Levels, top_without_quiz)
             }
-            Action::Challenges => self.depth_down_to(View::Levels, top),
+            Action::Challenges => self.depth_of_nearest(View::Levels, top),
             _ => top,
         }
     }
 
     /// Opening a chapter first closes any quiz or prepared answer. A prepared answer then opens over the remaining
     /// places, and any other chapter returns to the lesson's page.
-    fn depth_after_opening(&self, chapter: usize) -> usize {
+    fn depth_after_opening_chapter(&self, chapter: usize) -> usize {
         let depth = self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer());
         let is_prepared_answer = self.main_lesson().advanced_chapters().contains(&chapter);
-        if is_prepared_answer { depth } else { self.depth_down_to(View::Page, depth) }
+        if is_prepared_answer { depth } else { self.depth_of_nearest(View::Page, depth) }
     }
 
     /// The depth just below the lowest place with such an origin, or the top depth if there is none. With a quiz opened
     /// over the lesson's page, `depth_below(Origin::is_quiz)` is 0.
     pub(super) fn depth_below(&self, is_wanted: fn(&Origin) -> bool) -> usize {
         match self.places().position(|place| is_wanted(&place.origin)) {
+            // A quiz or a prepared answer is opened over another place, so its depth is at least 1.
             Some(depth) => depth - 1,
             None => self.depth(),
         }
     }
 
     /// The depth of the nearest place with this view, searching down from `start`. If there is none, it is `start`.
-    fn depth_down_to(&self, view: View, start: usize) -> usize {
+    fn depth_of_nearest(&self, view: View, start: usize) -> usize {
         self.places().take(start + 1).rposition(|place| place.view() == view).unwrap_or(start)
     }
 }

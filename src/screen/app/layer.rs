@@ -3,14 +3,20 @@
 //! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the *place*: the
 //! screen that was opened last. For example, the help can cover the menu, which covers a lesson page.
 //!
-//! A [`Context`] names a set of key bindings. In that example, the help lists the keys of `Context::Menu`, but a key
-//! that is pressed is looked up in `Context::Help`.
+//! A [`Context`] names a set of key bindings. The three methods that return one usually agree. They differ here:
+//!
+//! | On screen                      | `context` | `context_for_hints` | `context_for_input` |
+//! |--------------------------------|-----------|---------------------|---------------------|
+//! | the help, over the menu        | `Menu`    | `Menu`              | `Help`              |
+//! | the join screen, over the menu | `Menu`    | `Menu`              | `Lesson`            |
+//! | a title page that shows a run  | `Lesson`  | `FirstPage`         | `FirstPage`         |
 
 use super::{App, Modal, Overlay, View};
 use crate::keys::Context;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Layer {
+    /// An empty screen, which any key closes.
     Blank,
     /// The address at which phones join the room.
     Join,
@@ -45,7 +51,7 @@ impl App {
         self.overlay.is_some() || self.modal.is_some()
     }
 
-    /// Where the user is. Opening the help, the blank screen or the join screen does not change it.
+    /// The context of the top layer. For `Help`, `Blank` and `Join`, `context_of` returns that of the layer below.
     pub(crate) fn context(&self) -> Context {
         self.context_of(self.layer())
     }
@@ -60,9 +66,11 @@ impl App {
         }
     }
 
-    /// The context whose keys the key bar and the help list. The lesson's title page has more keys than other pages.
+    /// The context whose keys the key bar and the help list.
     pub(super) fn context_for_hints(&self) -> Context {
         match self.context() {
+            // `FirstPage` adds the digits, which pick a strategy and a fault, to the lesson's keys. They are not
+            // offered if the speaker has *locked* the lesson (Ctrl-L), so that only the keys for presenting work.
             Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,
             context => context,
         }

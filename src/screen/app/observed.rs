@@ -2,6 +2,15 @@
 //!
 //! An *observed* run was recorded from a real client, and not simulated. It is *live* while the lab still adds events.
 //! To *arm* a fault is to have the lab inject it into the next call.
+//!
+//! A live run has two times. `live.now` is the lab's present, and `place.at` is the time on the screen's clock.
+//! `live.follows` decides whether the clock keeps up with the present:
+//!
+//! | What happens                   | `live.follows` | `live.now` | `place.at` |
+//! |--------------------------------|----------------|------------|------------|
+//! | the user watches for 5 s       | true           | 00:05      | 00:05      |
+//! | the user pauses, and 3 s pass  | false          | 00:08      | 00:05      |
+//! | the user plays again           | true           | 00:08      | 00:08      |
 
 use std::sync::Arc;
 
@@ -15,7 +24,10 @@ use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::live_feed::{ArmedFault, Feed, Live};
 
 /// The resolution of a live run's clock, in milliseconds.
-const CLOCK_MS: u64 = 100;
+const CLOCK_RESOLUTION_MS: u64 = 100;
+
+/// A run number that the lab never uses, so that its current run counts as new at the first update.
+const NO_RUN_YET: u32 = u32::MAX;
 
 /// How long the message about the next fault stays, even if new events arrive.
 const FAULT_MESSAGE_DURATION: SimDuration = SimDuration::secs(2);
@@ -23,8 +35,7 @@ const FAULT_MESSAGE_DURATION: SimDuration = SimDuration::secs(2);
 impl App {
     /// Follows a live run, which continues the open one.
     pub fn go_live(&mut self, feed: Box<dyn Feed>) {
-        // The lab numbers its runs. None has the number `u32::MAX`, so the lab's current run counts as new.
-        self.live = Some(Live { feed, run_number: u32::MAX, now: Time::ZERO, follows: true, armed: None });
+        self.live = Some(Live { feed, run_number: NO_RUN_YET, now: Time::ZERO, follows: true, armed: None });
         self.catch_up_with_lab();
     }
 
@@ -53,18 +64,20 @@ impl App {
     }
 
     /// Copies the lab's new events into the observed run, `grid.seen`. The clock moves to the present, unless the user
-    /// has frozen the view of this run.
+    /// has paused this run.
     pub(super) fn catch_up_with_lab(&mut self) {
         let (Some(live), Some(observed)) = (&mut self.live, &mut self.place.grid.seen) else { return };
 
         let trace = Arc::make_mut(observed);
         let events_before = trace.event_count();
         let previous_run = live.run_number;
-        let now = live.feed.catch_up(trace, &mut live.run_number);
+        // If the lab has started another run, this replaces the trace and the run number.
+        let lab_time = live.feed.catch_up(trace, &mut live.run_number);
         let has_new_events = trace.event_count() > events_before;
         let is_new_run = live.run_number != previous_run;
 
-        let present = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());
+        // Round down, but not to before the latest event, which the clock would then hide.
+        let present = Time::from_ms(lab_time.as_ms() / CLOCK_RESOLUTION_MS * CLOCK_RESOLUTION_MS).max(trace.end());
         live.now = present;
         let moves_clock = is_new_run || live.follows;
 
@@ -73,8 +86,9 @@ impl App {
             fault.armed_at = Time::ZERO;
         }
 
-        // A message such as "The next call gets the fault…" would hide the caption of the new events.
-        let is_just_armed = live.armed.is_some_and(|fault| now < fault.armed_at + FAULT_MESSAGE_DURATION);
+        // A message such as "The next call gets the fault…" would hide the caption of the new events. So it is
+        // cleared, unless the user has had no time to read it.
+        let is_just_armed = live.armed.is_some_and(|fault| lab_time < fault.armed_at + FAULT_MESSAGE_DURATION);
         if has_new_events && !is_just_armed && matches!(self.message(), Some(StatusMessage::News(_))) {
             self.clear_message();
         }
@@ -101,10 +115,11 @@ impl App {
             self.back_to_observed();
             return true;
         }
-        !self.is_on_page() && self.is_observed() && self.act_live(action)
+        !self.is_on_page() && self.is_observed() && self.act_on_live_run(action)
     }
 
-    fn act_live(&mut self, action: Action) -> bool {
+    /// Returns whether the action was handled.
+    fn act_on_live_run(&mut self, action: Action) -> bool {
         let Some(live) = &mut self.live else { return false };
         match action {
             Action::Play => {

@@ -135,6 +135,7 @@ impl<'a> History<'a> {
                 _ => false,
             };
             let is_same_agent = candidate.agent == effect.agent;
+            // `true` ranks above `false`, and `max_by_key` returns the last of equal candidates.
             (is_same_request, is_same_agent)
         })
     }

@@ -20,13 +20,17 @@ use crate::runs::pace::Pace;
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct Instant {
     pub(super) at: Time,
-    /// How long playback pauses here. `None` if nothing happens, as when playback starts in the middle of a wait.
+    /// How long playback pauses here. It is `Some(ZERO)` for an event that needs no pause, and `None` if nothing
+    /// happens at all, as when playback starts in the middle of a wait.
     pub(super) hold: Option<Duration>,
     /// Whether it gets a caption during playback.
     pub(super) is_turning_point: bool,
+    /// Whether a message leaves. Its arrow starts at normal speed, even if the wait after it is fast-forwarded.
     pub(super) has_departure: bool,
+    /// Whether a message arrives. Playback returns to normal speed just before, for the end of its arrow.
     pub(super) has_arrival: bool,
-    /// Whether a request with a key reaches the service.
+    /// Whether a request with a key reaches the service. If the request left at a lesson page's stop, playback can
+    /// pause before it arrives, so that the audience can compare the key.
     pub(super) has_arrival_of_key: bool,
 }
 
@@ -38,6 +42,7 @@ pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> 
 
     for run in runs {
         let events = run.during(span.start, span.end).iter();
+        // On a page that hides the ledger, a pause at a charge would give that charge away.
         let visible = events.filter(|event| !span.is_agent_only || is_seen_by_agent(run, event));
         instants.extend(visible.map(|event| Instant::of_event(run, event, pace)));
 
@@ -89,6 +94,7 @@ impl Instant {
     fn merged(self, other: Self) -> Self {
         Self {
             at: self.at,
+            // The longer pause wins, and any `Some` wins over `None`.
             hold: self.hold.max(other.hold),
             is_turning_point: self.is_turning_point || other.is_turning_point,
             has_arrival_of_key: self.has_arrival_of_key || other.has_arrival_of_key,

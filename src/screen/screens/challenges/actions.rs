@@ -5,6 +5,8 @@
 //! view with the *field editor*.
 //!
 //! The player can also *submit* a fix, or the claim that no moves can win a game. A background search grades those.
+//! Another finds a game's *par*: the fewest *tricks*, such as losing a message, that win it. A grade has a `score` only
+//! if the challenge is solved.
 
 use retryscope_core::challenge::{Grade, Kind};
 use retryscope_core::internal::challenge::GradedSubmission;
@@ -98,6 +100,7 @@ fn grade_game(challenges: &mut Challenges) -> Reply {
 
 /// Switches between the challenge's own view and the field editor, which takes over the moves of a game.
 fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
+    // Read the game first: `game()` is `None` while the field editor is open.
     let game_with_tricks = challenges.game().filter(|state| state.game().trick_count() > 0);
     let played_run = game_with_tricks.map(|state| state.game().scenario());
     challenges.toggle_field_editor();
@@ -207,11 +210,13 @@ fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Gr
         edit.replace_without_undo(failing_run);
     }
 
+    // In a game, the submission was the claim that no moves can win.
     if is_solved && let Some(state) = challenges.game_mut() {
         state.accept_claim();
     }
     // Only the fix-it view has the banner for a win, so switch to it if the fix came from the field editor.
     if is_solved && challenges.selected_challenge().kind == Kind::Mend && !challenges.shows_fix_it() {
+        // Discard any text that the player was still typing into a field.
         edit.typed = None;
         challenges.toggle_field_editor();
     }

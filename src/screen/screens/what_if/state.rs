@@ -63,8 +63,8 @@ impl QuestionList {
     pub(crate) fn select(&mut self, grid: &Grid, index: usize) {
         self.selected = index;
         let original = grid.current_run();
-        let adjusted = self.variation().and_then(|variation| original_with_same_task(variation, original));
-        let mut rows = vec![Row::of("original", "the original run", adjusted.as_ref().unwrap_or(original))];
+        let comparable_original = self.variation().and_then(|variation| original_with_same_task(variation, original));
+        let mut rows = vec![Row::of("original", "the original run", comparable_original.as_ref().unwrap_or(original))];
 
         self.reason = match &self.answers[index] {
             Ok(variation) => {

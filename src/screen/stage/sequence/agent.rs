@@ -10,7 +10,8 @@
 //! the column is too narrow, optional fields are dropped, lowest [`Rank`] first. A `label` parameter is the start of
 //! the row, which holds the agent's name if the run has several agents. An `index` is that of a row of the diagram.
 //!
-//! A trace is *observed* if it was recorded from a real client, and not simulated.
+//! A trace is *observed* if it was recorded from a real client, and not simulated. A *record* is the key and arguments
+//! that a harness with a pinned key saves before it sends. A row is *lit* unless the page focuses on other rows.
 
 use ratatui::Frame;
 use ratatui::style::Style;
@@ -30,7 +31,7 @@ use crate::widgets::lines::{precise_duration, short_duration, write};
 use crate::widgets::outcome::{OutcomeStyle, report_style};
 
 /// A real client's key is shown in full up to this width.
-const FULL_KEY_MAX: usize = 40;
+const FULL_KEY_COLUMNS_MAX: usize = 40;
 
 impl Stage<'_> {
     pub(super) fn draw_agent(&self, frame: &mut Frame<'_>) {
@@ -44,7 +45,7 @@ impl Stage<'_> {
                     let label = self.with_cause_numbers(label, index, Pane::Agent);
                     write(frame, self.line_of(column, index), &self.with_countdown(label, index, column.width).line());
                 }
-            } else if let Some(label) = self.indented_label(index, row) {
+            } else if let Some(label) = self.label_beside_wait_bar(index, row) {
                 let line = self.beside_wait_bars(index);
                 write(frame, line, &label.fit(line.width).line());
             }
@@ -63,7 +64,8 @@ impl Stage<'_> {
     fn only_repeats_arrow(&self, cell: Cell<AgentEntry>) -> bool {
         let AgentEntry::Received(id) = cell.entry else { return false };
         let trace = self.scene.trace;
-        // With `more`, the entry adds `and more`, which the arrow does not say.
+        // A `Finding` is a lookup's result. If it has `more` effects than one, the entry adds
+        // `and more`, which the arrow does not say.
         let arrow_says_all =
             matches!(trace.message(id).payload, Payload::Finding { more: false, .. } | Payload::Notice { .. });
         // With several agents, the entry also says who receives the message.
@@ -71,7 +73,7 @@ impl Stage<'_> {
     }
 
     /// The label beside a wait's bar: the saved arguments that the attempt above resends, or the length of the wait.
-    fn indented_label(&self, index: usize, row: &Row) -> Option<Label> {
+    fn label_beside_wait_bar(&self, index: usize, row: &Row) -> Option<Label> {
         let above = self.diagram.rows.get(index.checked_sub(1)?)?;
         if let Some(attempt) = above.agent
             && let Some(args) = above.resent_arguments()
@@ -89,13 +91,24 @@ impl Stage<'_> {
 
     pub(super) fn has_agent_text(&self, index: usize) -> bool {
         let row = self.diagram.rows.get(index);
-        row.is_some_and(|row| self.agent_label(index, row).is_some() || self.indented_label(index, row).is_some())
+        row.is_some_and(|row| {
+            self.agent_label(index, row).is_some() || self.label_beside_wait_bar(index, row).is_some()
+        })
     }
 
     /// `waits 30 s`: what the agent did between two of its entries. `None` until that period is over.
     ///
-    /// If the service charges 10 s into that wait, the diagram has a gap of 10 s and another of 20 s. The agent cannot
-    /// see the charge, so the first gap has no label, and the second says `waits 30 s`.
+    /// The agent cannot see a charge, so the two waits that the diagram has around one share a single label. A row's
+    /// `activities` describe the time just above that row:
+    ///
+    /// ```text
+    /// row                  activity              label
+    /// 00:00  attempt 1
+    ///        wait of 10 s  Waiting since 00:00   none: another wait comes before the agent's next entry
+    /// 00:10  a charge      Waiting since 00:00
+    ///        wait of 20 s  Waiting since 00:00   `waits 30 s`, once the clock reaches 00:30
+    /// 00:30  timed out     Waiting since 00:00
+    /// ```
     fn wait_label(&self, index: usize) -> Option<Label> {
         let (verb, since) = match self.diagram.rows[index].activities.activity {
             Activity::Idle => return None,
@@ -120,7 +133,8 @@ impl Stage<'_> {
         Some(self.empty_label().with(StyleRole::Text, forms).whole_or_nothing())
     }
 
-    /// The time of the agent's next entry or backoff after a row. `None` if a later gap carries this wait's label.
+    /// The time of the agent's next entry or backoff after a row. `None` if there is none, or if another wait comes
+    /// first, because that wait then gets the label.
     fn end_of_activity(&self, index: usize) -> Option<Time> {
         let activity = self.diagram.rows[index].activities.activity;
         for row in &self.diagram.rows[index + 1..] {
@@ -143,6 +157,7 @@ impl Stage<'_> {
     fn entry_label(&self, row: &Row, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
         let label = self.label_with_agent_name(agent);
         Some(match entry {
+            // The tool call behind an attempt. Only a simulated run is known to have a model that writes it.
             AgentEntry::Call { call, previous } if self.scene.trace.observed().is_some() => {
                 self.call_label(label, agent, call.args, previous)
             }
@@ -210,8 +225,9 @@ impl Stage<'_> {
     fn with_attempt_words(&self, label: Label, number: u32, key: Option<Key>, origin: Origin) -> Label {
         // A page that compares keys says how each key is made, as in `makes a new key`.
         let key_source = self.key_source_forms(number, key);
+        let is_below_models_call = origin != Origin::Unstated;
         // A real client may have no model, and so no harness.
-        let names_harness = origin != Origin::Unstated && self.scene.trace.observed().is_none();
+        let names_harness = is_below_models_call && self.scene.trace.observed().is_none();
 
         let label = if !names_harness {
             let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
@@ -315,7 +331,7 @@ impl Stage<'_> {
                 ["unknown: asks a person", "reports: unknown", "unknown"].map(str::to_owned).into()
             }
             Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
-            // An operation ID can take most of a narrow column.
+            // If rows start with an operation ID, that can take most of a narrow column, so add a shorter form.
             Report::Completed if self.operation_name(AgentId::default()).is_some() => {
                 vec![report.to_string(), "done".to_owned()]
             }
@@ -346,7 +362,7 @@ impl Stage<'_> {
         // Users recognise the keys of their own client, so those are shown in full if they fit.
         let is_from_real_client = trace.observed().is_some() && matches!(key, Key::Given(_));
         let client_text = if is_from_real_client { Some(trace.key_text(key)) } else { None };
-        let full = client_text.filter(|text| width(text) <= FULL_KEY_MAX).map(|text| format!(" key {text} "));
+        let full = client_text.filter(|text| width(text) <= FULL_KEY_COLUMNS_MAX).map(|text| format!(" key {text} "));
 
         let usual = [format!(" key {name} "), format!(" {name} ")];
         let unpadded = if self.columns.is_for_phone { Some(name) } else { None };
@@ -354,7 +370,8 @@ impl Stage<'_> {
     }
 
     pub(super) fn chip_style(&self, key: Key) -> Style {
-        // Even and odd keys have different colours. Attempts and runs count from 1, so `+ 1` makes the first key even.
+        // Even and odd keys have different colours. Indices count from 0, but attempts and runs from 1, so `+ 1`
+        // makes the first key even for those too: agent 0's attempts 1 and 2 get the numbers 2 and 3.
         let number = match key {
             Key::Intent(args) => args.index(),
             Key::Attempt(agent, number) => agent.index() + number as usize + 1,

@@ -31,7 +31,7 @@ enum CountState {
     /// The count may still change, and the bar says so: `1 charge so far`.
     Provisional,
     /// The count may still change, but the bar does not say so: `1 charge`.
-    Open,
+    SilentlyProvisional,
     /// Nothing is wrong or pending: `1 charge, $49.00`.
     Settled,
 }
@@ -49,7 +49,7 @@ impl CountState {
 
         // If a page hides the In flight column, the bar must not reveal whether a message is still on its way.
         if scene.staging.hide.contains(&Pane::Wire) {
-            return Self::Open;
+            return Self::SilentlyProvisional;
         }
         if Pending::in_scene(scene).is_none() {
             return Self::Settled;
@@ -58,7 +58,7 @@ impl CountState {
         // On a question, or on a page that tells the run as a chat, "so far" would give away that more may come.
         let would_spoil = scene.is_question || scene.staging.chat.is_some();
         let has_charge_or_report = snapshot.charged() > 0 || snapshot.report.is_some();
-        if has_charge_or_report && !would_spoil { Self::Provisional } else { Self::Open }
+        if has_charge_or_report && !would_spoil { Self::Provisional } else { Self::SilentlyProvisional }
     }
 }
 
@@ -82,14 +82,15 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
         CountState::Wrong(_) => StyleRole::Bad,
         CountState::WithCaveat(_) => WITH_CAVEAT.role,
         CountState::Provisional if has_report => StyleRole::Late,
-        CountState::Provisional | CountState::Open if has_charges => StyleRole::Title,
-        CountState::Provisional | CountState::Open => StyleRole::Dim,
+        CountState::Provisional | CountState::SilentlyProvisional if has_charges => StyleRole::Title,
+        CountState::Provisional | CountState::SilentlyProvisional => StyleRole::Dim,
         CountState::Settled if has_charges => StyleRole::Good,
         CountState::Settled => StyleRole::Title,
     };
+    // A final bar gets a solid colour, and any other is only shaded.
     let is_final = match state {
         CountState::Wrong(_) => true,
-        CountState::Provisional | CountState::Open => false,
+        CountState::Provisional | CountState::SilentlyProvisional => false,
         CountState::WithCaveat(_) | CountState::Settled => has_report || scene.snapshot.ended,
     };
 
@@ -97,7 +98,7 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
         CountState::Wrong(verdict) => problem_texts(scene, verdict, placement),
         CountState::WithCaveat(caveat) => caveat_texts(scene, caveat),
         CountState::Provisional => count_texts(scene).iter().map(|text| format!("{text} so far")).collect(),
-        CountState::Open => count_texts(scene).into(),
+        CountState::SilentlyProvisional => count_texts(scene).into(),
         CountState::Settled => settled_texts(scene),
     };
     let banner_texts = if is_final || has_charges { banner_texts(scene, state) } else { Vec::new() };

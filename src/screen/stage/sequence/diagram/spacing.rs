@@ -3,6 +3,7 @@
 //! All waits of a run have one *scale*: a row for each multiple of a round duration. At 10 s, the wait from 00:02 to
 //! 00:30 has two rows, for 00:10 and 00:20. Every wait has at least one row.
 //!
+//! A *gap* is blank rows between two events. Unlike a wait, it stands for no time.
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it.
 
 use retryscope_core::model::{SimDuration, Time};
@@ -27,13 +28,13 @@ const SCALES_MS: [u64; 33] = [
 /// From this scale on, the axis shows the time of every row of a wait.
 const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
 /// Labels at these intervals would crowd the axis.
-const TOO_DENSE_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
+const CROWDED_LABEL_INTERVALS_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
 /// A scale finer than a second is used only if no wait is longer than this.
 const FRACTIONAL_WAIT_MAX: SimDuration = SimDuration::secs(3);
 /// The rows that the longest wait gets before any row is left blank.
 const BASIC_WAIT_ROWS: usize = 3;
 /// The height from which a stage counts as tall, and has more blank rows.
-const TALL_FROM: usize = 18;
+const TALL_HEIGHT_MIN: usize = 18;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::stage::sequence) struct Spacing {
@@ -55,7 +56,7 @@ impl Spacing {
 
     /// The spacing of a run whose length is not known yet. No wait takes more than a fifth of the height.
     pub(super) fn for_growing_run(trace: &Trace, height: usize) -> Self {
-        let is_tall = height >= TALL_FROM;
+        let is_tall = height >= TALL_HEIGHT_MIN;
         let is_real_client = trace.observed().is_some();
         let scale_ms = if is_real_client {
             5 * SECOND
@@ -64,8 +65,9 @@ impl Spacing {
         } else {
             15 * SECOND
         };
+        let before_exchange = usize::from(is_tall);
         let wait_rows_max = Some((height / 5).max(1));
-        Self { scale_ms: Some(scale_ms), wait_rows_max, before_exchange: is_tall.into(), ..Self::COMPACT }
+        Self { scale_ms: Some(scale_ms), wait_rows_max, before_exchange, ..Self::COMPACT }
     }
 
     /// The spacing that fills `height` rows best. `rows_with` gives the height of the diagram with a given spacing, and
@@ -85,7 +87,7 @@ impl Spacing {
         spacing.widen_if_fits(Self { before_exchange: 1, ..spacing }, fits);
 
         // 2. On a tall stage, a third of the height for the longest wait, and then a blank row between events.
-        if height >= TALL_FROM && longest_wait.is_some() {
+        if height >= TALL_HEIGHT_MIN && longest_wait.is_some() {
             spacing.refine_scale(longest_wait, height / 3, fits);
             spacing.widen_if_fits(Self { before_event: 1, before_exchange: 2, ..spacing }, fits);
         }
@@ -97,6 +99,7 @@ impl Spacing {
         // 4. Wider gaps. In a run with waits they stay small, because a large gap would look like a wait.
         let gap_max = if longest_wait.is_some() { 1 } else { height / 2 };
         for gap in 1..=gap_max {
+            // One more row sets exchanges apart from each other. The margins grow a third as fast as the gaps.
             let wider = Self { before_event: gap, before_exchange: gap + 1, margin: gap.div_ceil(3), ..spacing };
             if !fits(wider) {
                 break;
@@ -115,6 +118,7 @@ impl Spacing {
     /// Takes the finest scale that fits and gives the longest wait at most `rows_max` rows, if there is such a scale.
     fn refine_scale(&mut self, longest_wait: Option<SimDuration>, rows_max: usize, fits: impl Fn(Self) -> bool) {
         let Some(longest) = longest_wait else { return };
+        // A coarser scale never needs more rows, so the scales that are too fine all come first.
         let first_usable = SCALES_MS.partition_point(|&scale_ms| {
             let scaled = Self { scale_ms: Some(scale_ms), ..*self };
             let has_needless_fractions = scale_ms < SECOND && longest > FRACTIONAL_WAIT_MAX;
@@ -138,9 +142,10 @@ impl Spacing {
             let (at, round_time) = if let Some(scale_ms) = scale_ms {
                 // The rows of a wait from 00:02 stand for 00:10, 00:20 and so on, but the first is entered at 00:02.
                 let row_time = Time::from_ms((from.as_ms() / scale_ms + index + 1) * scale_ms);
-                let is_on_axis = row_time.as_ms().is_multiple_of(self.label_interval_ms());
+                let is_on_axis = row_time.as_ms().is_multiple_of(label_interval_ms(scale_ms));
                 (if index == 0 { from } else { row_time }, is_on_axis.then_some(row_time))
             } else {
+                // The rows share the wait equally, and the axis shows no times.
                 (from + SimDuration::ms(duration.as_ms() * index / count), None)
             };
             Row::empty(at, RowKind::Wait(Wait { from, until, is_labelled: index == count / 2, round_time }))
@@ -153,27 +158,30 @@ impl Spacing {
         rows.clamp(1, self.wait_rows_max.unwrap_or(usize::MAX))
     }
 
-    /// The number of round times that lie within a wait of this length, wherever it starts.
+    /// The number of multiples of the scale that are sure to lie inside a wait of this length, without its two ends.
+    /// At 10 s, that is 2 for a wait of 30 s: one from 00:02 contains three, but one from 00:00 only 00:10 and 00:20.
+    /// Taking the lower count gives equal waits equal heights. It is 0 if there is no scale.
     fn rows_to_scale(self, duration: SimDuration) -> u64 {
         self.scale_ms.map_or(0, |scale_ms| duration.as_ms().div_ceil(scale_ms).saturating_sub(1))
     }
-
-    /// The interval between the times that the axis shows. At a fine scale, it is the next coarser scale that is a
-    /// multiple and does not crowd the axis: with a row for each second, every fifth row shows its time.
-    fn label_interval_ms(self) -> u64 {
-        let scale_ms = self.scale_ms.unwrap_or(SECOND);
-        if scale_ms >= ALL_LABELLED_FROM_MS {
-            return scale_ms;
-        }
-        let is_round = |interval: &u64| !TOO_DENSE_MS.contains(interval) && interval.is_multiple_of(scale_ms);
-        SCALES_MS.into_iter().filter(|interval| *interval > scale_ms).find(is_round).unwrap_or(scale_ms)
-    }
 }
 
-/// The longest pause that is not drawn as a wait. A message that takes no longer is on time.
+/// The interval between the times that the axis shows. At a fine scale, it is the next coarser scale that is a
+/// multiple and does not crowd the axis: with a row for each second, every fifth row shows its time.
+fn label_interval_ms(scale_ms: u64) -> u64 {
+    if scale_ms >= ALL_LABELLED_FROM_MS {
+        return scale_ms;
+    }
+    let mut multiples =
+        SCALES_MS.into_iter().filter(|&interval| interval > scale_ms && interval.is_multiple_of(scale_ms));
+    multiples.find(|interval| !CROWDED_LABEL_INTERVALS_MS.contains(interval)).unwrap_or(scale_ms)
+}
+
+/// The threshold above which the time between two events is drawn as a wait, and a message as delayed. With a latency
+/// of 2 s, the 2 s in which a request crosses get no rows of their own, but a backoff of 3 s does.
 pub(in crate::stage::sequence) fn longest_pause(trace: &Trace) -> SimDuration {
     let latency = trace.scenario().network.latency;
     // Real clients are tested with timeouts of a second or less.
-    let least = if trace.observed().is_some() { SimDuration::ms(250) } else { SimDuration::secs(1) };
-    latency.max(least)
+    let threshold_min = if trace.observed().is_some() { SimDuration::ms(250) } else { SimDuration::secs(1) };
+    latency.max(threshold_min)
 }
