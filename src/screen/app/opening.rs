@@ -70,10 +70,10 @@ impl App {
 
         // Why can be open twice, about two runs. These screens have one state for the whole app, whatever the run.
         let is_same_for_any_run = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
-        let is_same = |open: &Place| {
+        let is_same_place = |open: &Place| {
             open.view() == view && (is_same_for_any_run || open.grid.current_spec() == place.grid.current_spec())
         };
-        let open_depth = self.places().rposition(is_same);
+        let open_depth = self.places().rposition(is_same_place);
         if let Some(depth) = open_depth
             && (view == View::Levels || !self.has_edits_above(depth))
         {

@@ -154,7 +154,7 @@ impl App {
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
             Context::Incidents => Some(self.analysis.cases.listed().count()),
             Context::Challenges => Some(self.challenges().iter_with_status().len()),
-            // A move always has the same digit, so the digits on offer may have gaps, and cannot be counted.
+            // A move always has the same digit, so the digits on offer may have gaps. All nine therefore count.
             Context::Game => Some(9),
             Context::Advice => self.advice_state().map(|advising| advising.questions.len()),
             _ => None,

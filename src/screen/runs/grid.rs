@@ -88,6 +88,7 @@ pub struct Grid {
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
+    /// What happens in every cell besides its fault, such as a restart of the agent.
     circumstances: Circumstances,
     /// One entry for each cell, row by row. `None` if the run exceeds the event limit.
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
@@ -115,17 +116,18 @@ impl Grid {
         self.around_edited_spec(&RunSpec::from_scenario(edited))
     }
 
-    /// Like [`Self::edited`], for a spec.
+    /// Like [`Self::edited`], for a spec. For a fair comparison, the preset strategies share the timeout of the edited
+    /// one, and its crash or rewording.
     pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
         // In a challenge, an edited strategy or fault keeps its name. It then replaces the original, because the user
         // could not tell two columns or rows with the same name apart.
         let [opened, _] = self.own_specs();
-        let opened = opened.with(|opened| {
-            if opened.base_scenario.strategy.name == edited.base_scenario().strategy.name {
-                opened.set_policy(edited.policy());
+        let opened = opened.with(|parts| {
+            if parts.base_scenario.strategy.name == edited.base_scenario().strategy.name {
+                parts.set_policy(edited.policy());
             }
-            if opened.base_scenario.fault.name == edited.base_scenario().fault.name {
-                opened.base_scenario.fault = edited.base_scenario().fault.clone();
+            if parts.base_scenario.fault.name == edited.base_scenario().fault.name {
+                parts.base_scenario.fault = edited.base_scenario().fault.clone();
             }
         });
         Self::build(edited, Sets::default(), [opened, edited.clone()], Circumstances::shared_from(edited))
@@ -169,6 +171,7 @@ impl Grid {
             find_or_push(&mut faults, fault);
         }
 
+        // `columns::list` always includes the column of `base`, so `strategies` stays as long as `keys`.
         let chosen = Cell {
             strategy: find_or_push(&mut strategies, &base.base_scenario().strategy),
             fault: find_or_push(&mut faults, &base.base_scenario().fault),
@@ -249,13 +252,17 @@ impl Grid {
 
     /// Selects a cell and returns the last clock stop of its run at or before `at`.
     ///
-    /// Switching at 90 s to a run that ends at 34 s returns 34 s. Switching straight back returns 90 s again.
+    /// A *clock stop* is a time at which the arrow keys can leave the clock.
+    ///
+    /// Switching at 90 s to a run that ends at 34 s returns 34 s, and keeps both times in `self.clock`. If the next
+    /// switch is still at 34 s, the user has not moved the clock, so that switch aims for 90 s again.
     pub(crate) fn select_cell(&mut self, cell: Cell, at: Time) -> Time {
         self.chosen = cell;
         self.shows_seen = false;
 
         let [last_requested, last_actual] = self.clock;
-        let requested = if at == last_actual { last_requested } else { at };
+        let has_clock_moved = at != last_actual;
+        let requested = if has_clock_moved { at } else { last_requested };
         // `stop_before` excludes its own time, so the extra millisecond admits a stop at exactly the requested time.
         let actual =
             clock::stop_before(&[self.current_run()], requested.min(self.current_run().end()) + SimDuration::ms(1));
@@ -341,7 +348,9 @@ impl Grid {
         }
 
         // Even with the standard sets, the columns may differ: after an edit, the presets take the edited timeout.
-        let expected_columns = columns::list(&self.sets, &[Column::of_run(run)], self.has_rewording(), None);
+        // `around_spec` gives them no such shared timeout.
+        let shared_timeout = None;
+        let expected_columns = columns::list(&self.sets, &[Column::of_run(run)], self.has_rewording(), shared_timeout);
         let has_same_keys = expected_columns.iter().map(|column| &column.key).eq(&self.keys);
         let expected_timeouts = expected_columns.iter().map(|column| column.strategy.timeout);
         let has_same_timeouts =
@@ -352,7 +361,7 @@ impl Grid {
 
         // `run` must be one of the cells, and any custom column or row must come from `run`.
         let Scenario { strategy, fault, .. } = run.base_scenario();
-        let has_same_base =
+        let has_same_shared_settings =
             *run.base_scenario() == Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
         let has_cell_for_run = self.strategies.contains(strategy) && self.faults.contains(fault);
         let has_extra_cells = self.own.iter().any(|own| {
@@ -360,7 +369,7 @@ impl Grid {
             let adds_row = own.fault != *fault && !self.sets.faults.contains(&own.fault);
             adds_column || adds_row
         });
-        has_same_base && has_cell_for_run && !has_extra_cells
+        has_same_shared_settings && has_cell_for_run && !has_extra_cells
     }
 
     pub fn has_own_contract(&self) -> bool {

@@ -41,7 +41,7 @@ pub(super) enum SegmentKind {
     Stop,
     /// The hold at an event. Its length may be zero.
     Hold,
-    /// The hold in which a turning point's caption is read.
+    /// The hold in which the caption of a *turning point*, such as a timeout or a retry, is read.
     Caption,
     /// A movement at normal speed, at which one network latency takes the playing time `Pace::message`.
     Steady,
@@ -59,20 +59,22 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
 
     let mut segments = vec![Segment::still(SegmentKind::Lead, span.start, pace.lead_in)];
     for (index, instant) in instants.iter().enumerate() {
-        let stop = span.stop.filter(|stop| stop.at == instant.at);
-        if stop.is_some() {
+        let stop_here = span.stop.filter(|stop| stop.at == instant.at);
+        if stop_here.is_some() {
             segments.push(Segment::still(SegmentKind::Stop, instant.at, STOP_LENGTH));
         }
         let Some(next) = instants.get(index + 1) else { break };
 
-        if let Some(hold) = instant.hold {
+        // An instant has no `hold` if nothing happens in it, as when the span starts in the middle of a wait.
+        if let Some(usual_hold) = instant.hold {
             // Events that were on screen during the stop or the lead-in need no hold. But an `event_limit` stops the
             // page within an instant, as between a timeout and its retry, so the retry is still unseen.
-            let is_already_seen = match stop {
+            let follows_lead_in = index == 0;
+            let is_already_seen = match stop_here {
                 Some(stop) => stop.event_limit.is_none(),
-                None => index == 0,
+                None => follows_lead_in,
             };
-            let hold = if is_already_seen { Duration::ZERO } else { hold };
+            let hold = if is_already_seen { Duration::ZERO } else { usual_hold };
             segments.push(if instant.is_turning_point {
                 Segment::still(SegmentKind::Caption, instant.at, hold.max(pace.caption))
             } else {
@@ -84,7 +86,7 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
         // stop has no events, the request was already in flight, and its key has been seen.
         let mut movements = movements(instant, next, pace, latency);
         let has_events = instant.hold.is_some();
-        if stop.is_some() && has_events && next.has_arrival_of_key {
+        if stop_here.is_some() && has_events && next.has_arrival_of_key {
             hold_before_arrival(&mut movements, pace.comparison);
         }
         segments.extend(movements);
@@ -109,10 +111,11 @@ fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuratio
     let wait_to = if has_arrows && next.has_arrival { next.at.back(latency) } else { next.at };
 
     let wait = steady(wait_from, wait_to.max(wait_from));
-    if wait.length <= pace.wait {
+    let wait_length_max = pace.wait;
+    if wait.length <= wait_length_max {
         return vec![steady(instant.at, next.at)];
     }
-    let hurried = Segment { kind: SegmentKind::Hurried, length: pace.wait, ..wait };
+    let hurried = Segment { kind: SegmentKind::Hurried, length: wait_length_max, ..wait };
     vec![steady(instant.at, wait_from), hurried, steady(wait_to, next.at)]
 }
 
@@ -132,6 +135,15 @@ fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
 }
 
 /// Scales the segments to the limits of the pace, and gives each its start.
+///
+/// `pace.shortest` and `pace.longest` are limits for the total playing time. For example, if `longest` leaves 10 s for
+/// holds and movements:
+///
+/// | Holds + movements | Fitted    | Reason                                               |
+/// |-------------------|-----------|------------------------------------------------------|
+/// | 3 s + 6 s         | 3 s + 6 s | Both fit.                                            |
+/// | 6 s + 7 s         | 3 s + 7 s | Shorter holds are enough.                            |
+/// | 6 s + 20 s        | 2 s + 8 s | The holds keep a fifth, and the movements speed up.  |
 fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
     let length_of = |kinds: &[SegmentKind]| -> Duration {
         segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
@@ -165,12 +177,14 @@ fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
     }
 }
 
+/// `length * numerator / denominator`, or zero if the denominator is zero.
 fn scaled(length: Duration, numerator: u128, denominator: u128) -> Duration {
     let nanoseconds = (length.as_nanos() * numerator).checked_div(denominator).unwrap_or(0);
     Duration::from_nanos(u64::try_from(nanoseconds).unwrap_or(u64::MAX))
 }
 
 impl Segment {
+    /// A segment in which the clock stays at `at`. Its `start` is set later, by `fit_to_pace`.
     const fn still(kind: SegmentKind, at: Time, length: Duration) -> Self {
         Self { kind, latest_instant: at, from: at, to: at, start: Duration::ZERO, length }
     }

@@ -2,6 +2,9 @@
 //!
 //! In a fix-it challenge (`Kind::Mend`), the player repairs a strategy by changing its settings. The other kinds are
 //! played as a game, move by move. In both, Tab opens the *field editor*, which edits the run's fields directly.
+//!
+//! A *trick* is a move that interferes with the run, such as losing a message. A game's *par* is the fewest tricks that
+//! win, which a background search finds. An optimal solution is *at par*.
 
 pub(crate) mod grading;
 mod results;
@@ -36,6 +39,12 @@ const PROGRESS_KEYS: &[(&str, &str)] = &[
     ("Hidden retries", "Beneath the agent"),
 ];
 
+/// Before claiming that a built-in challenge is impossible, the player must finish a game with this many tricks.
+const BUILT_IN_TRICKS_BEFORE_CLAIM: usize = 1;
+
+/// The tricks of a challenge that does not list any.
+const DEFAULT_TRICKS: &[Trick] = &[Trick::Lose, Trick::Hold, Trick::Copy];
+
 #[derive(Debug)]
 pub struct Challenges {
     all: Vec<ChallengeSpec>,
@@ -59,8 +68,8 @@ pub struct Challenges {
     /// A run in which the submitted fix fails. It is on screen in place of the edited run, until the next edit.
     pub(crate) failure: Option<Failure>,
     grade_cache: Arc<GradeCache>,
-    /// The number of the hint that a move has hidden, or 0.
-    dismissed_hint: usize,
+    /// The number of the hint that a move has hidden, counted from 1. The next hint continues from there.
+    dismissed_hint: Option<usize>,
     /// The edits to each challenge that was left unsolved, by its index.
     drafts: BTreeMap<usize, Edit>,
 }
@@ -127,15 +136,17 @@ impl Challenges {
             grading: Grading::default(),
             failure: None,
             grade_cache,
-            dismissed_hint: 0,
+            dismissed_hint: None,
             drafts: BTreeMap::new(),
         };
         challenges.choice = challenges.next_unsolved(0).unwrap_or(0);
         challenges
     }
 
-    /// Restores a seat's progress, and selects the challenge that it had open or, if that is solved, the next one.
+    /// Restores the progress of a *seat*, which is an audience member's browser. Selects the challenge that the seat
+    /// had open or, if that is solved, the next unsolved one.
     pub(crate) fn restore_standing(&mut self, standing: &Standing) {
+        // There is one mark for each challenge, which is `None` if it is unsolved.
         let marks = self.progress_keys.iter().zip(&standing.marks);
         self.progress = marks.filter_map(|(key, mark)| mark.map(|at_par| (key.clone(), at_par))).collect();
         let open = standing.open.filter(|open| *open < self.all.len()).unwrap_or(0);
@@ -222,7 +233,7 @@ impl Challenges {
         self.open = Some(OpenChallenge::default());
         self.fix_it_row = 0;
         self.failure = None;
-        self.dismissed_hint = 0;
+        self.dismissed_hint = None;
         self.grading = Grading::start(self.chosen_spec(), &self.grade_cache, spawner);
         self.shows_field_editor = false;
 
@@ -240,9 +251,8 @@ impl Challenges {
             return None;
         }
 
-        // Before claiming that a built-in challenge is impossible, the player must finish a game with one trick. An own
-        // challenge may offer no playable trick, so it requires none.
-        let tricks_before_claim = usize::from(!self.is_own);
+        // An own challenge may offer no playable trick, so it requires none.
+        let tricks_before_claim = if self.is_own { 0 } else { BUILT_IN_TRICKS_BEFORE_CLAIM };
         Some(GameState::new(game, self.new_tricks(), tricks_before_claim))
     }
 
@@ -250,8 +260,7 @@ impl Challenges {
     fn new_tricks(&self) -> Vec<Trick> {
         let rules = self.chosen_spec().rules();
         let earlier = &self.all[..self.choice.min(self.all.len())];
-        let lists_its_tricks = rules.lists_tricks();
-        let offered = if lists_its_tricks { &rules.tricks[..] } else { &[Trick::Lose, Trick::Hold, Trick::Copy] };
+        let offered = if rules.lists_tricks() { &rules.tricks[..] } else { DEFAULT_TRICKS };
 
         let mut new_tricks = offered.to_vec();
         for earlier_game in earlier.iter().filter(|other| other.challenge().kind != Kind::Mend) {
@@ -299,7 +308,10 @@ impl Challenges {
         self.grading.cancel_submission();
         if let Some(open) = &mut self.open {
             open.judged = None;
-            self.dismissed_hint = self.dismissed_hint.max(open.hints);
+            let shows_hint = open.hints > 0;
+            if shows_hint && self.dismissed_hint.is_none_or(|dismissed| dismissed < open.hints) {
+                self.dismissed_hint = Some(open.hints);
+            }
             open.hints = 0;
         }
     }
@@ -331,24 +343,25 @@ impl Challenges {
         let Some(open) = &mut self.open else { return };
         open.judged = None;
 
-        let dismissed = std::mem::take(&mut self.dismissed_hint) % hint_count.max(1);
-        let previous = open.hints.max(dismissed);
-        open.hints = (previous + 1) % (hint_count + 1);
+        let previous_hint = match self.dismissed_hint.take() {
+            // The remainder turns the last hint into 0, the number of the instructions, so that hint 1 is next.
+            Some(dismissed) if hint_count > 0 => open.hints.max(dismissed % hint_count),
+            _ => open.hints,
+        };
+        let cycle_length = hint_count + 1;
+        open.hints = (previous_hint + 1) % cycle_length;
     }
 
     /// Grades the current run. Returns whether progress needs saving.
     pub fn grade_run(&mut self, trace: &Trace) -> bool {
         self.grading.cancel_submission();
         self.failure = None;
-        // If the deprecated fault picker is open, it keeps its selected message in the new run.
-        if let Some(placing) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
-            let chosen = placing.selected_message().map_or(MessageId::from_index(0), |message| message.id);
-            *placing = WhatIf::for_fault_picker(trace, chosen);
-        }
+        self.update_deprecated_fault_picker(trace);
 
         let challenge = self.chosen_spec();
         let grade = match self.grading.par {
             Some(par) => challenge.judge_run_against(trace, || Some(par)),
+            // The background search has given no par, so `judge_run` searches for it if necessary.
             None => challenge.judge_run(trace),
         };
         self.record_grade(grade)
@@ -370,6 +383,14 @@ impl Challenges {
             self.progress.insert(key.clone(), at_par);
         }
         has_improved && self.is_kept
+    }
+
+    /// If the fault picker is open, moves it to a new run, in which it keeps its selected message.
+    fn update_deprecated_fault_picker(&mut self, trace: &Trace) {
+        if let Some(picker) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
+            let selected = picker.selected_message().map_or(MessageId::from_index(0), |message| message.id);
+            *picker = WhatIf::for_fault_picker(trace, selected);
+        }
     }
 }
 

@@ -35,7 +35,7 @@ const REWORDING_VERBS: [&str; 2] = ["rewords it as", "writes"];
 const MODEL: &str = "model";
 const IGNORED: &str = "ignored";
 /// The width of the Agent column's text from which changed words start with `≠`.
-const DIFFERS_SIGN_FROM: u16 = 33;
+const DIFFERS_SIGN_WIDTH_MIN: u16 = 33;
 /// The original words have the colour of the first key, and reworded ones have the colour of the second.
 const ORIGINAL_ROLE: StyleRole = StyleRole::Other;
 const REWORDED_ROLE: StyleRole = StyleRole::Title;
@@ -102,7 +102,7 @@ impl Stage<'_> {
 
     /// A label that starts with `≠` if the call is reworded and the column is wide enough. Otherwise it is empty.
     fn differs_sign_if(&self, is_reworded: bool) -> Label {
-        if is_reworded && self.columns.agent_text().width >= DIFFERS_SIGN_FROM {
+        if is_reworded && self.columns.agent_text().width >= DIFFERS_SIGN_WIDTH_MIN {
             self.empty_label().with(StyleRole::Title, [self.scene.appearance.glyph(Glyph::Differs)])
         } else {
             self.empty_label()
@@ -222,6 +222,7 @@ impl Stage<'_> {
             return false;
         }
 
+        // Attempts count from 1, so `attempt` is also the index of the next attempt's text.
         let is_next_scripted = self.script(agent).len() > attempt as usize;
         let is_next_reworded = attempt == 1 && trace.spec().rewording().is_some();
         // A strategy's `drift` gives the arguments other values from a certain attempt on.

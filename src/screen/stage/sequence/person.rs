@@ -30,7 +30,8 @@ use crate::widgets::pane::Border;
 pub(super) const ROLE: StyleRole = StyleRole::Unknown;
 const WAIT_LINE_INDENT: u16 = 2;
 
-/// Whether a person would be asked about an unknown outcome. Without a record, they have nothing to resolve.
+/// Whether a person would be asked about an unknown outcome. They resolve the record of a pinned key, so
+/// some agent must have such a key.
 pub(super) fn takes_part(trace: &Trace) -> bool {
     let spec = trace.spec();
     spec.person_waits().is_some() && trace.agents().any(|agent| spec.key_of(agent).pin().is_some())

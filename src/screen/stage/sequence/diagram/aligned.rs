@@ -10,7 +10,10 @@
 //! 00:31   attempt 2                     run 2 needs only one row at 00:31, so this one is blank
 //! ```
 //!
-//! Of a long run, only a part is laid out. Its diagram then has `earlier` rows missing, or `continues` after its end.
+//! Two instants that are further apart than the *wait threshold* get the rows of a wait between them.
+//!
+//! Of a long run, only the part around the clock is laid out. The axis then covers the *common period* of the parts:
+//! if one covers 01:00 to 05:00 and another 02:00 to 06:00, only the rows from 02:00 to 05:00 are shown.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -21,11 +24,16 @@ use retryscope_core::trace::{Payload, Trace};
 use super::builder::Builder;
 use super::fit::events_around;
 use super::spacing::{Spacing, longest_pause};
-use super::{AgentActivities, AgentEntry, Arrow, Diagram, LayoutInput, Row, RowKind, RowOptions};
+use super::{AgentActivities, AgentEntry, Arrow, Diagram, Lane, LayoutInput, Row, RowKind, RowOptions};
 use crate::runs::clock::event_count_until;
 
 /// Side by side, most events get a row of their own, so this many events per row are enough to fill the height.
 const EVENTS_PER_ROW: usize = 2;
+/// A run with up to this many screenfuls of events is laid out in full.
+const WHOLE_RUN_SCREENFULS_MAX: usize = 2;
+/// A longer run is laid out to an eighth of a screenful after the clock. Nothing after the clock is drawn, so those
+/// events only have to place the next few rows.
+const LOOKAHEAD_DIVISOR: usize = 8;
 
 pub(in crate::stage::sequence) struct Aligned {
     /// The times and the waits, without any entries.
@@ -50,70 +58,87 @@ impl Aligned {
     /// The most spacious diagrams that fit in `height` rows. Of long runs, only the part around `now` is laid out.
     pub(in crate::stage::sequence) fn fitted(runs: &[(&Trace, RowOptions)], height: usize, now: Time) -> Self {
         let traces: Vec<&Trace> = runs.iter().map(|(trace, _)| *trace).collect();
-        let separate: Vec<Diagram> =
+        let unaligned: Vec<Diagram> =
             runs.iter().map(|(trace, options)| lay_out_alone(trace, *options, height, now)).collect();
-        let period = common_period(&separate);
-        // Any longer interval between two instants is drawn as a wait.
-        let longest_pause = traces.iter().map(|trace| longest_pause(trace)).max().unwrap_or_default();
-        let covers_whole_runs = separate.iter().all(|diagram| diagram.earlier.is_none() && !diagram.continues);
+        let period = common_period(&unaligned);
+        // A run's threshold is normally its network latency, so that a punctual message is not drawn as a wait.
+        let wait_threshold = traces.iter().map(|trace| longest_pause(trace)).max().unwrap_or_default();
+        let covers_whole_runs = unaligned.iter().all(|diagram| !starts_midway(diagram) && !ends_midway(diagram));
 
         if covers_whole_runs {
             // Take the most detail that fits in compact spacing, and then spread its rows over the height.
             for detail in [Detail::All, Detail::WithoutUnread, Detail::WithoutUnreadOrRewording] {
-                let shown = shown_rows(&traces, &separate, &period, detail);
-                let instants = rows_per_instant(&separate, &shown);
-                let axis_with = |spacing| axis_rows(&instants, spacing, longest_pause);
+                let shown = shown_rows(&traces, &unaligned, &period, detail);
+                let instants = rows_per_instant(&unaligned, &shown);
+                let axis_with = |spacing| axis_rows(&instants, spacing, wait_threshold);
                 if axis_with(Spacing::COMPACT).len() <= height {
-                    let longest_wait = longest_interval(&instants).filter(|interval| *interval > longest_pause);
+                    let longest_wait = longest_interval(&instants).filter(|interval| *interval > wait_threshold);
                     let spacing = Spacing::filling(height, longest_wait, |spacing| axis_with(spacing).len());
-                    return Self::new(separate, &shown, axis_with(spacing), spacing);
+                    return Self::new(unaligned, &shown, axis_with(spacing), spacing);
                 }
             }
         }
 
         // The runs have to scroll.
-        let shown = shown_rows(&traces, &separate, &period, Detail::WithoutUnreadOrRewording);
-        let axis_rows = axis_rows(&rows_per_instant(&separate, &shown), Spacing::COMPACT, longest_pause);
-        Self::new(separate, &shown, axis_rows, Spacing::COMPACT)
+        let shown = shown_rows(&traces, &unaligned, &period, Detail::WithoutUnreadOrRewording);
+        let axis_rows = axis_rows(&rows_per_instant(&unaligned, &shown), Spacing::COMPACT, wait_threshold);
+        Self::new(unaligned, &shown, axis_rows, Spacing::COMPACT)
     }
 
     /// Puts the `shown` rows of each run's own diagram on one axis.
-    fn new(separate: Vec<Diagram>, shown: &[Vec<usize>], axis_rows: Vec<Row>, spacing: Spacing) -> Self {
-        let period = common_period(&separate);
+    fn new(unaligned: Vec<Diagram>, shown: &[Vec<usize>], axis_rows: Vec<Row>, spacing: Spacing) -> Self {
+        let period = common_period(&unaligned);
         let axis = Diagram {
             rows: axis_rows,
             spacing,
-            earlier: separate.iter().find_map(|diagram| diagram.earlier),
-            continues: separate.iter().any(|diagram| diagram.continues),
+            // The axis starts or ends midway if any run does.
+            earlier: unaligned.iter().find_map(|diagram| diagram.earlier),
+            continues: unaligned.iter().any(ends_midway),
             ..Diagram::default()
         };
         let runs =
-            separate.into_iter().zip(shown).map(|(diagram, shown)| move_onto_axis(diagram, shown, &axis, &period));
+            unaligned.into_iter().zip(shown).map(|(diagram, shown)| move_onto_axis(diagram, shown, &axis, &period));
         Self { runs: runs.collect(), axis }
     }
 }
 
-/// Lays out a run of up to two screenfuls of events in full, and a longer run only around `now`.
+/// Lays out a short run in full, and a long run only around `now`.
+///
+/// For example, 20 rows make a screenful of 40 events, so a run of up to 80 events is short. If 130 events of a long
+/// run have happened, the events 80..136 are laid out: at least a screenful before the clock, and 6 after it.
 fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -> Diagram {
     let input = LayoutInput { trace, until: trace.end(), options, hidden_panes: &[], is_side_by_side: true };
     let event_count = trace.event_count();
     let screenful = EVENTS_PER_ROW * height.max(1);
-    if event_count <= 2 * screenful {
+    if event_count <= WHOLE_RUN_SCREENFULS_MAX * screenful {
         return Builder::build(input, 0..event_count);
     }
 
-    // Nothing after the clock is drawn, so a few later events are enough to place the next rows.
-    let events_ahead = screenful / 8 + 1;
-    let around = events_around(trace, event_count, screenful, now);
-    Builder::build(input, around.start..around.end.min(event_count_until(trace, now) + events_ahead))
+    // The extra event keeps the next one in the layout, even if a small height makes the quotient 0.
+    let lookahead_events = screenful / LOOKAHEAD_DIVISOR + 1;
+    let around_now = events_around(trace, event_count, screenful, now);
+    let lookahead_end = event_count_until(trace, now) + lookahead_events;
+    Builder::build(input, around_now.start..around_now.end.min(lookahead_end))
 }
 
-/// The period that the diagram of every run covers.
+/// Whether the diagram omits the start of its run. `earlier` then counts the omitted attempts and effects.
+const fn starts_midway(diagram: &Diagram) -> bool {
+    diagram.earlier.is_some()
+}
+
+const fn ends_midway(diagram: &Diagram) -> bool {
+    diagram.continues
+}
+
+/// The period in which no diagram omits anything. A run that is simply over sooner than the others does not limit it.
 fn common_period(diagrams: &[Diagram]) -> RangeInclusive<Time> {
-    let starts = diagrams.iter().filter(|diagram| diagram.earlier.is_some()).filter_map(|diagram| diagram.rows.first());
-    let ends = diagrams.iter().filter(|diagram| diagram.continues).filter_map(|diagram| diagram.rows.last());
-    let start = starts.map(|row| row.at).max().unwrap_or(Time::ZERO);
-    start..=ends.map(|row| row.at).min().unwrap_or(Time::from_ms(u64::MAX))
+    let first_rows =
+        diagrams.iter().filter(|diagram| starts_midway(diagram)).filter_map(|diagram| diagram.rows.first());
+    let last_rows = diagrams.iter().filter(|diagram| ends_midway(diagram)).filter_map(|diagram| diagram.rows.last());
+    let end_of_time = Time::from_ms(u64::MAX);
+    let start = first_rows.map(|row| row.at).max().unwrap_or(Time::ZERO);
+    let end = last_rows.map(|row| row.at).min().unwrap_or(end_of_time);
+    start..=end
 }
 
 /// For each run, the indices of the rows that it shows.
@@ -133,8 +158,10 @@ fn shown_rows(
 
 fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool {
     match (row.agent_entry(), row.arrow) {
+        // `Call` is the model's tool call, in the row that reads "model rewords".
         (Some(AgentEntry::Call { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
-        // The arrival of a lookup's result needs no row, because the service's entry has already shown that result.
+        // A `Whole` arrow is a quick message, which crosses in one row. If it is a lookup's result (a `Finding`), it
+        // needs no row, because the service's entry has already shown that result.
         (Some(AgentEntry::Received(id)), Some(Arrow::Whole(_))) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }
@@ -160,13 +187,13 @@ fn rows_per_instant(diagrams: &[Diagram], shown: &[Vec<usize>]) -> RowsPerInstan
 }
 
 /// Empty rows for the instants, with the waits and the spacing between them.
-fn axis_rows(instants: &RowsPerInstant, spacing: Spacing, longest_pause: SimDuration) -> Vec<Row> {
+fn axis_rows(instants: &RowsPerInstant, spacing: Spacing, wait_threshold: SimDuration) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut previous: Option<Time> = None;
     for (&at, &row_count) in instants {
         match previous {
             None => rows.extend([Row::empty(at, RowKind::Filler)].repeat(spacing.margin)),
-            Some(from) if at.since(from) > longest_pause => rows.extend(spacing.wait(from, at)),
+            Some(from) if at.since(from) > wait_threshold => rows.extend(spacing.wait(from, at)),
             Some(from) => rows.extend([Row::empty(from, RowKind::Filler)].repeat(spacing.before_event)),
         }
         rows.extend([Row::empty(at, RowKind::Event)].repeat(row_count));
@@ -176,6 +203,9 @@ fn axis_rows(instants: &RowsPerInstant, spacing: Spacing, longest_pause: SimDura
 }
 
 /// What the agents of a run do after its events at this time.
+///
+/// A row's `activities` describe the time *before* that row, so the answer is in the next row. With an attempt at 00:00
+/// and its timeout at 00:30, it is the timeout's row that says "waiting".
 fn agents_after(diagram: &Diagram, at: Time) -> AgentActivities {
     let next = diagram.rows.get(diagram.rows.partition_point(|row| row.at <= at));
     next.map_or(diagram.agents_at_end, |row| row.activities)
@@ -183,9 +213,11 @@ fn agents_after(diagram: &Diagram, at: Time) -> AgentActivities {
 
 /// Moves the `shown` rows of a diagram to their places on the axis.
 fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period: &RangeInclusive<Time>) -> Diagram {
-    // Each row takes the first free event row of the axis that has its time.
     let mut rows = axis.rows.clone();
+    // For each old row, its index on the axis, or `None` if it is not shown.
     let mut new_indices: Vec<Option<usize>> = vec![None; diagram.rows.len()];
+
+    // Each row takes the first free event row that has its time. The axis was sized for the busiest run, so one exists.
     let mut axis_index = 0;
     for &index in shown {
         let row = diagram.rows[index];
@@ -202,19 +234,27 @@ fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period:
         row.activities = agents_after(&diagram, row.at);
     }
 
-    // A lane is the vertical line of a slow message.
+    // A *lane* is the vertical line of a slow message. An end whose row is not shown becomes `None`, which means that
+    // the lane enters at the top edge (`departure_row`) or runs on to the bottom edge (`landing_row`).
+    let below_last_row = rows.len();
     for lane in &mut diagram.lanes {
-        let has_landed = lane.landing_row.is_some_and(|bottom| diagram.rows[bottom].at < *period.start());
-        let has_not_left = lane.departure_row.is_some_and(|top| diagram.rows[top].at > *period.end());
-        // A lane outside the period starts below the last row, and so is never drawn.
-        lane.departure_row = if has_landed || has_not_left {
-            Some(rows.len())
+        lane.departure_row = if is_outside_period(lane, &diagram.rows, period) {
+            // With `None` at both ends, this lane would be drawn from edge to edge. It cannot be removed either,
+            // because arrows refer to lanes by index. So it is moved out of sight.
+            Some(below_last_row)
         } else {
-            lane.departure_row.and_then(|top| new_indices[top])
+            lane.departure_row.and_then(|old_index| new_indices[old_index])
         };
-        lane.landing_row = lane.landing_row.and_then(|bottom| new_indices[bottom]);
+        lane.landing_row = lane.landing_row.and_then(|old_index| new_indices[old_index]);
     }
 
+    // The attempts and effects before the period have lost their rows, so they join the counts in `earlier`.
     let earlier = diagram.earlier_than(diagram.rows.partition_point(|row| row.at < *period.start()));
     Diagram { rows, spacing: axis.spacing, earlier, ..diagram }
+}
+
+fn is_outside_period(lane: &Lane, rows: &[Row], period: &RangeInclusive<Time>) -> bool {
+    let lands_before_period = lane.landing_row.is_some_and(|index| rows[index].at < *period.start());
+    let departs_after_period = lane.departure_row.is_some_and(|index| rows[index].at > *period.end());
+    lands_before_period || departs_after_period
 }

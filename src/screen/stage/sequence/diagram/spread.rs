@@ -12,6 +12,9 @@
 //!
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. A *card* is an
 //! idempotency key in large type, which covers `CARD_MARGIN` rows above and below its arrow.
+//!
+//! A row's `activities` say what the agents do in the time before it, such as waiting. An inserted row lies in that
+//! time, so it copies the `activities` of the event below it.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Payload;
@@ -22,13 +25,13 @@ use super::{AgentActivities, CARD_MARGIN, Diagram, Gap, Highlight, LayoutInput, 
 struct Spreader {
     spacing: Spacing,
     /// Any longer time between two events is drawn as a wait.
-    longest_pause: SimDuration,
+    wait_threshold: SimDuration,
     rows: Vec<Row>,
     /// The latest time in any row.
     latest: Time,
     /// The index of the first row of the latest exchange.
     exchange_start: usize,
-    /// The index of the first row below the latest card of a large key.
+    /// The index of the first row below the latest card. `None` until the first card.
     below_card: Option<usize>,
 }
 
@@ -42,7 +45,7 @@ impl Diagram {
         };
         let mut spreader = Spreader {
             spacing,
-            longest_pause: longest_pause(input.trace),
+            wait_threshold: longest_pause(input.trace),
             rows: vec![Row::empty(start, RowKind::Filler); spacing.margin],
             latest: start,
             exchange_start: 0,
@@ -60,6 +63,7 @@ impl Diagram {
         }
         let rows = spreader.finish(self.end, self.agents_at_end);
 
+        // No inserted row is an event, so the nth old row is now the nth event row.
         let new_indices: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_event()).collect();
         let mut diagram =
             Self { rows, lanes: self.lanes.clone(), spacing, unread_messages: self.unread_messages.clone(), ..*self };
@@ -79,6 +83,7 @@ impl Diagram {
 impl Spreader {
     /// Adds an event's row, after the wait or the blank rows that lead up to it.
     fn add_event_row(&mut self, row: &Row) {
+        // Before the first event, the only rows are those of the top margin.
         let is_first = self.rows.len() == self.spacing.margin;
         let follows_wait = self.add_wait_if_long(row.at, row.activities);
         if !follows_wait && !is_first {
@@ -116,7 +121,7 @@ impl Spreader {
 
     /// Adds the rows of a wait, and returns whether there is one.
     fn add_wait_if_long(&mut self, until: Time, activities: AgentActivities) -> bool {
-        if until.since(self.latest) <= self.longest_pause {
+        if until.since(self.latest) <= self.wait_threshold {
             return false;
         }
         for row in self.spacing.wait(self.latest, until) {
@@ -131,6 +136,9 @@ impl Spreader {
     }
 
     /// Adds a row. It goes one further down if the second line of an entry above needs its place.
+    ///
+    /// A second line is drawn in the next row of the same column. A ledger entry can have one, and so has an attempt
+    /// that shows the arguments which it resends.
     fn push_below_second_line(&mut self, row: &Row) {
         let has_agent_text = row.agent.is_some() || row.has_wait_label();
         let is_taken = self.rows.last().is_some_and(|last| {
@@ -146,6 +154,9 @@ impl Spreader {
 
     /// Moves the latest exchange down until no earlier arrow crosses its card, and a large `=` or `≠` fits between that
     /// card and the one before.
+    ///
+    /// For example, a request in row 2 has its card in rows 0 to 4. If its response is in row 5, the sign takes rows 6
+    /// to 9. The next card can then start in row 10, with its request in row 12.
     fn make_room_for_card(&mut self) {
         let request_row = self.rows.len() - 1;
         let below_previous_arrow =

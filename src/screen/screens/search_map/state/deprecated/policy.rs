@@ -25,8 +25,7 @@ pub type Page = Vec<Option<Findings>>;
 
 pub const POLICIES: usize = KEYS.len() * VERIFIES.len();
 
-/// Search chunks per step of the background task.
-const CHUNKS: usize = 64;
+const SEARCH_CHUNKS_PER_STEP: usize = 64;
 
 #[derive(Debug, Default)]
 pub struct Policies {
@@ -177,6 +176,6 @@ fn scenario_of_cell(base: &Scenario, n: usize, contract: &Contract) -> Scenario 
 
 fn search(scenario: &Scenario, publisher: &Publisher<Vec<Page>>) -> Findings {
     let mut search = Exploration::new(scenario, bounds(), Forbid::USUAL.to_vec());
-    while !publisher.is_stopped() && search.advance(CHUNKS, || publisher.is_stopped()) {}
+    while !publisher.is_stopped() && search.advance(SEARCH_CHUNKS_PER_STEP, || publisher.is_stopped()) {}
     search.findings().clone()
 }
