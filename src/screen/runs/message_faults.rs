@@ -4,8 +4,8 @@
 //! alternative is the one that the run already has. For example, if response 1 was lost, the user can pick its normal
 //! delivery instead, and sees both runs side by side.
 //!
-//! The screen uses [`WhatIf::new`]. [`WhatIf::for_fault_picker`] serves the deprecated fault picker of a challenge,
-//! which also lists the present alternative, and compares no runs.
+//! A key press takes two calls, and the caller must make both. [`WhatIf::move_selection`] changes only the selection,
+//! so `runs` still shows the previous choice until [`WhatIf::update_comparison`] rebuilds it.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::keys::{Action, Direction};
 pub struct WhatIf {
     /// The clock before the screen was opened.
     pub asked_at: Time,
-    /// The end of the period that `messages` covers, which is the end of the run.
+    /// The end of the run. The program never reads this field, which remains as library API.
     pub opened_at: Time,
     pub messages: Vec<Message>,
     /// The index of the selected message.
@@ -31,7 +31,7 @@ pub struct WhatIf {
     pub alternatives: Result<Vec<Alternative>, AlternativesError>,
     /// The index of the selected alternative.
     pub alternative: usize,
-    /// The original run and the changed one. `None` in the deprecated fault picker.
+    /// The original run and the changed one, side by side. The What if screen always has them.
     pub runs: Option<Runs>,
 }
 
@@ -47,20 +47,11 @@ impl WhatIf {
         let first_faulty = trace.irregular_messages().first().copied();
         let selected = in_flight.or(first_faulty).or(messages.first().map(|message| message.id))?;
 
+        // `messages` is complete, so a message's ID is also its index in the list.
         let mut what_if = Self { asked_at, ..Self::with_selection(trace, messages, selected.index()) };
         what_if.list_changes_by_impact(trace);
         what_if.update_comparison(trace);
         Some(what_if)
-    }
-
-    /// Lists all messages except copies, and selects `chosen` or the last one before it.
-    pub(crate) fn for_fault_picker(trace: &Trace, chosen: MessageId) -> Self {
-        let is_copy = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
-        let messages: Vec<Message> = trace.messages().filter(|message| !is_copy(message)).copied().collect();
-        let index = messages.partition_point(|message| message.id <= chosen).saturating_sub(1);
-        let mut what_if = Self::with_selection(trace, messages, index);
-        what_if.select_first_where(Alternative::is_present);
-        what_if
     }
 
     /// Drops the present alternative, moves those that change the run's outcome to the top, and selects the first.
@@ -72,6 +63,7 @@ impl WhatIf {
         self.alternative = 0;
     }
 
+    /// Selects `messages[message]` and lists all its alternatives, without comparing any runs yet.
     fn with_selection(trace: &Trace, messages: Vec<Message>, message: usize) -> Self {
         let alternatives = alternatives_for(trace, messages.get(message));
         Self {
@@ -83,15 +75,6 @@ impl WhatIf {
             alternative: 0,
             runs: None,
         }
-    }
-
-    /// Selects the message's actual delivery if `is_present`, and otherwise the first different one.
-    pub fn choose_first(&mut self, is_present: bool) {
-        self.select_first_where(|alternative| alternative.is_present() == is_present);
-    }
-
-    fn select_first_where(&mut self, is_wanted: impl Fn(&Alternative) -> bool) {
-        self.alternative = self.alternatives.iter().flatten().position(is_wanted).unwrap_or(0);
     }
 
     pub(crate) fn selected_message(&self) -> Option<&Message> {
@@ -106,9 +89,9 @@ impl WhatIf {
         self.alternatives.as_ref().map_or(0, Vec::len)
     }
 
-    /// Compares the selected alternative with the original run.
-    pub(crate) fn update_comparison(&mut self, present: &Arc<Trace>) {
-        let mut rows = vec![Row::of("original", "the original run", present)];
+    /// Rebuilds `runs` from the original run and, if the selected alternative has one, the changed run.
+    pub(crate) fn update_comparison(&mut self, original: &Arc<Trace>) {
+        let mut rows = vec![Row::of("original", "the original run", original)];
         if let Some(changed) = self.selected_alternative().and_then(|chosen| chosen.run.as_ref()) {
             rows.push(Row::of("what if", "the changed run", changed));
         }
@@ -116,12 +99,13 @@ impl WhatIf {
         self.runs = Some(Runs::new(rows, selected_row));
     }
 
-    /// Moves the selection. Returns whether the action was handled.
+    /// Tab, `←` and `→` select a message. `↑`, `↓` and the digits select an alternative. Returns whether the action
+    /// was one of these, in which case the screen must call [`Self::update_comparison`] next.
     pub(crate) fn move_selection(&mut self, trace: &Trace, action: Action) -> bool {
         match action {
             Action::Tab(way) => self.step_message(trace, way),
             Action::Move(direction @ (Direction::Left | Direction::Right)) => self.step_message(trace, direction.way()),
-            Action::Move(direction) => {
+            Action::Move(direction @ (Direction::Up | Direction::Down)) => {
                 self.alternative = clamped_step(self.alternative, self.alternative_count(), direction.way());
             }
             Action::Nth(alternative) => self.alternative = alternative,
@@ -135,12 +119,40 @@ impl WhatIf {
         self.message = wrapping_step(self.message, self.messages.len(), way);
         self.alternatives = alternatives_for(trace, self.messages.get(self.message));
 
-        let is_deprecated_picker = self.runs.is_none();
-        if is_deprecated_picker {
+        if self.is_fault_picker() {
             self.select_first_where(|alternative| !alternative.is_present());
         } else {
             self.list_changes_by_impact(trace);
         }
+    }
+}
+
+// The deprecated fault picker of a challenge uses the same type. Unlike the screen, it keeps the present alternative in
+// its list, does not sort that list, and compares no runs.
+impl WhatIf {
+    /// Lists all messages except the network's copies of requests, and selects `chosen` or the last one before it.
+    pub(crate) fn for_fault_picker(trace: &Trace, chosen: MessageId) -> Self {
+        let is_copy = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+        let messages: Vec<Message> = trace.messages().filter(|message| !is_copy(message)).copied().collect();
+        let index = messages.partition_point(|message| message.id <= chosen).saturating_sub(1);
+        let mut what_if = Self::with_selection(trace, messages, index);
+        what_if.select_first_where(Alternative::is_present);
+        what_if
+    }
+
+    /// [`Self::new`] always sets `runs`, so only the picker has none. A field for the mode would break the callers of
+    /// the library that build this struct themselves.
+    const fn is_fault_picker(&self) -> bool {
+        self.runs.is_none()
+    }
+
+    /// Selects the message's actual delivery if `is_present`, and otherwise the first different one.
+    pub fn choose_first(&mut self, is_present: bool) {
+        self.select_first_where(|alternative| alternative.is_present() == is_present);
+    }
+
+    fn select_first_where(&mut self, is_wanted: impl Fn(&Alternative) -> bool) {
+        self.alternative = self.alternatives.iter().flatten().position(is_wanted).unwrap_or(0);
     }
 }
 

@@ -3,19 +3,26 @@
 //! Setting `save_request` asks the runtime to write the file, and the runtime reports back to `record_quiz_save`. A
 //! quiz on its own is saved to the file `quiz_out`, if the user has named one. A workshop has two quizzes, which the
 //! host saves with Ctrl-S.
+//!
+//! For example, a user with a `quiz_out` file presses `q` in the middle of a quiz:
+//!
+//! 1. Nothing is saved yet, so `quit_warning_about_answers` warns that a second `q` discards the answers.
+//! 2. The same key press calls `save_abandoned_quiz`, and the runtime writes the partial results.
+//! 3. `record_quiz_save` replaces the warning with "The answers so far are saved", or adds the error to it.
 
 use crate::app::App;
 use crate::lesson::state::{LessonState, PageKind};
 use crate::lesson::workshop::WorkshopQuiz;
 use crate::screens::reply::SaveRequest;
 
-const SAVED: &str = "The results are saved. Press q again to quit.";
-const CLOSES_ROOM: &str = "Press q again to quit and close the room.";
+const QUIT_AFTER_SAVE: &str = "The results are saved. Press q again to quit.";
+const QUIT_CLOSES_ROOM: &str = "Press q again to quit and close the room.";
 
 impl App {
-    /// Keeps the outcome for the results page. An empty confirmation means that there is no file to save to.
+    /// Takes the runtime's confirmation or error message, tells the user, and keeps it for the results page.
     pub(crate) fn record_quiz_save(&mut self, outcome: Result<String, String>) {
-        if outcome.as_ref().is_ok_and(String::is_empty) {
+        let has_no_file_to_save_to = outcome.as_ref().is_ok_and(String::is_empty);
+        if has_no_file_to_save_to {
             return;
         }
         if outcome.is_ok() {
@@ -39,7 +46,7 @@ impl App {
         self.last_quiz_save = Some(outcome);
     }
 
-    /// Saves a quiz that is abandoned before its results. It never replaces results that have been saved.
+    /// Saves a quiz that is abandoned before its results. It never replaces the saved results of a finished quiz.
     pub(in crate::app) fn save_abandoned_quiz(&mut self) {
         let quiz = &self.lesson_or_quiz;
         if self.analysis.quiz_out.is_some() && quiz.has_answers() && !quiz.is_saved_in_full() {
@@ -55,7 +62,7 @@ impl App {
         }
     }
 
-    /// The outcome of the latest attempt to save, unless a workshop has had more votes since.
+    /// The outcome of the latest attempt to save. A confirmation is withheld while a workshop has unsaved votes.
     pub(crate) fn current_quiz_save(&self) -> Option<&Result<String, String>> {
         self.last_quiz_save.as_ref().filter(|outcome| outcome.is_err() || !self.has_unsaved_workshop_quiz())
     }
@@ -74,7 +81,7 @@ impl App {
             return Some("The quiz is not saved. Ctrl-S saves it, and q quits.");
         }
         if WorkshopQuiz::BOTH.into_iter().filter_map(|which| self.workshop_quiz(which)).any(LessonState::is_saved) {
-            return Some(SAVED);
+            return Some(QUIT_AFTER_SAVE);
         }
 
         // A quiz on its own, which has been saved at least once.
@@ -82,18 +89,18 @@ impl App {
             if self.lesson_or_quiz.has_unsaved_results() {
                 return Some("The latest answers are not saved. Press q again to quit.");
             }
-            return self.has_anyone_joined().then_some(SAVED);
+            return self.has_anyone_joined().then_some(QUIT_AFTER_SAVE);
         }
 
         // A workshop keeps its answers and its page for the next start, so quitting discards nothing.
         let has_answers = self.has_answers_worth_keeping();
         if self.workshop.is_some() && (has_answers || self.is_mid_talk()) {
-            return Some(CLOSES_ROOM);
+            return Some(QUIT_CLOSES_ROOM);
         }
         if has_answers {
             return Some("Press q again to quit and discard all answers.");
         }
-        self.has_anyone_joined().then_some(CLOSES_ROOM)
+        self.has_anyone_joined().then_some(QUIT_CLOSES_ROOM)
     }
 
     /// An audience's votes always matter. A single user's answers matter only in the middle of a quiz, or if there is a

@@ -211,6 +211,7 @@ impl Edit {
         true
     }
 
+    /// Appends a sample item to the list that an "add" button belongs to.
     fn add_item(&mut self, row: &Row) {
         let Some(ValueKind::Composite(sample)) = row.accepts.first() else { return };
         // A new fault names its call by number. Try call 1, call 2 and so on, until one is not taken.

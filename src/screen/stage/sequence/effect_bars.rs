@@ -20,7 +20,7 @@ use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{capped_u16, precise_duration, put, short_duration, write};
 
-/// If very many effects above the view share one bar, only this many of the latest decide its colour.
+/// Of the effects above the view that overflow into the last bar, only this many are searched for a duplicate.
 const SEARCHED_EFFECTS_MAX: usize = 64;
 /// The most bars of work side by side. Further requests share the last bar.
 const WORK_BARS_MAX: usize = 3;

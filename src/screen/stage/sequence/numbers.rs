@@ -1,7 +1,11 @@
 //! The numbers of the causes, at the places on the stage where they happened.
 //!
 //! The Why screen lists the *causes* of an outcome. If the first is a lost response, the arrow of that response gets a
-//! `1`.
+//! `1` on a coloured background, a *badge*.
+//!
+//! A cause is located by its row and its `Pane`: Agent, Wire (the In flight column) or Ledger. The Person column is not
+//! a `Pane`, so a person's decision is always located in `Pane::Agent`. If the stage has room for the Person column,
+//! the decision's badge is drawn there instead of in the Agent column.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -19,64 +23,71 @@ use crate::widgets::lines::{capped_u16, put};
 
 /// The columns of a number with its padding.
 pub(super) const CAUSE_NUMBER_COLUMNS: u16 = 3;
+const BADGE_COLOUR: StyleRole = StyleRole::Late;
 
 impl Stage<'_> {
-    /// Adds the numbers of the causes that happened in row `index` of a pane.
-    pub(super) fn with_cause_numbers(&self, label: Label, index: usize, pane: Pane) -> Label {
-        let is_in_person_column = pane == Pane::Agent && self.is_person_row(index);
-        if is_in_person_column { label } else { self.with_numbers(label, index, pane) }
+    /// Appends the numbers of the causes in a row to its label in the Agent, In flight or Ledger column.
+    pub(super) fn with_cause_numbers(&self, label: Label, row_index: usize, pane: Pane) -> Label {
+        if pane == Pane::Agent && self.has_decision_in_person_column(row_index) {
+            return label;
+        }
+        self.append_badges(label, self.numbers_in(row_index, pane))
     }
 
-    /// Adds the numbers to a label of the Person column. That column is not a `Pane`, so the cause is located in
-    /// `Pane::Agent`, where `with_cause_numbers` skips it.
-    pub(super) fn with_person_cause_numbers(&self, label: Label, index: usize) -> Label {
-        if self.is_person_row(index) { self.with_numbers(label, index, Pane::Agent) } else { label }
+    /// Appends the numbers of the causes in a row to its label in the Person column.
+    pub(super) fn with_person_cause_numbers(&self, label: Label, row_index: usize) -> Label {
+        if !self.has_decision_in_person_column(row_index) {
+            return label;
+        }
+        self.append_badges(label, self.numbers_in(row_index, Pane::Agent))
     }
 
-    fn with_numbers(&self, label: Label, index: usize, pane: Pane) -> Label {
-        let style = self.scene.appearance.filled(StyleRole::Late);
-        self.numbers_in(index, pane)
-            .fold(label, |label, number| label.with_styled(Rank::Required, style, [format!(" {number} ")]))
+    fn append_badges(&self, label: Label, numbers: impl Iterator<Item = usize>) -> Label {
+        let style = self.scene.appearance.filled(BADGE_COLOUR);
+        numbers.fold(label, |label, number| label.with_styled(Rank::Required, style, [format!(" {number} ")]))
     }
 
-    /// Whether a row has a person's decision, and the Person column shows it.
-    fn is_person_row(&self, index: usize) -> bool {
-        let entry = self.diagram.rows.get(index).and_then(|row| row.agent).map(|cell| cell.entry);
+    fn has_decision_in_person_column(&self, row_index: usize) -> bool {
+        let entry = self.diagram.rows.get(row_index).and_then(|row| row.agent).map(|cell| cell.entry);
         self.columns.person.is_some() && matches!(entry, Some(AgentEntry::PersonDecides { .. }))
     }
 
-    pub(super) fn cause_number_in(&self, index: usize, pane: Pane) -> Option<usize> {
-        self.numbers_in(index, pane).next()
+    /// The lowest number among the causes in one row of a pane.
+    pub(super) fn cause_number_in(&self, row_index: usize, pane: Pane) -> Option<usize> {
+        self.numbers_in(row_index, pane).next()
     }
 
-    /// Draws the number at the end of `words` again, after their row of the ledger was filled with one colour.
-    pub(super) fn redraw_cause_number(&self, frame: &mut Frame<'_>, line: Rect, words: &Line<'_>, index: usize) {
-        if let Some(number) = self.numbers_in(index, Pane::Ledger).last() {
+    /// Restores the badge at the end of `words`, after a duplicate's whole line in the ledger was painted red.
+    pub(super) fn redraw_cause_number(&self, frame: &mut Frame<'_>, line: Rect, words: &Line<'_>, row_index: usize) {
+        if let Some(number) = self.numbers_in(row_index, Pane::Ledger).last() {
             let x = line.x + capped_u16(words.width()).saturating_sub(CAUSE_NUMBER_COLUMNS);
             let appearance = self.scene.appearance;
-            let style = Style { bg: appearance.dimmed().bg, ..appearance.filled(StyleRole::Late) };
+            let style = Style { bg: appearance.dimmed().bg, ..appearance.filled(BADGE_COLOUR) };
             put(frame, (x, line.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
         }
     }
 
-    fn numbers_in(&self, index: usize, pane: Pane) -> impl Iterator<Item = usize> {
+    fn numbers_in(&self, row_index: usize, pane: Pane) -> impl Iterator<Item = usize> {
         let causes = self.scene.causes.iter().zip(1..);
-        causes.filter(move |(cause, _)| self.locate(cause.place) == Some((index, pane))).map(|(_, number)| number)
+        causes.filter(move |(cause, _)| self.locate(cause.place) == Some((row_index, pane))).map(|(_, number)| number)
     }
 
     /// The index of the row that shows a place, and its pane. `None` if the diagram does not include the place.
     pub(super) fn locate(&self, place: StageAnchor) -> Option<(usize, Pane)> {
         let mut rows = self.diagram.rows.iter();
-        let index = match place {
+        let row_index = match place {
             StageAnchor::Arrow(id) => rows.position(|row| self.diagram.message_in(row) == Some(id)),
             StageAnchor::Agent(event) => self.row_of_agent_event(&event),
             StageAnchor::Step(step) => rows.position(|row| match row.agent_entry() {
                 Some(AgentEntry::Step(other) | AgentEntry::PersonDecides { step: other, .. }) => other == step,
                 _ => false,
             }),
+            // The agent's entry from which a request leaves, such as `attempt 2`.
             StageAnchor::Sender(id) => {
                 rows.position(|row| row.agent.is_some() && self.diagram.message_in(row) == Some(id))
             }
+            // One request can have several entries in the ledger: the service starts processing it, and then crashes.
+            // This anchor means the last of them, so search from the bottom.
             StageAnchor::Service(id) => rows.rposition(|row| match row.ledger_entry() {
                 Some(LedgerEntry::Event(event)) => event.message() == Some(id),
                 _ => false,
@@ -88,7 +99,7 @@ impl Stage<'_> {
             StageAnchor::Agent(_) | StageAnchor::Step(_) | StageAnchor::Sender(_) => Pane::Agent,
             StageAnchor::Service(_) | StageAnchor::Duplicate(_) => Pane::Ledger,
         };
-        Some((index?, pane))
+        Some((row_index?, pane))
     }
 
     /// The event's own row, or else its agent's first row at that time. For example, an SDK's retry after an error
@@ -100,15 +111,15 @@ impl Stage<'_> {
         };
 
         let mut shared_row = None;
-        for (index, row) in self.diagram.rows.iter().enumerate() {
+        for (row_index, row) in self.diagram.rows.iter().enumerate() {
             if let Some(cell) = row.agent
                 && cell.agent == event.agent
                 && cell.at == event.at
             {
                 if cell.entry == own_entry {
-                    return Some(index);
+                    return Some(row_index);
                 }
-                shared_row.get_or_insert(index);
+                shared_row.get_or_insert(row_index);
             }
         }
         shared_row

@@ -1,6 +1,6 @@
 //! The reasons for the What if questions about a restarted agent or a second agent.
 //!
-//! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
+//! `original` is the run as it was, and `changed` has the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as
 //! `key_prevents_effect` simulate the run once more to confirm a cause, so they come last in a condition.
 
@@ -13,26 +13,26 @@ use crate::explain::causes::initiator::Initiator;
 use crate::explain::what_if::facts::Facts;
 
 /// What if the agent restarts?
-pub(super) fn restart(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
-    if !has_restart(after.trace) {
+pub(super) fn restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String> {
+    if !has_restart(changed.trace) {
         return Some("The agent has finished before the time of the restart.".to_owned());
     }
 
-    let is_resent_after_restart = after.initiator_of_second_request() == Some(Initiator::Restart);
-    let attempts = after.attempts_that_took_effect();
+    let is_resent_after_restart = changed.initiator_of_second_request() == Some(Initiator::Restart);
+    let attempts = changed.attempts_that_took_effect();
     let both_took_effect = attempts.contains(&1) && attempts.contains(&2);
     if is_resent_after_restart && both_took_effect {
-        return duplicate_after_restart(before, after);
+        return duplicate_after_restart(original, changed);
     }
 
-    let is_resent_harmlessly = is_resent_after_restart && after.effect_count() == 1;
-    let has_stable_hash = after.has_hashed_key() && !after.model_rewords();
-    let is_blocked = after.total_request_count() == 1 && after.has_harness_step(|step| step == StepKind::Blocks);
-    let sentence = if is_resent_harmlessly && has_stable_hash && after.key_prevents_effect() {
+    let is_resent_harmlessly = is_resent_after_restart && changed.effect_count() == 1;
+    let has_stable_hash = changed.has_hashed_key() && !changed.model_rewords();
+    let is_blocked = changed.total_request_count() == 1 && changed.has_harness_step(|step| step == StepKind::Blocks);
+    let sentence = if is_resent_harmlessly && has_stable_hash && changed.key_prevents_effect() {
         "The hash survives only because the restarted agent uses the same words as before."
-    } else if is_resent_harmlessly && after.has_pinned_key() && after.key_prevents_effect() {
+    } else if is_resent_harmlessly && changed.has_pinned_key() && changed.key_prevents_effect() {
         "The key was saved before request 1, so the restarted agent sends the same key, and the service acts once."
-    } else if is_blocked && after.record_prevents_request() {
+    } else if is_blocked && changed.record_prevents_request() {
         "The call was saved before request 1, so the restarted harness finds it, sends nothing and asks a person."
     } else {
         return None;
@@ -41,24 +41,24 @@ pub(super) fn restart(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
 }
 
 /// Why request 1 and its repeat by the restarted agent both took effect.
-fn duplicate_after_restart(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+fn duplicate_after_restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String> {
     // The original run has at least as many effects, so the restart alone cannot be blamed.
-    if after.effect_count() <= before.effect_count() {
+    if changed.effect_count() <= original.effect_count() {
         let is_retried =
-            before.is_duplicated_by_retry() && before.initiator_of_second_request() == Some(Initiator::Agent);
+            original.is_duplicated_by_retry() && original.initiator_of_second_request() == Some(Initiator::Agent);
         let other_cause = if is_retried { "its retry does the same" } else { "there is a duplicate too" };
         return Some(format!("The restarted agent sends request 1 again. Without the restart, {other_cause}."));
     }
 
-    let noun = after.noun();
-    let verb = after.verb();
-    let sentence = if after.has_no_key() && after.looks_up_before_retry() {
+    let noun = changed.noun();
+    let verb = changed.verb();
+    let sentence = if changed.has_no_key() && changed.looks_up_before_retry() {
         "The restarted agent has forgotten request 1, and it makes no lookup before a first attempt.".to_owned()
-    } else if after.has_no_key() {
+    } else if changed.has_no_key() {
         format!("The restarted agent has forgotten request 1 and sends it again, which {verb} another {noun}.")
-    } else if after.has_key_per_attempt() && after.same_key_would_help() {
+    } else if changed.has_key_per_attempt() && changed.same_key_would_help() {
         "The restarted agent has forgotten request 1, and sends it again with a new key.".to_owned()
-    } else if after.has_effects_with_different_hashes() && after.same_key_would_help() {
+    } else if changed.has_effects_with_different_hashes() && changed.same_key_would_help() {
         "The restarted model writes the call in other words, so it gets a new hash.".to_owned()
     } else {
         return None;
@@ -67,40 +67,42 @@ fn duplicate_after_restart(before: Facts<'_>, after: Facts<'_>) -> Option<String
 }
 
 /// What if the customer buys it again? That adds a last agent, with an operation of its own.
-pub(super) fn second_operation(after: Facts<'_>) -> Option<String> {
-    let noun = after.noun();
-    let second = after.trace.agents().last()?;
-    let id = &after.trace.task_of(second).id;
-    let first_id = &after.trace.scenario().task.id;
-    if after.has_hashed_key() && after.key_suppresses_effect_of(second) {
+pub(super) fn second_operation(changed: Facts<'_>) -> Option<String> {
+    let noun = changed.noun();
+    let second_agent = changed.trace.agents().last()?;
+    let id = &changed.trace.task_of(second_agent).id;
+    let first_id = &changed.trace.scenario().task.id;
+    if changed.has_hashed_key() && changed.key_suppresses_effect_of(second_agent) {
         return Some(format!(
             "Equal arguments give an equal hash, so the service takes {id} for a retry of {first_id}, and its {noun} is lost."
         ));
     }
 
     // An effect without a request was in the ledger before the run.
-    let effects =
-        after.trace.ledger().iter().filter(|effect| effect.agent == second && effect.request.is_some()).count();
-    if effects != 1 {
+    let new_effect_count =
+        changed.trace.ledger().iter().filter(|effect| effect.agent == second_agent && effect.request.is_some()).count();
+    if new_effect_count != 1 {
         return None;
     }
-    if after.trace.task_of(second).args != after.trace.scenario().task.args {
+    if changed.trace.task_of(second_agent).args != changed.trace.scenario().task.args {
         return Some(format!(
             "{id} is a new operation with its own ID in its arguments, so its {noun} is no duplicate."
         ));
     }
 
-    // The arguments are equal. The operation's own key gets the credit only if a hashed key would have lost the effect.
-    // If the harness does not rely on keys, or the service ignores them, the operation ID gets the credit instead.
-    let sends_once = after.pin().is_some_and(Pin::sends_once);
-    let ignores_keys = !after.trace.scenario().contract.stores_keys();
-    Some(if sends_once || (ignores_keys && after.hash_would_suppress_effect_of(second)) {
+    // The arguments are equal, and yet the second operation took effect. There are three explanations:
+    // - The harness expects no keys, or the service ignores them, so the ID is named as the cause and not the key.
+    // - A hash of the arguments would have lost the effect, so the operation's own key made the difference.
+    // - Nothing shows that a hash would have lost the effect, so neither the ID nor the key is named as the cause.
+    let harness_expects_no_keys = changed.pin().is_some_and(Pin::sends_once);
+    let service_ignores_keys = !changed.trace.scenario().contract.stores_keys();
+    Some(if harness_expects_no_keys || (service_ignores_keys && changed.hash_would_suppress_effect_of(second_agent)) {
         format!("{id} has its own operation ID, so the harness sends it, although the arguments are equal.")
-    } else if after.hash_would_suppress_effect_of(second) {
+    } else if changed.hash_would_suppress_effect_of(second_agent) {
         format!(
             "{id} has its own operation ID, so it gets its own key and its own {noun}, although the arguments are equal."
         )
-    } else if after.has_duplicate() {
+    } else if changed.has_duplicate() {
         format!(
             "{id} is a new operation, so its {noun} is no duplicate. The service cannot tell it from the repeat of {first_id}."
         )
@@ -110,25 +112,25 @@ pub(super) fn second_operation(after: Facts<'_>) -> Option<String> {
 }
 
 /// What if two workers take the task? That adds a last agent, with the same operation.
-pub(super) fn second_worker(after: Facts<'_>) -> Option<String> {
-    let worker = after.trace.agents().last()?;
-    let both_have_effect = after.has_effect_of(AgentId::default()) && after.has_effect_of(worker);
+pub(super) fn second_worker(changed: Facts<'_>) -> Option<String> {
+    let worker = changed.trace.agents().last()?;
+    let both_have_effect = changed.has_effect_of(AgentId::default()) && changed.has_effect_of(worker);
     let has_waited =
-        after.total_request_count() == 1 && after.has_harness_step(|step| matches!(step, StepKind::Waits(_)));
-    let acts_once = after.effect_count() == 1;
-    let has_stable_hash = after.has_hashed_key() && !after.model_rewords();
+        changed.total_request_count() == 1 && changed.has_harness_step(|step| matches!(step, StepKind::Waits(_)));
+    let acts_once = changed.effect_count() == 1;
+    let has_stable_hash = changed.has_hashed_key() && !changed.model_rewords();
 
-    let sentence = if both_have_effect && after.has_no_key() && after.same_key_would_help() {
+    let sentence = if both_have_effect && changed.has_no_key() && changed.same_key_would_help() {
         "Neither worker knows of the other, and without a key, the service acts for both."
-    } else if both_have_effect && after.has_key_per_attempt() && after.same_key_would_help() {
+    } else if both_have_effect && changed.has_key_per_attempt() && changed.same_key_would_help() {
         "Each worker makes its own keys, so the service acts for both."
-    } else if both_have_effect && after.has_effects_with_different_hashes() && after.same_key_would_help() {
+    } else if both_have_effect && changed.has_effects_with_different_hashes() && changed.same_key_would_help() {
         "Each worker's model has its own words, so the two hashes differ, and the service acts for both."
-    } else if has_stable_hash && acts_once && after.has_sent(worker) && after.key_prevents_effect() {
+    } else if has_stable_hash && acts_once && changed.has_sent(worker) && changed.key_prevents_effect() {
         "The two hashes are equal only because both workers use exactly the same words."
-    } else if has_waited && after.record_prevents_request() {
+    } else if has_waited && changed.record_prevents_request() {
         "The second worker finds the first one's request in the record, so it waits and sends nothing."
-    } else if after.has_pinned_key() && acts_once && after.has_sent(worker) && after.key_prevents_effect() {
+    } else if changed.has_pinned_key() && acts_once && changed.has_sent(worker) && changed.key_prevents_effect() {
         "Both workers find the same key under the operation ID, so the service acts only once."
     } else {
         return None;

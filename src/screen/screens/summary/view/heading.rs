@@ -45,8 +45,8 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     }
 }
 
-/// Adds the totals and the circumstances below a lesson page's own text. The totals need a *common report*: every run
-/// reports the same, such as "completed". A page with sentences of its own does not state that report.
+/// Adds the totals and the circumstances below a lesson page's own text. The totals appear only if the page has a
+/// headline but no sentences, and every run reports the same, such as "completed".
 pub(super) fn add_to_page(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     if super::states_common_report(input) && input.lesson.staging().headline.is_some() {
         add_totals(text, input, columns);

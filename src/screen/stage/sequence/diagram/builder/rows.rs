@@ -5,10 +5,15 @@
 //!
 //! | Message | Rows | Until it arrives, it is in |
 //! |---|---|---|
-//! | A quick request | Shares the row of its attempt | `crossing` |
-//! | A quick response | Gets a row when it arrives | `approaching` |
+//! | A quick request | Shares the row of its attempt | `crossing_last_row` |
+//! | A quick response | Gets a row when it arrives | `awaiting_row` |
 //! | A slow message | A departure and a landing | `open_lanes` |
 //! | A lost message | One row, when it is sent | |
+//!
+//! For example, attempt 1 sends a quick request at 00:00, which is due at 00:02. Its row gets an `Arrow::Whole`. If the
+//! arrival is the next event, that row is extended to 00:02, and can also hold the charge. But if the agent times out
+//! at 00:01, the arrival must appear below the timeout's row. So `push` turns the arrow into an `Arrow::Departure`, and
+//! `land` adds a third row with the `Arrow::Landing`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,19 +30,20 @@ pub(super) struct Rows<'a> {
     trace: &'a Trace,
     /// Whether the run is one of several side by side. Every request that arrives then takes a lane.
     is_side_by_side: bool,
-    /// The longest time that a quick message takes.
-    longest_pause: SimDuration,
+    /// The longest time that a quick message takes. Any longer pause between events is drawn as a wait.
+    quick_travel_max: SimDuration,
     diagram: Diagram,
     /// The latest time in any row.
-    latest: Time,
-    agents: AgentActivities,
+    latest_time: Time,
+    /// What the agents are doing now. Each new row gets a copy, which describes the time just above that row.
+    activities: AgentActivities,
     /// The message that is crossing in the last row. Another row before it arrives sends it down a lane.
-    crossing: Option<MessageId>,
+    crossing_last_row: Option<MessageId>,
     /// Quick messages that the agent did not send. They get their row when they arrive.
-    approaching: BTreeSet<MessageId>,
+    awaiting_row: BTreeSet<MessageId>,
     /// The index of the lane of each message that is in one.
     open_lanes: BTreeMap<MessageId, usize>,
-    /// The unused tracks to the left of the last used one.
+    /// The tracks whose message has landed, and which no other lane has taken since.
     free_tracks: BTreeSet<usize>,
 }
 
@@ -51,12 +57,12 @@ impl<'a> Rows<'a> {
         Self {
             trace,
             is_side_by_side,
-            longest_pause: longest_pause(trace),
+            quick_travel_max: longest_pause(trace),
             diagram: Diagram::default(),
-            latest: start,
-            agents: AgentActivities::default(),
-            crossing: None,
-            approaching: BTreeSet::new(),
+            latest_time: start,
+            activities: AgentActivities::default(),
+            crossing_last_row: None,
+            awaiting_row: BTreeSet::new(),
             open_lanes: BTreeMap::new(),
             free_tracks: BTreeSet::new(),
         }
@@ -64,15 +70,15 @@ impl<'a> Rows<'a> {
 
     pub(super) fn finish(mut self, end: Time) -> Diagram {
         // Quick messages that are still in flight at the end get the rows in which they will arrive.
-        let approaching = std::mem::take(&mut self.approaching).into_iter();
+        let awaiting_row = std::mem::take(&mut self.awaiting_row).into_iter();
         let mut arrivals: Vec<_> =
-            approaching.filter_map(|id| Some((self.trace.message(id).arrives_at()?, id))).collect();
+            awaiting_row.filter_map(|id| Some((self.trace.message(id).arrives_at()?, id))).collect();
         arrivals.sort_unstable();
         for (at, id) in arrivals {
-            let row = Row { arrow: Some(Arrow::Whole(id)), ..Row::empty(at.max(self.latest), RowKind::Event) };
+            let row = Row { arrow: Some(Arrow::Whole(id)), ..Row::empty(at.max(self.latest_time), RowKind::Event) };
             self.push(&row, Gap::BeforeEvent);
         }
-        Diagram { end, agents_at_end: self.agents, ..self.diagram }
+        Diagram { end, agents_at_end: self.activities, ..self.diagram }
     }
 
     // ── The Agent and Ledger columns ──
@@ -113,7 +119,7 @@ impl<'a> Rows<'a> {
 
     /// Adds an entry to the row in which `cause` has just arrived, or else to a new row.
     pub(super) fn push_ledger(&mut self, cell: Cell<LedgerEntry>, cause: Option<MessageId>) {
-        let is_prompt = cell.at.since(self.latest) <= self.longest_pause;
+        let is_prompt = cell.at.since(self.latest_time) <= self.quick_travel_max;
         let has_just_arrived = cause.is_some() && cause == self.last_arrival() && is_prompt;
         match self.diagram.rows.last_mut() {
             Some(row) if has_just_arrived && row.ledger.is_none() => {
@@ -141,14 +147,14 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// With several agents, the diagram records only which of them are waiting.
+    /// Updates the agent's bit in the set of waiting agents. The whole activity is kept only for a single agent.
     pub(super) fn set_activity(&mut self, agent: AgentId, activity: Activity) {
-        self.agents.waiting &= !AgentActivities::bit(agent);
+        self.activities.waiting &= !AgentActivities::bit(agent);
         if matches!(activity, Activity::Waiting { .. }) {
-            self.agents.waiting |= AgentActivities::bit(agent);
+            self.activities.waiting |= AgentActivities::bit(agent);
         }
         if self.trace.agents().len() == 1 {
-            self.agents.activity = activity;
+            self.activities.activity = activity;
         }
     }
 
@@ -157,14 +163,16 @@ impl<'a> Rows<'a> {
     /// Sends a message from the last row.
     pub(super) fn send_to_service(&mut self, message: &Message) {
         match travel_time(message) {
-            Some(travel) if travel > self.longest_pause || self.is_side_by_side => self.depart_from_last_row(message),
+            Some(travel) if travel > self.quick_travel_max || self.is_side_by_side => {
+                self.depart_from_last_row(message);
+            }
             Some(_) => {
-                self.crossing = Some(message.id);
+                self.crossing_last_row = Some(message.id);
                 self.set_last_arrow(Arrow::Whole(message.id));
             }
             // A lost message has no arrival to wait for.
             None => {
-                self.crossing = None;
+                self.crossing_last_row = None;
                 self.set_last_arrow(Arrow::Whole(message.id));
             }
         }
@@ -173,8 +181,8 @@ impl<'a> Rows<'a> {
     pub(super) fn send_to_agent(&mut self, message: &Message) {
         match travel_time(message) {
             // The error of a refused connection takes a whole round trip. That is its normal speed, so it gets no lane.
-            Some(travel) if travel <= self.longest_pause || is_connection_refusal(message) => {
-                self.approaching.insert(message.id);
+            Some(travel) if travel <= self.quick_travel_max || is_connection_refusal(message) => {
+                self.awaiting_row.insert(message.id);
             }
             Some(_) => self.depart_from_new_row(message),
             None => self.push_lost(message),
@@ -187,18 +195,18 @@ impl<'a> Rows<'a> {
         let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
         let last_row = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
         let original_has_just_left = last_row.and_then(|row| self.diagram.message_in(row)) == Some(original);
-        // This allows one pause for the original's trip, and one between the two arrivals.
-        let arrives_soon = travel <= self.longest_pause + self.longest_pause;
+        // The limit counts twice: once for the original's trip, and once for the time between the two arrivals.
+        let arrives_soon = travel <= self.quick_travel_max + self.quick_travel_max;
         let branches_off_original = if self.is_side_by_side {
             original_has_just_left
         } else {
-            !arrives_soon && self.crossing == Some(original)
+            !arrives_soon && self.crossing_last_row == Some(original)
         };
 
         if branches_off_original {
             self.open_lane(copy, self.last_index());
         } else if arrives_soon {
-            self.approaching.insert(copy.id);
+            self.awaiting_row.insert(copy.id);
         } else {
             self.depart_from_new_row(copy);
         }
@@ -213,13 +221,13 @@ impl<'a> Rows<'a> {
 
     /// Adds the arrival of a message. `received` is the Agent column's entry, if an agent reads the message.
     pub(super) fn land(&mut self, message: &Message, at: Time, received: Option<Cell<AgentEntry>>) {
-        if self.crossing == Some(message.id) {
-            self.crossing = None;
+        if self.crossing_last_row == Some(message.id) {
+            self.crossing_last_row = None;
             self.extend_last_row(at);
             return;
         }
 
-        self.approaching.remove(&message.id);
+        self.awaiting_row.remove(&message.id);
         let lane = self.open_lanes.get(&message.id).copied();
         let arrow = lane.map_or(Arrow::Whole(message.id), Arrow::Landing);
         self.push(&Row { agent: received, arrow: Some(arrow), ..Row::empty(at, RowKind::Event) }, Gap::BeforeEvent);
@@ -256,7 +264,7 @@ impl<'a> Rows<'a> {
     fn open_lane(&mut self, message: &Message, departure_row: Option<usize>) -> usize {
         // If no track is free, the open lanes use tracks 0 to n - 1, so the next one is n.
         let track = self.free_tracks.pop_first().unwrap_or(self.open_lanes.len());
-        let is_delayed = travel_time(message).is_some_and(|travel| travel > self.longest_pause);
+        let is_delayed = travel_time(message).is_some_and(|travel| travel > self.quick_travel_max);
         self.open_lanes.insert(message.id, self.diagram.lanes.len());
         self.diagram.lanes.push(Lane { message: message.id, track, departure_row, landing_row: None, is_delayed });
         self.diagram.lanes.len() - 1
@@ -265,7 +273,7 @@ impl<'a> Rows<'a> {
     /// The message that reaches its receiver in the last row.
     fn last_arrival(&self) -> Option<MessageId> {
         match self.diagram.rows.last()?.arrow? {
-            Arrow::Whole(id) if self.crossing.is_none() => Some(id),
+            Arrow::Whole(id) if self.crossing_last_row.is_none() => Some(id),
             Arrow::Landing(lane) => Some(self.diagram.lanes[lane].message),
             Arrow::Whole(_) | Arrow::Departure(_) => None,
         }
@@ -283,15 +291,15 @@ impl<'a> Rows<'a> {
 
     fn push(&mut self, row: &Row, gap: Gap) {
         // Something happens before the last row's message arrives, so that message needs a lane after all.
-        if let Some(id) = self.crossing.take() {
+        if let Some(id) = self.crossing_last_row.take() {
             self.depart_from_last_row(self.trace.message(id));
         }
-        self.diagram.rows.push(Row { gap, activities: self.agents, ..*row });
-        self.latest = row.at;
+        self.diagram.rows.push(Row { gap, activities: self.activities, ..*row });
+        self.latest_time = row.at;
     }
 
     fn extend_last_row(&mut self, until: Time) {
-        self.latest = until;
+        self.latest_time = until;
         if let Some(row) = self.diagram.rows.last_mut() {
             row.until = until;
         }
