@@ -71,7 +71,17 @@ pub(super) struct Prompt {
     pub(super) confirmation: Confirmation,
 }
 
-/// Which second press of a key confirms a prompt.
+/// Which second press of a key confirms a prompt, by the time since the first:
+///
+/// | | Under 400 ms | 400 to 699 ms | From 700 ms |
+/// |---|---|---|---|
+/// | `AnyPress` | confirms | confirms | confirms |
+/// | `NotHeld` | confirms | too soon | confirms |
+/// | `AfterPause`, `AfterReminder` | too soon | too soon | confirms |
+///
+/// `NotHeld` can accept fast presses, because a held key's first repeat is slow. Suppose that `q` is held. The press
+/// opens the prompt. The first repeat, 500 ms later, is too soon, and `remind_to_pause` switches the prompt to
+/// `AfterReminder`. That rejects the fast repeats that follow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Confirmation {
     AnyPress,
@@ -110,6 +120,7 @@ impl App {
         let risk = self.risk(command);
         let leaves_workshop_quiz = self.is_on_workshop_quiz() && command.action() == Some(Action::Lesson);
         // F5 and `l` both mean "back to the lesson", but F5 may be a stray press of a clicker's start button.
+        // So if there is something to lose, only `l` works.
         if source.is_f5() && (risk.is_some() || leaves_workshop_quiz) {
             return Decision::Refuse(hint("Press l to go back to the lesson."));
         }
@@ -173,17 +184,22 @@ impl App {
         }
     }
 
-    /// Whether the page shows a question that is about to be answered, or the results of a workshop's quiz.
+    /// Whether the page shows a question that is about to be answered, or the results of a workshop's quiz. A page
+    /// whose run is still playing does not count, so quick presses can skip to the end of that run.
     fn must_not_rush_past_page(&self) -> bool {
-        let is_waiting =
-            self.awaits_answers() || (self.is_on_workshop_quiz() && self.lesson_or_quiz.hides_quiz_answers());
-        is_waiting && !self.is_page_unfinished()
+        // A quiz hides its answers from its first question up to and including its page of results.
+        let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.hides_quiz_answers();
+        (self.awaits_answers() || is_taking_workshop_quiz) && !self.is_page_unfinished()
     }
 
     fn works_while_locked(&self, command: Command) -> bool {
         match command {
-            // Esc can still undo a jump or close a prepared answer.
-            Command::Act(Action::Close) => self.talk.before_jump.is_some() || self.place.origin.is_prepared_answer(),
+            // Esc can still undo a jump to another page, such as a stray `End`. It can also close a *prepared answer*,
+            // which is an advanced chapter that the speaker opened for a question from the audience.
+            Command::Act(Action::Close) => {
+                let has_just_jumped = self.talk.before_jump.is_some();
+                has_just_jumped || self.place.origin.is_prepared_answer()
+            }
             // `InCover` is an action within the help, the details or a list.
             Command::Act(action) | Command::InCover(action) => action.works_while_locked(),
             Command::Restart | Command::OpenRun(_) => false,

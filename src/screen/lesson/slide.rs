@@ -31,8 +31,7 @@ use crate::widgets::text_block::{Priority, TextBlock};
 
 /// The width of a slide in a wide terminal.
 const COLUMNS_MAX: u16 = 140;
-/// The most rows of a status message.
-const NOTICE_ROWS: usize = 3;
+const STATUS_MESSAGE_ROWS_MAX: usize = 3;
 /// The rows for the score and the link below a lesson's last slide.
 const ENDING_ROWS: u16 = 3;
 /// The link is dropped if it would leave the slide fewer rows than this.
@@ -106,7 +105,7 @@ fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
 
 /// A status message, or on the last page the score and the link to the advanced chapters.
 fn footnotes(input: &PageInput<'_>, body: Rect) -> Vec<Line<'static>> {
-    if let Some(status_message) = chrome::message_in_caption(input.view, columns_in(body), NOTICE_ROWS) {
+    if let Some(status_message) = chrome::message_in_caption(input.view, columns_in(body), STATUS_MESSAGE_ROWS_MAX) {
         return status_message;
     }
     let mut text = TextBlock::default();

@@ -49,9 +49,10 @@ pub(super) fn list(sets: &Sets, own: &[Column], has_rewording: bool, timeout: Op
         }
     }
 
+    let current_column = own.last();
     for column in own {
         // The current run always gets its column, unchanged.
-        if Some(column) == own.last() {
+        if Some(column) == current_column {
             replace_or_push(&mut columns, column.clone());
             continue;
         }

@@ -27,8 +27,7 @@ use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::named_contracts;
 use crate::runs::task::{Spawner, Task};
 
-/// The longest text of a typed retention.
-const TYPED_MAX: usize = 12;
+const TYPED_RETENTION_BYTES_MAX: usize = 12;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Page {
@@ -410,7 +409,7 @@ impl AdviceState {
 
     pub(crate) fn type_character(&mut self, character: char) {
         if let Some(typed) = &mut self.typed_retention
-            && typed.len() < TYPED_MAX
+            && typed.len() < TYPED_RETENTION_BYTES_MAX
         {
             typed.push(character);
         }

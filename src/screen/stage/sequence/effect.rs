@@ -48,8 +48,8 @@ impl Stage<'_> {
     fn pre_existing_entry(&self, charge: &Charge, columns: u16) -> EntryText {
         let summary = self.effect_summary(charge, columns.saturating_sub(capped_u16(" (old)".len())));
         let label = self.empty_label().with(StyleRole::Text, [summary]);
-        let age = ["(an earlier operation)", "(earlier)", "(old)"];
-        EntryText::one_line(label.with_optional(Rank::High, StyleRole::Text, age))
+        let age_forms = ["(an earlier operation)", "(earlier)", "(old)"];
+        EntryText::one_line(label.with_optional(Rank::High, StyleRole::Text, age_forms))
     }
 
     fn first_effect_entry(&self, index: usize, charge: &Charge, columns: u16) -> EntryText {

@@ -10,6 +10,9 @@
 //! The *bar* is the vertical line of a waiting agent. It is solid down to the clock, and dashed from there to the
 //! deadline. A *countdown* is the *gauge* `▰▰▰▰▱▱` with the time left. It follows the words of its attempt. A *timer*
 //! takes a free row instead: it is a text such as `backs off: 4 s left`, or the countdown of an attempt out of view.
+//!
+//! Every `index` is a row of the diagram, and `present_row` is the one that the clock is in. A row's `agent` is its
+//! entry in the Agent column, if it has one. Its `wait()` is `Some` if the row only shows time passing.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -25,7 +28,7 @@ use crate::theme::{Glyph, StyleRole};
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{LineBuilder, capped_u16, precise_duration, put, write};
 
-const ROLE: StyleRole = StyleRole::Unknown;
+const WAIT_ROLE: StyleRole = StyleRole::Unknown;
 /// The most bars side by side. Further agents share the last.
 const BARS_MAX: usize = 3;
 const GAUGE_CELLS_MIN: usize = 3;
@@ -72,7 +75,7 @@ impl Stage<'_> {
             (x, line.y),
             appearance.line_symbol(stroke, UP | DOWN),
             line.width.into(),
-            appearance.line_style(ROLE),
+            appearance.line_style(WAIT_ROLE),
         );
     }
 
@@ -130,16 +133,16 @@ impl Stage<'_> {
         }
 
         // On a page that compares keys, reserve room for the gauge, or the row would read `makes a new key 18 s`.
-        let reserved = if self.compares_keys() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
+        let reserved_for_gauge = if self.compares_keys() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
         let before_time = usize::from(columns) - width(&time);
-        let label_columns = before_time.saturating_sub(reserved).max(label.required_columns());
+        let label_columns = before_time.saturating_sub(reserved_for_gauge).max(label.required_columns());
         let line = label.fit(capped_u16(label_columns));
 
-        let free = before_time.saturating_sub(line.width() + " ".len());
-        let word = if free >= GAUGE_CELLS_BESIDE_WORD + " left".len() { " left" } else { "" };
-        let cells = (free - word.len()).min(GAUGE_CELLS_MAX);
+        let gauge_and_word_columns = before_time.saturating_sub(line.width() + " ".len());
+        let word = if gauge_and_word_columns >= GAUGE_CELLS_BESIDE_WORD + " left".len() { " left" } else { "" };
+        let cells = (gauge_and_word_columns - word.len()).min(GAUGE_CELLS_MAX);
         let gauge = if cells >= GAUGE_CELLS_MIN { self.gauge(attempt, cells) } else { String::new() };
-        line.styled_text(gauge + &time + word, self.scene.appearance.line_style(ROLE))
+        line.styled_text(gauge + &time + word, self.scene.appearance.line_style(WAIT_ROLE))
     }
 
     /// A space and `cells` cells. The full cells show the share of the timeout that is left, rounded up.
@@ -162,14 +165,14 @@ impl Stage<'_> {
 
         let mut free_rows =
             (self.present_row..self.in_view().end).filter(|index| !self.has_agent_text(*index)).peekable();
-        let mut below_timers = self.present_row + 1;
+        let mut row_below_timers = self.present_row + 1;
         for agent in self.scene.trace.agents() {
             let Some(&index) = free_rows.peek() else { break };
             let line = self.beside_wait_bars(index);
             if let Some(timer) = self.timer(agent, line.width) {
                 write(frame, line, &timer.line());
                 free_rows.next();
-                below_timers = index + 1;
+                row_below_timers = index + 1;
             }
         }
 
@@ -177,7 +180,7 @@ impl Stage<'_> {
         // would tell the audience that the run goes on. A game has no future to give away.
         let is_scrolled = self.first_row_in_view > 0;
         if !is_scrolled || self.scene.is_game {
-            self.draw_deadlines(frame, wait_start, below_timers);
+            self.draw_deadlines(frame, wait_start, row_below_timers);
         }
     }
 
@@ -217,62 +220,72 @@ impl Stage<'_> {
         Some(label.with(StyleRole::Text, forms).fit(columns))
     }
 
-    /// Draws `◷ timeout` for each pending attempt, earliest first, with a dashed bar from the row `below_timers`.
-    fn draw_deadlines(&self, frame: &mut Frame<'_>, wait_start: Time, below_timers: usize) {
+    /// Draws `◷ timeout` for each pending attempt, earliest first, with a dashed bar from `row_below_timers`.
+    fn draw_deadlines(&self, frame: &mut Frame<'_>, wait_start: Time, row_below_timers: usize) {
         let agents = self.scene.trace.agents();
         let mut attempts: Vec<_> = agents.filter_map(|agent| Some((agent, self.pending_attempt(agent)?))).collect();
         attempts.sort_by_key(|(_, attempt)| attempt.deadline);
 
-        let mut first_free = below_timers;
+        let mut first_free_row = row_below_timers;
         let mut deadline_rows = Vec::new();
         for (agent, attempt) in attempts {
-            let deadline_row = self.draw_axis_to_deadline(frame, wait_start, attempt.deadline, first_free);
-            for index in (below_timers..deadline_row).filter(|index| !deadline_rows.contains(index)) {
+            let deadline_row = self.draw_axis_to_deadline(frame, wait_start, attempt.deadline, first_free_row);
+            // The bar skips the rows in which another agent's `◷ timeout` is already written.
+            for index in (row_below_timers..deadline_row).filter(|index| !deadline_rows.contains(index)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Dashed);
             }
 
-            let label = self.label_with_agent_name(agent).with(ROLE, self.with_glyph(Glyph::TimedOut, ["timeout"]));
+            let label =
+                self.label_with_agent_name(agent).with(WAIT_ROLE, self.with_glyph(Glyph::TimedOut, ["timeout"]));
             let line = self.line_of(self.columns.agent_text(), deadline_row);
             write(frame, line, &label.fit(line.width).line());
             deadline_rows.push(deadline_row);
-            first_free = deadline_row + 1;
+            first_free_row = deadline_row + 1;
         }
     }
 
-    /// Draws the time axis from the row `first_free` as if the timeout were the next event. Returns the timeout's row.
+    /// Draws the time axis from `first_free_row` as if the timeout were the next event. Returns the timeout's row.
     ///
     /// It ignores the run's later rows, which would give away whether the timeout fires.
+    ///
+    /// For example, at 10 s a row, a wait from 00:02 to a deadline at 00:30 has two rows, for 00:10 and 00:20. If the
+    /// clock is in the first, and that is row 5, then `rows_waited` is 1, and the timeout goes in row 7.
     fn draw_axis_to_deadline(
         &self,
         frame: &mut Frame<'_>,
         wait_start: Time,
         deadline: Time,
-        first_free: usize,
+        first_free_row: usize,
     ) -> usize {
         let appearance = self.scene.appearance;
         let rows_upwards = self.diagram.rows[..=self.present_row].iter().rev();
         let rows_waited = rows_upwards.take_while(|row| row.wait().is_some_and(|wait| wait.from == wait_start)).count();
+        // If the clock is in the row of an event, `rows_waited` is 0, and the wait starts in the next row.
         let first_wait_row = self.present_row + 1 - rows_waited;
 
         // The rows that this wait would have if it lasted until the deadline. The timeout goes below them.
-        let full_wait: Vec<_> = self.diagram.spacing.wait(wait_start, deadline).take(self.in_view().len()).collect();
+        let rows_until_deadline: Vec<_> =
+            self.diagram.spacing.wait(wait_start, deadline).take(self.in_view().len()).collect();
+        // A distant deadline moves up into view, but never onto a timer or an earlier deadline.
         let last_in_view = self.in_view().end - 1;
-        let deadline_row = (first_wait_row + full_wait.len()).min(last_in_view).max(first_free);
+        let deadline_row = (first_wait_row + rows_until_deadline.len()).min(last_in_view).max(first_free_row);
 
-        for index in first_free..=deadline_row {
+        for index in first_free_row..=deadline_row {
             // The axis is the left border of the Agent column. That area includes the top border, hence `y + 1`.
             let line = self.line_of(self.columns.agent, index);
             let dashes = appearance.line_symbol(Stroke::Dashed, UP | DOWN);
             put(frame, (line.x, line.y + 1), dashes, line.width.min(1).into(), appearance.border());
 
-            if let Some(round_time) = full_wait.get(index - first_wait_row).and_then(|row| row.wait()?.round_time)
+            // Label the round times that are still to come, such as 00:20.
+            if let Some(round_time) =
+                rows_until_deadline.get(index - first_wait_row).and_then(|row| row.wait()?.round_time)
                 && index < deadline_row
                 && round_time > self.scene.snapshot.at
             {
                 self.draw_time(frame, index, round_time, appearance.style(StyleRole::Dim));
             }
         }
-        self.draw_time(frame, deadline_row, deadline, appearance.line_style(ROLE));
+        self.draw_time(frame, deadline_row, deadline, appearance.line_style(WAIT_ROLE));
         deadline_row
     }
 }

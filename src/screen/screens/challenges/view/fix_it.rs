@@ -34,7 +34,7 @@ use crate::widgets::geometry::PHONE_BELOW;
 use crate::widgets::lines::{capped_u16, columns_in, indented, skip_rows, styled, wrap_to_rows, write_paragraph};
 
 /// The width from which the code is beside the settings.
-const WIDE: u16 = 116;
+const CODE_BESIDE_FORM_FROM: u16 = 116;
 /// The code keeps this height whatever its length, so that the stage stays in place.
 const CODE_ROWS: u16 = 11;
 /// The code is shown only if this many rows remain for the stage and its heading.
@@ -83,7 +83,7 @@ fn draw_form_and_code(
     open: &OpenChallenge,
     scene: &Scene<'_>,
 ) -> Rect {
-    if area.width >= WIDE && area.height >= CODE_ROWS + RUN_ROWS_WITH_CODE {
+    if area.width >= CODE_BESIDE_FORM_FROM && area.height >= CODE_ROWS + RUN_ROWS_WITH_CODE {
         let [form, code] = Layout::horizontal([Fill(1), Length(code::GENERATED_COLUMNS)]).areas(area);
         draw_form(frame, form, input, open);
         draw_code(frame, code, scene);

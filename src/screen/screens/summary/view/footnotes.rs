@@ -37,7 +37,7 @@ const CLOSING: [&str; 4] = [
 ];
 const CONTRACT_NAME_MAX: usize = 40;
 /// The rows from which a terminal has room for more about the service.
-const TALL: u16 = 30;
+const LONG_DESCRIPTION_FROM: u16 = 30;
 
 pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> TextBlock {
     let appearance = input.view.appearance;
@@ -65,7 +65,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
 
     let has_switched_service = !grid.has_own_contract();
     if has_switched_service {
-        let rows = if screen_rows < TALL { 4 } else { 8 };
+        let rows = if screen_rows < LONG_DESCRIPTION_FROM { 4 } else { 8 };
         text.add(Priority::Required, service_description(input, columns, rows));
         if !input.view.is_lesson_page() {
             let reuse = grid.base.task.effect().reword(&key_reuse(&grid.base.contract));

@@ -67,8 +67,9 @@ impl Stage<'_> {
         }
 
         for index in self.in_view() {
-            let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
-            let areas = self.narrow_row_areas(index, &passing);
+            let lanes_in_row: Vec<&VisibleLane<'_>> =
+                visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
+            let areas = self.narrow_row_areas(index, &lanes_in_row);
             let past_event = self.diagram.rows.get(index).filter(|row| row.is_event() && row.at <= now);
             let has_drawn_event = match past_event {
                 Some(row) => self.draw_narrow_event(frame, &areas, row),
@@ -76,21 +77,23 @@ impl Stage<'_> {
             };
 
             // A copy that the network made can leave in its original's row, so it is named in the row below.
-            if !has_drawn_event && passing.iter().any(|visible| self.is_below_start_of_late_copy(index, visible.lane)) {
+            if !has_drawn_event
+                && lanes_in_row.iter().any(|visible| self.is_below_start_of_late_copy(index, visible.lane))
+            {
                 let label = self.empty_label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
                 write(frame, areas.words, &label.fit(areas.words.width).line());
             }
             self.draw_narrow_wait(frame, areas.text, index);
-            self.draw_narrow_lanes(frame, &areas, past_event, &passing);
+            self.draw_narrow_lanes(frame, &areas, past_event, &lanes_in_row);
         }
         self.draw_note_on_end(frame, &visible_lanes);
     }
 
-    fn narrow_row_areas(&self, index: usize, passing: &[&VisibleLane<'_>]) -> RowAreas {
+    fn narrow_row_areas(&self, index: usize, lanes_in_row: &[&VisibleLane<'_>]) -> RowAreas {
         let inside = self.columns.rows();
         let line = self.line_of(inside, index);
         let text = line.inner(Margin::new(padding(inside), 0));
-        let words_x = passing.iter().map(|visible| visible.x).fold(text.x, u16::max) + WORDS_OFFSET;
+        let words_x = lanes_in_row.iter().map(|visible| visible.x).fold(text.x, u16::max) + WORDS_OFFSET;
         let words_right = if text.width < WORDS_USE_PADDING_BELOW { line.right() } else { text.right() };
         RowAreas { text, words: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..line }, index }
     }
@@ -185,12 +188,12 @@ impl Stage<'_> {
 
         // The name is centred on the arrow, between two spaces. It is shown whole or not at all, because an
         // abbreviation would say less than the line, which leads back to the request.
-        let leftmost_x = after_lanes_x + 1;
-        let name_columns = tip_x.saturating_sub(leftmost_x + 2);
+        let name_area_x = after_lanes_x + 1;
+        let name_columns = tip_x.saturating_sub(name_area_x + 2);
         let name = self.scene.trace.message_label(message.id);
         let name = self.label_with_agent_name(message.agent).with(role, [name]).longest_line();
         if name.width() <= name_columns.into() {
-            let x = leftmost_x + (name_columns - capped_u16(name.width())) / 2;
+            let x = name_area_x + (name_columns - capped_u16(name.width())) / 2;
             let padded = LineBuilder::new(appearance).text(role, " ").append(name).text(role, " ");
             write(frame, Rect { x, width: tip_x - x, ..areas.text }, &padded.line());
         }
@@ -223,19 +226,22 @@ impl Stage<'_> {
         frame: &mut Frame<'_>,
         areas: &RowAreas,
         past_event: Option<&Row>,
-        passing: &[&VisibleLane<'_>],
+        lanes_in_row: &[&VisibleLane<'_>],
     ) {
         let appearance = self.scene.appearance;
         let index = areas.index;
-        let last_to_leave =
-            passing.iter().filter(|visible| visible.lane.departure_row == Some(index)).map(|visible| visible.x).max();
-        for visible in passing {
+        let rightmost_departure_x = lanes_in_row
+            .iter()
+            .filter(|visible| visible.lane.departure_row == Some(index))
+            .map(|visible| visible.x)
+            .max();
+        for visible in lanes_in_row {
             let (role, stroke) = self.lane_style(visible.lane);
             let is_outbound = self.scene.trace.message(visible.lane.message).is_outbound();
             let (sender, receiver) = if is_outbound { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
             let symbol = if visible.lane.departure_row == Some(index) {
                 // If several lanes start in one row, the rightmost has the corner, and the others branch off the line.
-                let is_branch = Some(visible.x) != last_to_leave;
+                let is_branch = Some(visible.x) != rightmost_departure_x;
                 if is_branch { appearance.branch(stroke) } else { appearance.line_symbol(stroke, DOWN | sender) }
             } else if visible.lane.landing_row == Some(index) && past_event.is_some() {
                 // The lane turns towards its receiver only once the clock has reached this row.

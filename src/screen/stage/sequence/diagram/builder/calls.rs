@@ -11,6 +11,18 @@
 //!
 //! Such adjacent rows start an *exchange*. An *observed* run comes from a real client. A call is *scripted* if a lesson
 //! page supplies its text.
+//!
+//! The rows of a call depend on what becomes of it, so they are added only once that is known. With a pinned key:
+//!
+//! | The trace has | The builder |
+//! |---|---|
+//! | the step `Called` | keeps the arguments in the agent's [`CallState`], and adds no row |
+//! | then the step `Saves` | notes that the record is new |
+//! | then the event `AttemptStarted` | adds the call and the attempt, in `add_attempt` |
+//! | or, after `Called`, a step such as `Refuses` | adds the call and that step, in `add_unsent_call` |
+//!
+//! Two settings change the rows. With `options.has_record`, the record is drawn as a box, because the model retries
+//! under a pinned key. With `is_side_by_side`, the run is one of several narrow ones, and gets fewer rows.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Pin};
@@ -31,10 +43,10 @@ pub(super) struct CallState {
     pub(super) last_args: Option<ArgsId>,
     /// The number of the latest attempt.
     pub(super) attempt: u32,
-    /// The arguments of a call that has no row yet.
-    pending_args: Option<ArgsId>,
+    /// Set from the moment that the model writes a call until the harness acts on it.
+    args_awaiting_row: Option<ArgsId>,
     /// Whether the harness has saved a new record for the current call.
-    has_saved: bool,
+    has_saved_record: bool,
     /// Whether the harness's latest step made the call wait for an attempt in flight.
     is_waiting: bool,
 }
@@ -42,7 +54,7 @@ pub(super) struct CallState {
 impl CallState {
     /// Takes the call that has no row yet, if there is one, and makes it the latest call.
     fn take_call(&mut self, attempt: u32) -> Option<ModelCall> {
-        let args = self.pending_args.take()?;
+        let args = self.args_awaiting_row.take()?;
         self.last_args = Some(args);
         Some(ModelCall { attempt, args })
     }
@@ -57,6 +69,7 @@ impl Builder<'_> {
             && step.at <= until
         {
             self.next_step += 1;
+            // Rows are in time order, so first add any earlier attempt, key expiry or outage that still lacks one.
             self.add_attempts_started_before(step.at);
             self.add_service_changes(step.at);
             self.add_step(step);
@@ -67,23 +80,26 @@ impl Builder<'_> {
         let state = &mut self.call_states[step.agent.index()];
         let was_waiting = std::mem::take(&mut state.is_waiting);
         match step.what {
-            StepKind::Called(args) => state.pending_args = Some(args),
-            StepKind::Saves(_) => state.has_saved = true,
+            StepKind::Called(args) => state.args_awaiting_row = Some(args),
+            StepKind::Saves(_) => state.has_saved_record = true,
+            // The agent starts over, so its next call is not compared with an earlier one.
             StepKind::Restarts | StepKind::RepeatsTurn | StepKind::RunsAgain => {
                 *state = CallState { attempt: state.attempt, ..CallState::default() }
             }
             StepKind::Waits(_) => {
                 state.is_waiting = true;
+                // Consecutive waits share one row.
                 if !was_waiting {
                     self.add_unsent_call(step);
                     self.rows.set_activity(step.agent, Activity::Waiting { since: step.at });
                 }
             }
             // If a person decides in this run, their rows take the place of the blocked call's.
-            StepKind::Blocks if self.input.options.has_person => state.pending_args = None,
+            StepKind::Blocks if self.input.options.has_person => state.args_awaiting_row = None,
             StepKind::PersonDecides { found, .. } => self.add_person_decision(step, found),
             StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks => self.add_unsent_call(step),
-            // This attempt proved nothing, but another agent's has succeeded meanwhile.
+            // The record is completed although this attempt got no success, so another agent's has succeeded. The
+            // step gets a row, as a stored result does.
             StepKind::Stores(response, RecordState::Completed)
                 if !matches!(response, Some(Response::Success { .. })) =>
             {
@@ -108,6 +124,7 @@ impl Builder<'_> {
         let cell_of = |entry| Cell { at, agent, entry };
         let state = &mut self.call_states[agent.index()];
         let previous = state.last_args;
+        // The call is numbered like the attempt that it would have become.
         let call = state.take_call(state.attempt + 1);
 
         let is_side_by_side = self.input.is_side_by_side;
@@ -148,7 +165,7 @@ impl Builder<'_> {
         };
         let rows_before = self.rows.count();
         let origin = match sent {
-            Some(sent) => self.add_sent_call(at, agent, number, key, sent),
+            Some(sent) => self.add_call_before_attempt(at, agent, number, key, sent),
             None => Origin::Unstated,
         };
         self.call_states[agent.index()].attempt = number;
@@ -167,9 +184,24 @@ impl Builder<'_> {
         self.rows.set_activity(agent, Activity::Waiting { since: at });
     }
 
-    /// Adds any rows for the call behind an attempt, and returns the `Origin` that words the attempt's own row:
-    /// `attempt 2` if it is `Unstated`, `harness sends it` for a `Call`, or `harness resends` for a `SavedCall`.
-    fn add_sent_call(&mut self, at: Time, agent: AgentId, attempt: u32, key: Option<Key>, sent: ArgsId) -> Origin {
+    /// Adds any rows for the call behind an attempt, and returns the `Origin` that words the attempt's own row. The
+    /// first case that applies decides:
+    ///
+    /// | Case | `Origin` | The attempt's row |
+    /// |---|---|---|
+    /// | The record is drawn | `DrawnRecord` | `harness then sends it`, or `harness resends the saved call` |
+    /// | The record can affect the run | `UndrawnRecord` | `harness saves and sends`, or `harness finds it, resends` |
+    /// | The call is quoted, but the previous arguments are sent | `SavedCall` | `harness resends` |
+    /// | The call is quoted | `Call` | `harness sends it` |
+    /// | Any other | `Unstated` | `attempt 2` |
+    fn add_call_before_attempt(
+        &mut self,
+        at: Time,
+        agent: AgentId,
+        attempt: u32,
+        key: Option<Key>,
+        sent: ArgsId,
+    ) -> Origin {
         let cell_of = |entry| Cell { at, agent, entry };
         let LayoutInput { options, is_side_by_side, .. } = self.input;
         let pin = self.trace.spec().key_of(agent).pin();
@@ -177,9 +209,9 @@ impl Builder<'_> {
         let state = &mut self.call_states[agent.index()];
         if pin.is_none() {
             // Without a pinned key, the model wrote what was sent.
-            state.pending_args.get_or_insert(sent);
+            state.args_awaiting_row.get_or_insert(sent);
         }
-        let is_new = std::mem::take(&mut state.has_saved);
+        let is_record_new = std::mem::take(&mut state.has_saved_record);
         let previous = state.last_args;
         let call = state.take_call(attempt);
         // If the harness made the call wait, the call got its rows then.
@@ -190,10 +222,10 @@ impl Builder<'_> {
         if draws_record && (quoted_call.is_some() || call_already_has_rows) {
             // The model's words come first, and then a box with the record if the harness has just saved it.
             let record_box: &[RecordRow] =
-                if is_new { &[RecordRow::Top(key), RecordRow::Saved(sent), RecordRow::Bottom] } else { &[] };
+                if is_record_new { &[RecordRow::Top(key), RecordRow::Saved(sent), RecordRow::Bottom] } else { &[] };
             let rows = quoted_call.map(RecordRow::Call).into_iter().chain(record_box.iter().copied());
             self.rows.push_exchange(rows.map(|row| cell_of(AgentEntry::Record(row))));
-            return Origin::DrawnRecord { args: sent, is_new };
+            return Origin::DrawnRecord { args: sent, is_new: is_record_new };
         }
 
         let origin = if let Some(call) = quoted_call {
@@ -201,14 +233,18 @@ impl Builder<'_> {
         } else {
             // A harness that sends only once blocks a repeat, whose row reads `model asks again`. The first call gets
             // the matching row, `model wants a charge`.
-            let is_only_send = is_new && pin.is_some_and(Pin::sends_once);
+            let is_only_send = is_record_new && pin.is_some_and(Pin::sends_once);
             let acts_alone = self.trace.agents().len() == 1 && !options.has_person;
             if is_only_send && acts_alone && !is_side_by_side {
                 self.rows.start_exchange(cell_of(AgentEntry::Asks { is_repeat: false }));
             }
             Origin::Unstated
         };
-        if attempts_mention_record(self.trace, agent) { Origin::UndrawnRecord { is_new } } else { origin }
+        if attempts_mention_record(self.trace, agent) {
+            Origin::UndrawnRecord { is_new: is_record_new }
+        } else {
+            origin
+        }
     }
 
     /// Adds the row of a call, and its arguments below. `sent` differs from `call.args` if the model has reworded its
@@ -240,6 +276,7 @@ impl Builder<'_> {
             }
         } else {
             self.rows.continue_exchange(cell_of(AgentEntry::Wording(call)));
+            // A lesson page can split the text of its first scripted call over two rows.
             let is_first_call = call.attempt == 1 && agent.index() == 0;
             if is_first_call && self.input.options.has_two_row_call {
                 self.rows.continue_exchange(cell_of(AgentEntry::RestOfCall));
