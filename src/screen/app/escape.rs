@@ -1,9 +1,9 @@
 //! Where Esc leads. The first rule that applies decides, and the key, the help and the key bar all follow it.
 //!
 //! 1. The help, the details or a value that is being typed closes. Those take the key before it gets here.
-//! 2. A prompt, a message or the presenter's notes disappear: [`App::has_notice`]. A seat skips this rule, because its
-//!    button for Esc names the destination.
-//! 3. The menu or the list of prepared answers closes.
+//! 2. A prompt, a message or the presenter's notes disappear: [`App::has_notice`]. A *seat*, which is the app in a
+//!    participant's browser, skips this rule, because its button for Esc names the destination.
+//! 3. The menu closes, or the speaker's list of prepared answers. Either list is a [`Modal`].
 //! 4. The screen uses the key itself, to stop a search or the grading of a fix, or to go from the result of Advice back
 //!    towards its questions.
 //! 5. The screen closes, and the screen from which it was opened returns as it was left. Open screens form a stack of
@@ -12,7 +12,7 @@
 //!
 //! A talk has three exceptions. The first comes before rule 5, and the second replaces rule 6.
 //!
-//! - Directly after a jump to another page, Esc undoes the jump.
+//! - Directly after a jump to another page, as by `End`, Esc undoes the jump. Only then is `talk.before_jump` set.
 //! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns
 //!   by rule 5.
 //! - A presenter's remote control, or *clicker*, has only `PgDn` and `PgUp`, or arrows. So those keys lead back to the
@@ -49,6 +49,7 @@ impl App {
         if self.is_seat() || self.is_awaiting_confirmation_of(Command::Act(Action::Close)) {
             return false;
         }
+        // Esc declines the prompts to quit and to discard a resumed workshop, even over the menu.
         if self.is_asking_to_quit() || self.is_awaiting_confirmation_of(Command::StartAfresh) {
             return true;
         }
@@ -77,11 +78,16 @@ impl App {
             return Some(Escape::CloseList(modal));
         }
         match (self.view(), self.place_below()) {
+            // Rule 4, and the jump in a talk.
             (View::Page, _) if self.talk.before_jump.is_some() => Some(Escape::UndoJump),
             (View::Search, _) if self.evidence.task().is_running() => Some(Escape::StopSearch),
             (View::Game | View::Fix, _) if self.is_grading_submission() => Some(Escape::StopGrading),
             (View::Advice, _) if self.shows_advice_result() => Some(Escape::PreviousAdvicePage),
+
+            // Rule 5.
             (_, Some(below)) => Some(Escape::Back(below.view())),
+
+            // Rule 6: nothing is below, so this is the first screen.
             (View::Page, None) => Some(Escape::ExplorePage),
             // Another crate has set the public field `App::screen`, bypassing the stack. Return to the first screen.
             (view, None) if view != self.place.view() => Some(Escape::Back(self.place.view())),
@@ -146,7 +152,8 @@ impl App {
 
     /// The command with which a clicker's key leads back to the page. `None` if the key has its usual `action`.
     pub(super) fn clicker_command(&self, key: KeyCode, action: Option<Action>) -> Option<Command> {
-        // Over a lesson page, PgUp closes the help, the details or the menu, once it cannot go further back in them.
+        // Over a lesson page, PgUp closes the help or the details from their start. It closes the menu from the
+        // list of screens, which comes before the list of chapters.
         if self.has_overlay_or_modal() {
             let has_no_earlier_page = match self.layer() {
                 Layer::Help { page: 0 } | Layer::Details { first_paragraph: 0 } => true,
@@ -158,11 +165,12 @@ impl App {
         }
 
         let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
-        // A step past the end of the run would open the summary, which gives the talk's ending away.
         let steps_past_end =
             action == Some(Action::StepClock(StepDirection::Forward)) && self.clock_time() >= self.end_of_run();
-        let is_exploring_page = self.place.origin.is_escape_from_page();
-        let leads_back = if is_exploring_page {
+        // The speaker has pressed Esc on a page, and has not explored its run since.
+        let may_have_left_page_by_accident = self.place.origin.is_escape_from_page();
+        let leads_back = if may_have_left_page_by_accident {
+            // A step past the end of the run would open the summary, which gives the talk's ending away.
             is_page_key || (steps_past_end && self.is_mid_talk())
         } else {
             self.page_keys_fall_through_to_lesson() && (is_page_key || self.is_arrow_at_edge(key))
@@ -177,8 +185,9 @@ impl App {
         match (self.view(), key) {
             (View::WhatIf, KeyCode::Left) => self.clock_time() == Time::ZERO,
             (View::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_on_screen(),
+            // Why explains one duplicate at a time, and the arrows choose which.
             (View::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
-            // On Why, `→` has a use only if there is a second duplicate.
+            // `→` has a use only if there is a second duplicate.
             (View::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),
             (View::Incidents | View::Levels, KeyCode::Left | KeyCode::Right) => true,
             _ => false,
@@ -191,7 +200,7 @@ impl App {
         use View::{Advice, Incidents, Levels, Page, Search, WhatIf, Why};
 
         let has_own_page_keys = |view: &View| !matches!(view, WhatIf | Why | Search | Advice | Incidents | Levels);
-        let view_with_page_keys = self.places().map(Place::view).rfind(has_own_page_keys);
-        self.modal.is_none() && self.view() != Page && view_with_page_keys == Some(Page)
+        let topmost_with_page_keys = self.places().map(Place::view).rfind(has_own_page_keys);
+        self.modal.is_none() && self.view() != Page && topmost_with_page_keys == Some(Page)
     }
 }

@@ -102,6 +102,7 @@ pub(super) struct Place {
     pub(super) grid: Grid,
     /// The time on the clock. Keys set it, and a playhead moves it.
     pub(super) at: Time,
+    /// The playback in progress, if any.
     pub(super) playhead: Option<Playhead>,
     /// How far a page has played.
     pub(super) progress: Progress,
@@ -139,11 +140,19 @@ impl Place {
 #[derive(Debug, Default)]
 pub(super) struct Stack(Vec<CoveredPlace>);
 
-/// A covered place, with the part of its state that is in `pub` fields of [`App`] while it is on top.
+/// A place below the top one, with the state that it had in `pub` fields of [`App`] when it was covered.
+///
+/// | Saved from | Meaning | The new top place starts with |
+/// |---|---|---|
+/// | `future` | Whether previews show events after the clock | The same value, unless it covers a page |
+/// | `analysis.why` | The state of Why | `None` |
+/// | `analysis.what_if` | The faults of one message, if What if lists them | The same value |
+/// | `analysis.compare` | The state of Compare | The same value |
+/// | `analysis.edit`, only by a challenge | The player's unfinished edit | `None` over a challenge, else the same |
 #[derive(Debug)]
 struct CoveredPlace {
     place: Place,
-    future: bool,
+    shows_future: bool,
     why: Option<Why>,
     what_if: Option<WhatIf>,
     compare: Option<Compare>,
@@ -162,6 +171,7 @@ impl App {
         self.stack.0.len()
     }
 
+    /// The root is at depth 0. The top place, at [`Self::depth`], is in `self.place` and not in `self.stack`.
     pub(super) fn place_at(&self, depth: usize) -> &Place {
         self.stack.0.get(depth).map_or(&self.place, |entry| &entry.place)
     }
@@ -175,10 +185,10 @@ impl App {
         self.places().rposition(|place| place.view == view)
     }
 
-    /// Opens a place over the top one. It inherits `what_if` and `compare`, but not `why` or a challenge's edit.
+    /// Opens a place over the top one. [`CoveredPlace`] lists the state that the new place inherits.
     pub(super) fn push(&mut self, mut place: Place) {
-        let is_challenge = matches!(self.place.view, View::Game | View::Fix);
-        let covered_future = self.future;
+        let covers_challenge = matches!(self.place.view, View::Game | View::Fix);
+        let covered_shows_future = self.future;
         if self.place.view == View::Page {
             // If the page hides the future events of its run, so does a screen that is opened from it.
             self.future = self.shows_future();
@@ -187,11 +197,11 @@ impl App {
         place.grid.seen.clone_from(&self.place.grid.seen);
         self.stack.0.push(CoveredPlace {
             place: mem::replace(&mut self.place, place),
-            future: covered_future,
+            shows_future: covered_shows_future,
             why: self.analysis.why.take(),
             what_if: self.analysis.what_if.clone(),
             compare: self.analysis.compare.clone(),
-            challenge_edit: if is_challenge { self.analysis.edit.take() } else { None },
+            challenge_edit: if covers_challenge { self.analysis.edit.take() } else { None },
         });
 
         if self.depth() > DEPTH_MAX {
@@ -208,17 +218,19 @@ impl App {
 
     /// Closes the top place, unless it is the root.
     pub(super) fn pop(&mut self) {
-        let Some(CoveredPlace { place, future, why, what_if, compare, challenge_edit }) = self.stack.0.pop() else {
+        let Some(CoveredPlace { place, shows_future, why, what_if, compare, challenge_edit }) = self.stack.0.pop()
+        else {
             return;
         };
         self.replace_top(place);
-        self.future = future;
+        self.future = shows_future;
         self.analysis.why = why;
         self.analysis.what_if = what_if;
         self.analysis.compare = compare;
         if challenge_edit.is_some() {
             self.analysis.edit = challenge_edit;
         } else if self.place.view == View::Editor {
+            // The editor's state was not saved, and may now be missing or about another run. If so, rebuild it.
             self.prepare_editor();
         }
     }
@@ -256,6 +268,7 @@ impl App {
 
     fn on_top_place_changed(&mut self) {
         self.player.pause();
+        // End the short time after a page turn in which the speaker can skim on to the next page.
         self.talk.skim_time_left = None;
         self.update_public_screen_field();
     }
@@ -285,7 +298,12 @@ impl App {
         }
     }
 
-    /// The view that gets the keys.
+    /// The view that gets the keys. It differs from `place.view` or from [`Self::drawn_view`] in two cases:
+    ///
+    /// | Case | `place.view` | `view()` | `drawn_view()` |
+    /// |---|---|---|---|
+    /// | A lesson page shows a run | `Page` | `Page` | `Run` |
+    /// | On a run, a program has just set `screen` to `Why` | `Run` | `Why` | `Why` |
     pub(super) fn view(&self) -> View {
         if self.place.view == View::Page { View::Page } else { self.drawn_view() }
     }
@@ -323,8 +341,8 @@ impl App {
         }
         let place = Place::new(view, self.place.grid.clone(), self.place.at);
         // Changing the stack replaces `why` and pauses the player, but the program may have set both for this screen.
-        let why = self.analysis.why.take();
-        let player = self.player;
+        let why_from_program = self.analysis.why.take();
+        let player_from_program = self.player;
         match self.depth_of(view) {
             // The places of the game stay as they are. Replacing that of a challenge would close the challenge.
             Some(depth) if matches!(view, View::Levels | View::Game | View::Fix) => self.unwind_to(depth),
@@ -334,7 +352,7 @@ impl App {
             }
             None => self.push(place),
         }
-        self.analysis.why = why.or(self.analysis.why.take());
-        self.player = player;
+        self.analysis.why = why_from_program.or(self.analysis.why.take());
+        self.player = player_from_program;
     }
 }

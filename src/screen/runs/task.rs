@@ -3,6 +3,8 @@
 //! A screen owns a [`Task`]. Starting the task hands a [`Job`] to the [`Spawner`], which runs it on another thread, the
 //! *worker*. The worker gives snapshots of its result to a [`Publisher`], and the app polls the task for the latest
 //! snapshot. To cancel, the task sets the publisher's `stop` flag, which the worker checks.
+//!
+//! [`Task::start`], which the tests here use, is in `tui/threads.rs`. It calls `start_with` with a spawner of threads.
 
 use std::fmt;
 use std::sync::Arc;
@@ -238,6 +240,7 @@ impl<T: Send + 'static> AnyTask for Task<T> {
         match self.state {
             State::Running(_) => format!("{percent} %, Esc stops"),
             State::Stopped if !self.is_result_complete() => format!("stopped at {percent} %"),
+            // `Due` has no text of its own, because a screen starts a due task when it opens.
             State::Due | State::Stopped | State::Done => "done".to_owned(),
         }
     }

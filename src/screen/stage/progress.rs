@@ -141,7 +141,7 @@ fn draw_bar(
 /// Names the first mark of each kind in the row above the bar, as far as the names do not collide.
 fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[(u16, Mark)]) {
     let mut named = Vec::new();
-    let mut first_free = 0;
+    let mut first_free_column = 0;
     for (column, mark) in marks {
         let name = match mark {
             Mark::Timeout => "timeout",
@@ -151,7 +151,7 @@ fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[
         // A timeout's name ends at its mark, because an effect often follows closely.
         let columns = capped_u16(width(name));
         let preferred_start = if *mark == Mark::Timeout { (column + 1).saturating_sub(columns) } else { *column };
-        let start = preferred_start.min(scale.area.width.saturating_sub(columns)).max(first_free);
+        let start = preferred_start.min(scale.area.width.saturating_sub(columns)).max(first_free_column);
         let fits_above_mark = start <= *column && start + columns <= scale.area.width;
         if named.contains(mark) || !fits_above_mark {
             continue;
@@ -165,7 +165,7 @@ fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[
             scene.appearance.without_emphasis(role),
         );
         named.push(*mark);
-        first_free = start + columns + 1;
+        first_free_column = start + columns + 1;
     }
 }
 
@@ -195,9 +195,10 @@ impl Scale {
         u16::try_from(at.min(self.end).as_ms() * self.last_column() / self.end.as_ms()).unwrap_or(0)
     }
 
+    /// The latest time that [`Self::column`] maps to this column: 1 ms before the next column starts.
     fn last_instant(&self, column: u16) -> Time {
-        let next_ms = ((u64::from(column) + 1) * self.end.as_ms()).div_ceil(self.last_column());
-        Time::from_ms(next_ms - 1).min(self.end)
+        let next_column_start_ms = ((u64::from(column) + 1) * self.end.as_ms()).div_ceil(self.last_column());
+        Time::from_ms(next_column_start_ms - 1).min(self.end)
     }
 
     /// The time that a click in a column seeks to. The click snaps to the last event of `snap_to` in that column. If

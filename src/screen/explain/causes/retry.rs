@@ -10,6 +10,10 @@
 //!
 //! The last case is explained by an [`Interval`], which is the agent's events between two requests, and often by an
 //! [`Obstacle`], which is whatever kept the earlier request from getting a successful response.
+//!
+//! Effects and requests have separate orders. `original` and `duplicate` are effects, in the order of the ledger.
+//! `first` and `second` are requests, in the order of sending. If request 1 is delayed until after request 2 has taken
+//! effect, then request 1 is `first`, but its effect is the `duplicate`.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
@@ -26,7 +30,7 @@ use crate::explain::wording::{agent_name, message_name};
 /// Why a task reached the service once more.
 pub(super) struct Repeat {
     pub(super) reason: Reason,
-    /// In time order.
+    /// The steps that led to the repeat, in time order. Each is a clause with a position on the stage.
     pub(super) causes: Vec<Cause>,
 }
 
@@ -41,7 +45,7 @@ impl Repeat {
     }
 }
 
-/// The cause that says most about a repeat.
+/// The summary of a repeat's causes, in one clause.
 #[derive(Clone)]
 pub(super) struct Reason {
     pub(super) agent: AgentId,
@@ -90,8 +94,8 @@ impl<'a> History<'a> {
             return Repeat::new(second.agent, Trigger::OtherAgent, clause, causes);
         }
 
-        // A late first request takes effect after its retry, so its effect is the duplicate.
-        let effect = if self.original_request(original_delivery).id == first.id { original } else { duplicate };
+        let took_effect_in_sending_order = self.original_request(original_delivery).id == first.id;
+        let effect = if took_effect_in_sending_order { original } else { duplicate };
         let key_expired_early = self.has_key_expired_early(original, duplicate);
         self.explain_retry(&RepeatedRequest { request: first, effect, key_expired_early }, second)
     }
@@ -99,7 +103,8 @@ impl<'a> History<'a> {
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
         // Only a request that goes through a queue has a lease: the time after which the queue delivers it again.
         let lease = self.trace.lease_of(request);
-        // The network makes all its copies at once. A queue can make another at any later time.
+        // The network makes all its copies at once, so the count can stop at `copy`. A queue can make another at any
+        // later time, so its count goes on to the time on the clock.
         let copied_until = if lease.is_some() { self.snapshot.at } else { self.trace.message(copy).sent_at };
         let messages = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= copied_until);
         let deliveries = messages
@@ -139,6 +144,13 @@ impl<'a> History<'a> {
     /// and then the decision to send again.
     ///
     /// If requests 1 and 3 took effect, the last interval has request 1 as `first`, 2 as `previous` and 3 as `retry`.
+    ///
+    /// The first of these that the interval contains is the reason:
+    ///
+    /// 1. A person's decision that the operation has failed.
+    /// 2. A restart that lost the agent's progress.
+    /// 3. A lookup that failed, or did not find the effect.
+    /// 4. An obstacle, such as a lost response.
     fn explain_interval(self, first: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Repeat {
         let Interval { previous, request: retry, initiator, .. } = *interval;
         let agent_id = first.request.agent;
@@ -174,14 +186,14 @@ impl<'a> History<'a> {
         let is_sdk_retry = initiator == Initiator::Sdk;
         let sender = if is_sdk_retry { "the SDK" } else { &agent };
         if let Some(obstacle) = obstacle {
-            let decision = if first.key_expired_early {
+            let retry_clause = if first.key_expired_early {
                 "the harness trusted the service to remember the key, and resent".to_owned()
             } else {
                 format!("{agent} could not know whether {first_name} had taken effect, and retried")
             };
             // A request with an obstacle always has an end to its wait, so only an SDK's retry takes the second arm.
             causes.push(match self.end_of_wait(previous) {
-                Some(end) if !is_sdk_retry => Cause::of_agent(end, &decision),
+                Some(end) if !is_sdk_retry => Cause::of_agent(end, &retry_clause),
                 _ => Cause::of_sender(retry, &format!("the SDK sent the request again, without telling {agent}")),
             });
             let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry };
@@ -197,7 +209,10 @@ impl<'a> History<'a> {
     }
 
     /// Why an agent that had restarted sent its request again.
-    fn restart_clause(self, restart: &Event, request: &str, key_expired_early: bool) -> String {
+    ///
+    /// A restart follows a crash, or is a *repeated turn*: a later step failed, and the agent runs the operation again.
+    /// Only an agent with a pinned key keeps a record of its request across a restart.
+    fn restart_clause(self, restart: &Event, request_name: &str, key_expired_early: bool) -> String {
         let agent = agent_name(self.trace, restart.agent);
         let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
         let has_record = self.trace.spec().key_of(restart.agent).pin().is_some();
@@ -205,7 +220,7 @@ impl<'a> History<'a> {
             return if repeats_turn {
                 format!("a later step failed, so {agent} ran the operation again")
             } else {
-                format!("{agent} crashed and forgot {request}, so it started over")
+                format!("{agent} crashed and forgot {request_name}, so it started over")
             };
         }
 
@@ -213,11 +228,14 @@ impl<'a> History<'a> {
         if key_expired_early {
             format!("{agent} {restarted} and resent the key, trusting the service to remember it")
         } else {
-            format!("{agent} {restarted}, and its record had no response to {request}")
+            format!("{agent} {restarted}, and its record had no response to {request_name}")
         }
     }
 
     /// Whether the service had forgotten a pinned key between two effects, sooner than the harness assumed.
+    ///
+    /// For example, the harness assumes that keys last 24 h (`key_lifetime`), and resends after 2 h. The service keeps
+    /// them for only 1 h (`retention`). A service that stores no keys counts as forgetting them at once.
     fn has_key_expired_early(self, original: &Charge, duplicate: &Charge) -> bool {
         let Some(pin) = self.trace.spec().key_of(duplicate.agent).pin() else { return false };
         let contract = &self.trace.scenario().contract;

@@ -7,6 +7,13 @@
 //! - It is *stated*: the user's strategy has a `crash` setting. For a fair comparison, the grid *shares* it, so that
 //!   the other strategies crash too. A setting that rewords retries is shared in the same way.
 //!
+//! | Stated | Listed | The other strategies get |
+//! |---|---|---|
+//! | A crash | Nothing | The stated crash |
+//! | A crash | Another crash | Only the listed crash, which overrides one of the same kind |
+//! | A rewording | Nothing | The stated rewording |
+//! | A rewording | A crash | Only the crash: see [`Circumstances::should_share`] |
+//!
 //! A `RunSpec` is the complete input of a run, and `Parts` is its editable form.
 
 use retryscope_core::internal::circumstance::Circumstance;
@@ -19,6 +26,7 @@ use super::{Cell, Grid, Sets};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Circumstances {
     listed: Vec<Circumstance>,
+    /// The candidates for sharing. It is empty in a grid that does not share, even if the user's strategy states some.
     stated: Vec<Circumstance>,
     /// Whether the user has picked a change on the What if screen. That may be a fault, which `listed` does not show.
     has_what_if_change: bool,
@@ -58,14 +66,15 @@ impl Circumstances {
             return false;
         }
 
-        // As a strategy's setting, a rewording changes only retries. As a circumstance, it also changes the first call
-        // after a new start, such as a restart. The other strategies would then face a harder test than the user's.
-        let has_new_start = self.stated.iter().chain(&self.listed).any(starts_anew);
-        let is_unfair = has_new_start && matches!(stated, Circumstance::Rewording(_));
+        // As a strategy's setting, a rewording changes only retries. As a circumstance, it also changes a later first
+        // attempt, as after a restart. The user's strategy would then start over with the original words, and the
+        // others with new words, which is a harder test.
+        let has_another_first_attempt = self.stated.iter().chain(&self.listed).any(causes_another_first_attempt);
+        let is_unfair = has_another_first_attempt && matches!(stated, Circumstance::Rewording(_));
         !is_unfair
     }
 
-    /// Whether they leave every run as it is.
+    /// Whether [`Self::add_to`] has nothing to do. `timeout` does not count, because the columns already have it.
     pub(super) fn is_empty(&self) -> bool {
         !self.has_what_if_change && self.all().next().is_none()
     }
@@ -78,8 +87,8 @@ impl Circumstances {
     pub(super) fn add_to(&self, parts: &mut Parts) {
         let mut shared: Vec<Circumstance> = self.shared().cloned().collect();
         if !shared.is_empty() {
-            for setting in circumstances_stated_in(&parts.base_scenario) {
-                shared.retain(|circumstance| !is_same_event(&setting, circumstance));
+            for already_stated in circumstances_stated_in(&parts.base_scenario) {
+                shared.retain(|circumstance| !is_same_event(&already_stated, circumstance));
             }
         }
         parts.circumstances = shared;
@@ -92,8 +101,7 @@ impl Circumstances {
     }
 }
 
-/// Whether the operation gets another first attempt.
-const fn starts_anew(circumstance: &Circumstance) -> bool {
+const fn causes_another_first_attempt(circumstance: &Circumstance) -> bool {
     matches!(circumstance, Circumstance::Restart { .. } | Circumstance::SecondWorker(_) | Circumstance::TurnRepeats(_))
 }
 

@@ -55,11 +55,11 @@ const SQUEEZED_COLUMNS_MIN: u16 = COLUMNS_MIN - 2;
 /// The two corners of a run's top border, and a space on each side of its title.
 const AROUND_TITLE_COLUMNS: usize = 4;
 /// The width from which runs have a gap between them.
-const SPACED_FROM: u16 = 24;
+const GAP_FROM_RUN_COLUMNS: u16 = 24;
 /// The width of the time axis of a short run in a narrow terminal.
 const GUTTER_MIN: u16 = 6;
 /// The width from which the axis has its full margins.
-const WIDE_FROM: u16 = 100;
+const FULL_MARGINS_FROM: u16 = 100;
 /// The rows of a run that are not part of its diagram: two borders, the names of the sides, and the count.
 const FRAME_ROWS: u16 = 4;
 const ROWS_MAX: u16 = 46;
@@ -84,7 +84,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
 
     // In a window of medium width, the time axis gives two columns of its margins to the runs.
     let gutter_columns = axis::width(&axis, longest, area.width);
-    let gutter_columns = gutter_columns - if (ROOMY_FROM..WIDE_FROM).contains(&area.width) { 2 } else { 0 };
+    let gutter_columns = gutter_columns - if (ROOMY_FROM..FULL_MARGINS_FROM).contains(&area.width) { 2 } else { 0 };
     let run_columns = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(COLUMNS_MAX);
     if run_columns < SQUEEZED_COLUMNS_MIN {
         return;
@@ -101,7 +101,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
         let [run_area, others] = split_at_column(remaining, run_columns);
         remaining = others;
         let run_area =
-            if run_columns >= SPACED_FROM { Rect { width: run_area.width - 1, ..run_area } } else { run_area };
+            if run_columns >= GAP_FROM_RUN_COLUMNS { Rect { width: run_area.width - 1, ..run_area } } else { run_area };
         let inside = draw_frame(frame, run_area, run);
 
         // A run has no gutter of its own.

@@ -52,7 +52,9 @@ impl Stage<'_> {
     /// The words of one of the record's rows, without its frame.
     pub(super) fn record_label(&self, agent: AgentId, at: Time, row: RecordRow) -> Label {
         match row {
-            RecordRow::Call(call) if self.is_replaced(agent, at, call) => self.ignored_call_label(agent, call),
+            RecordRow::Call(call) if self.is_replaced_by_record(agent, at, call) => {
+                self.ignored_call_label(agent, call)
+            }
             RecordRow::Call(call) => self.written_call_label(agent, call),
             RecordRow::Top(_) => self.empty_label().with(StyleRole::Title, ["harness saves", "saves"]),
             RecordRow::Saved(args) => self.saved_arguments_label(agent, args),
@@ -65,7 +67,7 @@ impl Stage<'_> {
     }
 
     /// Whether the harness has resent its record in place of the reworded `call` that the model wrote at `at`.
-    fn is_replaced(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
+    fn is_replaced_by_record(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
         let cells_of_agent = self.diagram.rows.iter().filter_map(|row| row.agent).filter(|cell| cell.agent == agent);
         let mut since_call = cells_of_agent.filter(|cell| (at..=self.scene.revealed_until()).contains(&cell.at));
         let origin_of_next_attempt = since_call.find_map(|cell| match cell.entry {
@@ -122,9 +124,10 @@ impl Stage<'_> {
 
         // The words matter most, because the retry changes them. They are shortened to make room for the first
         // argument, such as a recipient, but not for any other.
-        let room = usize::from(self.columns.agent_text().width.min(COLUMNS_MAX)).saturating_sub(FRAME_COLUMNS);
-        let beside_argument = word_forms.iter().find(|form| width(form) + first_argument_columns.unwrap_or(0) <= room);
-        let alone = first_fitting(&word_forms, room);
+        let inner_columns = usize::from(self.columns.agent_text().width.min(COLUMNS_MAX)).saturating_sub(FRAME_COLUMNS);
+        let beside_argument =
+            word_forms.iter().find(|form| width(form) + first_argument_columns.unwrap_or(0) <= inner_columns);
+        let alone = first_fitting(&word_forms, inner_columns);
         label.with(RECORD_ROLE, beside_argument.or(alone).or(word_forms.last()))
     }
 

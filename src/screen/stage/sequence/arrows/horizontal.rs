@@ -38,7 +38,7 @@ const LINE_BESIDE_LABEL_FROM: u16 = 20;
 const LABEL_PADDING: u16 = 2;
 
 /// The progress of a line that is fully drawn.
-const COMPLETE: u64 = 1_000;
+const FULL_PERMILLE: u64 = 1_000;
 
 /// A line between two cells of a row, both included.
 struct Segment {
@@ -58,7 +58,7 @@ struct Segment {
 impl Segment {
     /// Scales a distance by the progress: halfway, 10 cells become 5.
     fn travelled_part_of(&self, cells: u16) -> u16 {
-        u16::try_from(u64::from(cells) * self.progress / COMPLETE).unwrap_or(cells)
+        u16::try_from(u64::from(cells) * self.progress / FULL_PERMILLE).unwrap_or(cells)
     }
 }
 
@@ -91,8 +91,9 @@ impl Stage<'_> {
         let row_shows_agent = row.agent.is_some_and(|cell| cell.agent == message.agent);
         let mut label = self.message_label(message, arrow, segment.role, row_shows_agent).whole_or_nothing();
 
-        // The causes of the outcome are numbered on the stage. The number is usually part of the label. For a lost
-        // message, it goes in the gap between the end of the line and the receiver.
+        // The causes of the outcome are numbered on the stage. `Pane::Wire` selects the numbers of the In flight
+        // column. A number is usually part of the label. For a lost message, it goes in the gap between the end of the
+        // line and the receiver.
         if message.arrives_at().is_some() {
             label = self.with_cause_numbers(label, index, Pane::Wire);
         } else if let Some(number) = self.cause_number_in(index, Pane::Wire) {
@@ -118,11 +119,13 @@ impl Stage<'_> {
     fn is_arrow_visible(&self, message: &Message, arrow: Arrow, index: usize, row: &Row) -> bool {
         let has_started = match arrow {
             Arrow::Departure(_) => true,
+            // The message *turns* when it leaves its lane towards the receiver.
             Arrow::Landing(_) => self.has_turned(message, index),
             Arrow::Whole(_) => {
                 // `revealed_until` advances in ticks of the clock, and `revealed_smoothly` also between them.
                 let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.revealed_smoothly();
-                has_moved || row.at <= self.scene.revealed_until()
+                let has_clock_reached_row = row.at <= self.scene.revealed_until();
+                has_moved || has_clock_reached_row
             }
         };
         // A request is withheld if its key would give away the answer to a lesson's question.
@@ -140,7 +143,8 @@ impl Stage<'_> {
             columns += VISIBLE_LINE;
         }
         if message.is_outbound() {
-            // The head of an outbound arrow is in the area. The tail may be there too, as that of a copy is.
+            // The head of an outbound arrow takes the area's last cell. The tail is usually left of the area, and takes
+            // none. But if the area starts in column 20, and a copy's tail is in column 22, three more cells are lost.
             let head = 1;
             let up_to_tail = (segment.from + 1).saturating_sub(label_area.x);
             columns += head + up_to_tail;
@@ -163,16 +167,21 @@ impl Stage<'_> {
         let receiver_x = receiver_x(span, message);
 
         let Some(arrival) = message.arrives_at() else {
-            // A message that never arrives travels for half the usual latency, and stops short of its receiver.
+            // A message that never arrives travels for half the usual latency, and three quarters of the way.
             let travel_time = SimDuration::ms(trace.scenario().network.latency.as_ms() / 2);
             let short_by = span.width / 4;
+            // A response travels left, towards the lanes, and also has to stop before those.
+            let lost_x =
+                if message.is_outbound() { receiver_x - short_by } else { label_area.x.max(receiver_x + short_by) };
+            // The line must be complete when the scene ends.
+            let lost_at = (message.sent_at + travel_time).min(self.scene.until);
             return Segment {
                 from: self.sender_x(message),
-                to: if message.is_outbound() { receiver_x - short_by } else { label_area.x.max(receiver_x + short_by) },
+                to: lost_x,
                 tail: tail_on_border,
                 head: appearance.glyph(if is_unseen { Glyph::Unsure } else { Glyph::Lost }),
                 is_lost: true,
-                progress: self.progress(message.sent_at, (message.sent_at + travel_time).min(self.scene.until)),
+                progress: self.progress(message.sent_at, lost_at),
                 role,
                 stroke,
             };
@@ -217,13 +226,16 @@ impl Stage<'_> {
                 .buffer_mut()
                 .cell((copy.from, span.y))
                 .is_some_and(|cell| cell.symbol() == appearance.junction(LEFT | RIGHT));
-            // In the original's row, the branch is left out if it would overwrite the label.
-            if row > original_row || is_on_line {
-                let symbol =
-                    if row == original_row { appearance.branch(copy.stroke) } else { appearance.junction(UP | DOWN) };
-                // A row that has scrolled out of view has an empty span, so nothing is drawn.
-                put(frame, (copy.from, span.y), symbol, span.width.into(), appearance.line_style(copy.role));
-            }
+            let symbol = if row > original_row {
+                appearance.junction(UP | DOWN)
+            } else if is_on_line {
+                appearance.branch(copy.stroke)
+            } else {
+                // The branch would overwrite the original's label.
+                continue;
+            };
+            // A row that has scrolled out of view has an empty span, so nothing is drawn.
+            put(frame, (copy.from, span.y), symbol, span.width.into(), appearance.line_style(copy.role));
         }
     }
 
@@ -238,7 +250,7 @@ impl Stage<'_> {
             tail: if is_copy { appearance.glyph(Glyph::More) } else { appearance.tee(stroke, direction(message)) },
             head: appearance.line_symbol(stroke, DOWN | if message.is_outbound() { LEFT } else { RIGHT }),
             is_lost: false,
-            progress: COMPLETE,
+            progress: FULL_PERMILLE,
             role,
             stroke,
         }
@@ -274,13 +286,20 @@ impl Stage<'_> {
 
     /// How much of this period has been revealed, in thousandths. A period of no length is complete.
     fn progress(&self, from: Time, until: Time) -> u64 {
-        (self.scene.revealed_smoothly().since(from).as_ms() * COMPLETE)
+        (self.scene.revealed_smoothly().since(from).as_ms() * FULL_PERMILLE)
             .checked_div(until.since(from).as_ms())
-            .unwrap_or(COMPLETE)
-            .min(COMPLETE)
+            .unwrap_or(FULL_PERMILLE)
+            .min(FULL_PERMILLE)
     }
 
-    /// Draws as much of a segment as the message has covered, but always enough to hold the label.
+    /// Draws as much of a segment as the message has covered, but always enough to hold the label. The *tip* is the
+    /// screen column that the head has reached.
+    ///
+    /// ```text
+    /// ├─ req 1 ▶        │   at the start, the tip is at `starting_tip`
+    /// ├─── req 1 ──▶    │   halfway
+    /// ├───── req 1 ────▶│   at the end, the tip is at `segment.to`
+    /// ```
     fn draw_labelled(&self, frame: &mut Frame<'_>, area: Rect, segment: &Segment, label: LineBuilder) {
         let label_width = if label.width() == 0 { 0 } else { capped_u16(label.width()) + LABEL_PADDING };
 
@@ -288,13 +307,13 @@ impl Stage<'_> {
         let points_right = segment.from < segment.to;
         let (tip, between_ends) = if points_right {
             let left = area.x.max(segment.from + 1);
-            let first_tip = (left + label_width).min(area.right() - 1);
-            let tip = first_tip + segment.travelled_part_of(segment.to.saturating_sub(first_tip));
+            let starting_tip = (left + label_width).min(area.right() - 1);
+            let tip = starting_tip + segment.travelled_part_of(segment.to.saturating_sub(starting_tip));
             (tip, left..tip)
         } else {
             let right = area.right().min(segment.from);
-            let first_tip = right.saturating_sub(label_width + 1);
-            let tip = first_tip - segment.travelled_part_of(first_tip.saturating_sub(segment.to));
+            let starting_tip = right.saturating_sub(label_width + 1);
+            let tip = starting_tip - segment.travelled_part_of(starting_tip.saturating_sub(segment.to));
             (tip, area.x.max(tip + 1)..right)
         };
         self.draw_segment(frame, area.y, segment, tip);
@@ -313,9 +332,9 @@ impl Stage<'_> {
         let body = Rect::new(segment.from.min(tip), y, segment.from.abs_diff(tip), 1);
         fill(frame, body, appearance.line_symbol(segment.stroke, LEFT | RIGHT), style);
         put(frame, (segment.from, y), segment.tail, 1, style);
-        let moving = appearance.arrowhead(if segment.from < segment.to { RIGHT } else { LEFT });
-        let is_under_way = segment.progress < COMPLETE && !segment.is_lost;
-        put(frame, (tip, y), if is_under_way { moving } else { segment.head }, 1, style);
+        let moving_head = appearance.arrowhead(if segment.from < segment.to { RIGHT } else { LEFT });
+        let is_under_way = segment.progress < FULL_PERMILLE && !segment.is_lost;
+        put(frame, (tip, y), if is_under_way { moving_head } else { segment.head }, 1, style);
     }
 }
 

@@ -11,6 +11,15 @@
 //!
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. The stage puts
 //! more space above the start of an exchange than above other rows.
+//!
+//! An agent's [`Activity`] adds no row. It labels the time until the agent's next entry, as in `waits 30 s`:
+//!
+//! | After | Activity |
+//! |---|---|
+//! | A request or a lookup is sent | `Waiting` |
+//! | The agent or its SDK pauses before a retry | `BackingOff` |
+//! | A crash | `Down` |
+//! | A response, a timeout, a restart or the report | `Idle`, which has no label |
 
 mod calls;
 mod rows;
@@ -22,6 +31,7 @@ use calls::CallState;
 use retryscope_core::internal::steps;
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::event::any_event;
+use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{
     Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, snapshot,
 };
@@ -33,16 +43,16 @@ pub(super) struct Builder<'a> {
     input: LayoutInput<'a>,
     trace: &'a Trace,
     rows: Rows<'a>,
-    /// One for each agent, by its index.
+    /// What [`calls`] remembers of each agent's calls, such as the last arguments. Indexed by agent.
     call_states: Vec<CallState>,
     /// The index of the harness's next step to lay out.
     next_step: usize,
     /// The `AttemptStarted` events that wait for their `Sent` event, because an attempt shares a row with its request.
     attempts_without_row: Vec<Event>,
-    /// Changes in the service that no event records, latest first.
+    /// Changes in the service that no event records. The latest is first, so that `pop` takes the next one.
     service_changes: Vec<(Time, LedgerEntry)>,
     /// The messages that arrived after their agent had stopped waiting for them.
-    ignored: BTreeSet<MessageId>,
+    unread_messages: BTreeSet<MessageId>,
 }
 
 impl<'a> Builder<'a> {
@@ -52,7 +62,8 @@ impl<'a> Builder<'a> {
         let trace = input.trace;
         let time_of = |index| trace.event(index).map(|event| event.at);
         let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(input.until) };
-        // The diagram reaches to `input.until`, unless the range leaves out an event up to that time.
+        // If events between the range and `input.until` are left out, the run *continues* below the diagram, and the
+        // diagram ends with the range's last event.
         let continues = time_of(range.end).is_some_and(|next| next <= input.until);
         let end = if continues { time_of(range.end - 1).unwrap_or(start) } else { input.until };
 
@@ -64,10 +75,11 @@ impl<'a> Builder<'a> {
             next_step: steps::all(trace).partition_point(|step| step.at < start),
             attempts_without_row: Vec::new(),
             service_changes: service_changes(trace, start, end),
-            ignored: BTreeSet::new(),
+            unread_messages: BTreeSet::new(),
         };
         let earlier = if range.start > 0 { Some(builder.resume(start)) } else { None };
 
+        // Before each event, add everything from the other sources that precedes it.
         for (event, index) in trace.during(start, end).iter().zip(range.clone()) {
             builder.add_steps(index, end);
             builder.add_attempts_started_before(event.at);
@@ -82,13 +94,16 @@ impl<'a> Builder<'a> {
         }
         builder.add_service_changes(end);
 
-        Diagram { earlier, continues, unread_messages: builder.ignored, ..builder.rows.finish(end) }
+        Diagram { earlier, continues, unread_messages: builder.unread_messages, ..builder.rows.finish(end) }
             .without_panes(input.hidden_panes)
     }
 
     /// For a diagram that starts midway through a long run: takes over the messages in flight and each agent's activity
     /// from just before `start`. Returns the counts of the attempts and effects until then.
     fn resume(&mut self, start: Time) -> Earlier {
+        /// Stands in for the start of a backoff or a crash that precedes the diagram.
+        const BEFORE_FIRST_ROW: Time = Time::ZERO;
+
         let before = Snapshot::at(self.trace, start.back(SimDuration::ms(1)));
         for in_flight in &before.wire {
             self.rows.resume(&in_flight.message);
@@ -101,9 +116,8 @@ impl<'a> Builder<'a> {
             let activity = match (before.doing_of(agent), attempt) {
                 (snapshot::Activity::Attempting(_), Some(attempt)) => Activity::Waiting { since: attempt.started_at },
                 (snapshot::Activity::LookingUp(id), _) => Activity::Waiting { since: self.trace.message(id).sent_at },
-                // These began at some time before the first row.
-                (snapshot::Activity::Pausing { .. }, _) => Activity::BackingOff { since: Time::ZERO },
-                (snapshot::Activity::Down { .. }, _) => Activity::Down { since: Time::ZERO },
+                (snapshot::Activity::Pausing { .. }, _) => Activity::BackingOff { since: BEFORE_FIRST_ROW },
+                (snapshot::Activity::Down { .. }, _) => Activity::Down { since: BEFORE_FIRST_ROW },
                 _ => Activity::Idle,
             };
             self.rows.set_activity(agent, activity);
@@ -125,14 +139,14 @@ impl<'a> Builder<'a> {
             EventKind::Sent(message) => self.add_departure(&message),
             EventKind::Arrived(id) => self.add_arrival(at, id),
             EventKind::ArrivedToNobody(id) => {
-                self.ignored.insert(id);
+                self.unread_messages.insert(id);
                 self.rows.land(self.trace.message(id), at, None);
             }
             EventKind::AttemptStarted { .. } => self.attempts_without_row.push(*event),
             // `Remembered` means that the agent finds a saved success and sends nothing. With a pinned key, the
             // harness's step already has a row that says so.
             EventKind::Remembered if steps::unsent_call(self.trace, agent, at).is_some() => {}
-            // A page that compares operations names the skipped operation first.
+            // A lesson page that highlights arguments compares operations, so it names the skipped operation first.
             EventKind::Remembered if self.input.options.highlight == Highlight::Arguments => {
                 self.rows.start_exchange(Cell { entry: AgentEntry::SkippedOperation, ..cell });
                 self.rows.push_agent(cell);
@@ -156,6 +170,7 @@ impl<'a> Builder<'a> {
             EventKind::Reported(report) => self.add_report(cell, report),
             // The end gets a row only if some messages had yet to arrive.
             EventKind::Ended { never_landed: 0 } => {}
+            // These events go in the Ledger column.
             any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)
             | any_event!(Read | ReadFailed | Ended) => self.add_service_event(event),
         }
@@ -251,7 +266,8 @@ impl<'a> Builder<'a> {
             EventKind::Replayed { charge, .. } => charge.is_some(),
             // The second line holds `with key 25D8`, or the time of a duplicate if `DUPLICATE` fills the first.
             EventKind::Committed { charge, key, .. } => {
-                key.is_some() || self.trace.ledger().get(charge.index()).is_some_and(|charge| charge.nth > 1)
+                let is_duplicate = |charge: &Charge| charge.nth > 1;
+                key.is_some() || self.trace.ledger().get(charge.index()).is_some_and(is_duplicate)
             }
             _ => false,
         };
@@ -268,7 +284,7 @@ fn service_changes(trace: &Trace, start: Time, end: Time) -> Vec<(Time, LedgerEn
     let mut changes: Vec<_> = expiries.iter().map(|(at, expiry)| (*at, LedgerEntry::Expired(*expiry))).collect();
     for outage in &trace.scenario().fault.plan.outages {
         let edges = [(outage.from, LedgerEntry::OutageStarts), (outage.until, LedgerEntry::OutageEnds)];
-        let edges = edges.into_iter().map(|(after, entry)| (Time::ZERO + after, entry));
+        let edges = edges.into_iter().map(|(since_run_start, entry)| (Time::ZERO + since_run_start, entry));
         changes.extend(edges.filter(|(at, _)| (start..=end).contains(at)));
     }
     changes.sort_by_key(|(at, _)| *at);

@@ -124,13 +124,13 @@ proptest! {
             let waits: Vec<Wait> = diagram.rows.iter().filter_map(Row::wait).collect();
             let is_inside = |wait: &Wait| wait.round_time.is_none_or(|time| wait.from < time && time < wait.until);
             prop_assert!(waits.iter().all(is_inside), "{waits:?}");
-            let mut sizes = Vec::new();
+            let mut durations_and_row_counts = Vec::new();
             for rows in waits.chunk_by(|one, next| one.from == next.from) {
                 prop_assert_eq!(rows.iter().filter(|row| row.is_labelled).count(), 1);
-                sizes.push((rows[0].duration(), rows.len()));
+                durations_and_row_counts.push((rows[0].duration(), rows.len()));
             }
-            sizes.sort_unstable();
-            prop_assert!(sizes.is_sorted_by_key(|(_, rows)| *rows), "{sizes:?}");
+            durations_and_row_counts.sort_unstable();
+            prop_assert!(durations_and_row_counts.is_sorted_by_key(|(_, rows)| *rows), "{durations_and_row_counts:?}");
         }
     }
 
