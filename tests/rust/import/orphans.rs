@@ -158,3 +158,20 @@ fn line_numbers_are_the_same_with_any_line_ending() {
         assert_contains(&format!("{:?}", analysis.warnings), &["(lines 1, 6)", "(line 7)"]);
     }
 }
+
+#[test]
+fn messages_beside_a_tracing_tools_runs_do_not_hide_the_calls_of_a_session() {
+    let session =
+        [claude_code("toolu_01ABCDEFGHIJKLMNOPQRS1", TIMEOUT), claude_code("toolu_01ABCDEFGHIJKLMNOPQRS2", DONE)]
+            .concat();
+    let run = json!({ "id": "r", "trace_id": "t", "run_type": "tool", "name": "send_email", "inputs": { "to": "ann" },
+        "outputs": { "output": "Sent" }, "start_time": "2026-03-02T10:00:00Z", "end_time": "2026-03-02T10:00:01Z" });
+    let unrelated = json!({ "messages": [{ "role": "user", "content": "Hello" }] });
+    let copied = json!({ "messages": session.iter().map(|line| &line["message"]).collect::<Vec<_>>() });
+
+    for messages in [unrelated, copied] {
+        let files = [lines([&run, &messages]), lines(&session)];
+        assert_eq!(analyze_files(&files).findings.len(), 1, "in two files: {messages}");
+        assert_eq!(analyze_files(&[files.concat()]).findings.len(), 1, "in one file: {messages}");
+    }
+}
