@@ -2,6 +2,9 @@
 //!
 //! A precaution is listed only if it concerns this client and service. For example, "Treat a 409 for a repeated key as
 //! 'already done'" needs a service that responds in that way, and a client that can send one key twice.
+//!
+//! The *recommended* policy is the user's own if that is safe, and otherwise the policy after the fix. A client can
+//! resend at two levels: the harness makes a new attempt, and an SDK (`strategy.transport`) resends within one attempt.
 
 use super::Advice;
 use super::spec::SpecAdvice;
@@ -35,7 +38,7 @@ impl SpecAdvice {
         let uses_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
         let mut items: Vec<String> = Vec::new();
 
-        // The operation ID and the record.
+        // The operation ID and the record, in which a pinned key is saved. A new key for each attempt needs neither.
         let [name_the_operation, pin_the_key, ..] = recipe::STEPS;
         let lacks_record = uses_key && pin.is_none() && strategy.key != KeyPolicy::PerAttempt;
         let needs_operation_id = pin.is_some() || lacks_record;
@@ -45,14 +48,16 @@ impl SpecAdvice {
         if lacks_record {
             items.push(pin_the_key.into());
         }
+        // A retry that changes a *material* argument is refused, and goes to a person. If the pin has no list of them,
+        // all arguments are material, even a description that the model rewords.
         let is_every_argument_material = pin.is_some_and(|pin| pin.material.is_none());
-        if harness_resends(&run) && is_every_argument_material {
+        if harness_may_resend_key(&run) && is_every_argument_material {
             items.push("State the material arguments, or every reworded retry goes to a person.".into());
         }
 
         // A key that reaches the service twice.
         let sdk_resends_key = strategy.transport.as_ref().is_some_and(|sdk| sdk.repeats_key);
-        if uses_key && (sdk_resends_key || harness_resends(&run)) {
+        if uses_key && (sdk_resends_key || harness_may_resend_key(&run)) {
             if !self.fix_states_key_lifetime() {
                 items.push(key_expiry_precaution(&run));
             }
@@ -69,13 +74,13 @@ impl SpecAdvice {
         }
 
         // Retries from outside the harness.
-        let user_knows_of_sdk = self.spec().settings().strategy.transport.is_some();
-        if sdk_resends_key {
-            items.push("Include SDK retries in your attempt limit and timeout.".into());
-        } else if strategy.transport.is_some() {
-            items.push("Turn off SDK and proxy retries, or make them send the same key.".into());
-        } else if !user_knows_of_sdk {
-            items.push("Check that no SDK or proxy retries on its own.".into());
+        let had_sdk_before_fix = self.spec().settings().strategy.transport.is_some();
+        match &strategy.transport {
+            Some(sdk) if sdk.repeats_key => items.push("Include SDK retries in your attempt limit and timeout.".into()),
+            Some(_) => items.push("Turn off SDK and proxy retries, or make them send the same key.".into()),
+            // A step of the fix already turns off the SDK's retries.
+            None if had_sdk_before_fix => {}
+            None => items.push("Check that no SDK or proxy retries on its own.".into()),
         }
         if needs_operation_id && is_task_restarted(scenario) {
             items
@@ -84,9 +89,9 @@ impl SpecAdvice {
 
         let may_ask_person = self.results().recommended_results().escalations > 0;
         if may_ask_person {
-            let charge = "a charge of the same customer and amount since the first request";
-            let and_key = if uses_key { ", and its key" } else { "" };
-            items.push(format!("Tell the person who decides what to look for: {charge}{and_key}."));
+            let sought_charge = "a charge of the same customer and amount since the first request";
+            let key_suffix = if uses_key { ", and its key" } else { "" };
+            items.push(format!("Tell the person who decides what to look for: {sought_charge}{key_suffix}."));
         }
         items.push("Commit the scenario file with the client's code, and check it in CI.".into());
 
@@ -101,12 +106,16 @@ impl SpecAdvice {
 }
 
 /// Whether the harness can send the operation again without making a new key for each attempt.
-fn harness_resends(run: &RunSpec) -> bool {
+fn harness_may_resend_key(run: &RunSpec) -> bool {
     let strategy = &run.settings().strategy;
+    // A pin *sends once* if its key lifetime is zero: its record then blocks a resend after a timeout.
     if strategy.key == KeyPolicy::PerAttempt || run.key().pin().is_some_and(Pin::sends_once) {
         return false;
     }
-    strategy.max_attempts.get() > 1 || strategy.crash.is_some() || is_task_restarted(run.settings())
+
+    let retries = strategy.max_attempts.get() > 1;
+    let restarts_after_crash = strategy.crash.is_some();
+    retries || restarts_after_crash || is_task_restarted(run.settings())
 }
 
 /// Whether a queue or a workflow starts the task again. A scenario models this as several agents with the same task.
@@ -114,6 +123,8 @@ fn is_task_restarted(scenario: &Scenario) -> bool {
     !scenario.others.is_empty() && scenario.tasks().len() == 1
 }
 
+/// When to stop resending. If the service keeps keys for 24 h, that is after 23 h, which leaves the last request time
+/// to arrive. If a pinned key has a shorter lifetime, that applies instead.
 fn key_expiry_precaution(run: &RunSpec) -> String {
     let Some(longest_safe) = lifetime::longest(run) else {
         // The scenario keeps keys forever, which few real services do.

@@ -184,7 +184,7 @@ fn describe_safe_fix(fixed_client: &RunSpec, results: &SweepResult) -> String {
 }
 
 /// The caveats that keys never expire and that a person waits before deciding, if they apply, each after a space.
-fn general_caveats(scenario: &Scenario, outcomes: &SweepResult) -> String {
+fn general_caveats(scenario: &Scenario, results: &SweepResult) -> String {
     let mut caveats = String::new();
 
     // By default a contract keeps keys forever, which few real services do.
@@ -194,7 +194,7 @@ fn general_caveats(scenario: &Scenario, outcomes: &SweepResult) -> String {
         caveats.push_str(" This assumes that keys never expire.");
     }
     // The number of escalations is left out, because a share of simulated runs would read like a rate in production.
-    if outcomes.escalations > 0 {
+    if results.escalations > 0 {
         caveats.push(' ');
         caveats.push_str(PERSON_WAITS);
     }
@@ -202,17 +202,17 @@ fn general_caveats(scenario: &Scenario, outcomes: &SweepResult) -> String {
 }
 
 /// The result for a policy that has no duplicates.
-pub(super) fn describe_pass(outcomes: &SweepResult) -> String {
-    let plans = thousands(outcomes.plans);
-    match outcomes.false_failures {
+pub(super) fn describe_pass(results: &SweepResult) -> String {
+    let plans = thousands(results.plans);
+    match results.false_failures {
         0 => format!("That is safe in all {plans} simulated runs."),
         n => format!("No duplicates in {plans} simulated runs, but in {} it wrongly reports \"failed\".", thousands(n)),
     }
 }
 
 /// The harm that a policy can still do, with an example. `None` if no run has failed.
-pub(super) fn describe_remaining_harm(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
-    let failure = sweep::rebuild_failure(run, &bounds(run.settings()), outcomes)?;
+pub(super) fn describe_remaining_harm(run: &RunSpec, results: &SweepResult) -> Option<String> {
+    let failure = sweep::rebuild_failure(run, &bounds(run.settings()), results)?;
 
     // The network can copy a client's only request. "It can still …" would then suggest that sending once does not
     // work, so this case has its own wording.

@@ -52,16 +52,16 @@ pub struct RunFix {
 pub fn find(run: &RunSpec) -> Option<RunFix> {
     let changes = Changes::of(run);
     let changes_service = !changes.client_corrects(run);
-    let (made, later): (Vec<FixChange>, Vec<FixChange>) = if changes_service {
+    let (applied, later): (Vec<FixChange>, Vec<FixChange>) = if changes_service {
         (changes.all().collect(), Vec::new())
     } else {
         (changes.client_steps().collect(), changes.service_steps_then_resend().collect())
     };
-    if changes_service && !is_corrected_by(run, &made) {
+    if changes_service && !is_corrected_by(run, &applied) {
         return None;
     }
 
-    let (needed, further) = split_by_need(run, &made);
+    let (needed, further) = split_by_need(run, &applied);
     let sentences = |changes: Vec<FixChange>| changes.into_iter().map(|change| change.sentence(run)).collect();
     Some(RunFix {
         needed: sentences(needed),
@@ -69,7 +69,7 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
         condition: if changes_service { describe_client_limit(run, &changes) } else { describe_key_support(&changes) },
         remaining_service_changes: sentences(later),
         changes_service,
-        spec: with_fix(run, &made),
+        spec: with_fix(run, &applied),
     })
 }
 
@@ -144,10 +144,11 @@ fn describe_client_limit(run: &RunSpec, changes: &Changes) -> &'static str {
 
 /// Whether the run would be right if the client waited longer, with or without the client's part of `changes`.
 fn longer_timeout_is_enough(run: &RunSpec, changes: &Changes) -> bool {
-    let Ok(whole_run) = run.simulate().map(|trace| trace.end().since(Time::ZERO)) else { return false };
+    let Ok(run_duration) = run.simulate().map(|trace| trace.end().since(Time::ZERO)) else { return false };
     let timeout = run.settings().strategy.timeout;
 
-    [timeout + timeout, whole_run].into_iter().any(|longer| {
+    // Try twice the timeout, and then a timeout as long as the whole original run.
+    [timeout + timeout, run_duration].into_iter().any(|longer| {
         let longer = longer.min(SimDuration::MAX);
         is_right_with_timeout(run, longer) || is_right_with_timeout(&changes.client_only(), longer)
     })

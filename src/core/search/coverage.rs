@@ -204,6 +204,7 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
     let mut tested = extra.ordinary.hazards.clone();
     for kind in &bounds.kinds {
+        // Hazards are read from a plan, so put this fault in one.
         let example_plan = single_fault(*kind, Call::new(1), SimDuration::ZERO);
         tested.extend(Hazard::all_in(&example_plan));
     }

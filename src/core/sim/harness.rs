@@ -17,6 +17,9 @@
 //! HTTP client below the agent, which resends requests within the attempt. A restart can make the agent forget its
 //! attempts, so the strategy goes by `remembered_attempts()`, while `attempt` counts them all.
 //!
+//! An agent has one timer. `agent.wait(phase, until)` replaces it, and the phase decides what `on_timer` does next.
+//! `agent.wakes_at` is the earlier of that timer and the agent's crash. A time of `Agent::NEVER` means "not scheduled".
+//!
 //! `self.rules` is set only if the run has a circumstance, or a pinned or hashed key. Those branches lead to `rules.rs`
 //! and `pinning.rs`, and a first reading can skip them.
 
@@ -111,9 +114,10 @@ impl<R: Recorder> Run<'_, R> {
         }
         agent.key = key;
         agent.resend_count = 0;
+        agent.attempt_started_at = now;
+        // Forget the previous attempt's waits, which `resume_with` would continue after a crash.
         agent.pauses_until = None;
         agent.resends_at = Time::ZERO;
-        agent.attempt_started_at = now;
 
         let ends_at = self.attempt_ends_at();
         self.log_event(id, EventKind::AttemptStarted { attempt, key, times_out_at: Some(ends_at) });
@@ -143,7 +147,7 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     #[inline]
-    pub(super) fn on_response(&mut self, message: MessageId, call: u32, answer: Response) {
+    pub(super) fn on_response(&mut self, message: MessageId, call: u32, response: Response) {
         // The agent no longer waits for this call, as after a timeout or a crash.
         if self.agent.phase != Phase::Attempting(call) {
             return self.log_event(self.agent_id, EventKind::ArrivedToNobody(message));
@@ -153,10 +157,10 @@ impl<R: Recorder> Run<'_, R> {
         // `reaction` is what the agent does about a failure. `trigger` is the kind of failure for the transport, and
         // is `None` for those that no transport retries.
         let strategy = self.spec.strategy;
-        let (reaction, trigger) = match answer {
+        let (reaction, trigger) = match response {
             Response::Success { .. } => {
                 if self.rules.is_some() {
-                    self.store_response(answer);
+                    self.store_response(response);
                 }
                 return self.succeed();
             }
@@ -172,14 +176,14 @@ impl<R: Recorder> Run<'_, R> {
             },
         };
 
-        let refusal = if let Response::Refused(refusal) = answer { Some(refusal) } else { None };
+        let refusal = if let Response::Refused(refusal) = response { Some(refusal) } else { None };
         // If the transport resends the request, the agent never sees this failure.
         if trigger.is_some_and(|trigger| self.may_resend(trigger)) {
             return self.schedule_resend(call, retry_after(refusal));
         }
 
         // With a pinned key, another agent may have completed the operation meanwhile.
-        if self.rules.is_some() && self.store_response(answer) == Some(RecordState::Completed) {
+        if self.rules.is_some() && self.store_response(response) == Some(RecordState::Completed) {
             return self.succeed();
         }
         self.react(reaction, refusal);
@@ -218,7 +222,8 @@ impl<R: Recorder> Run<'_, R> {
         // Each attempt of each agent has its own random draw.
         let draw_id = u64::from(self.agent_id.0) << 32 | u64::from(self.agent.attempt);
         let draw = |shortest, longest| self.draw_pause(Stream::Pause, draw_id, shortest, longest);
-        let pause = strategy.backoff.pause(attempts_made - 1, draw);
+        let retries_made = attempts_made - 1;
+        let pause = strategy.backoff.pause(retries_made, draw);
         let until = self.now + pause.max(at_least);
         self.pause_until(self.earliest_lookup(until));
     }
@@ -414,6 +419,7 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn resume_with(&mut self, key_kept: bool, progress_kept: bool) {
         let strategy = self.spec.strategy;
         if !key_kept {
+            // A `PerRun` key is made from this number, so the next attempt gets a new key.
             self.agent.run_number += 1;
             self.agent.key = None;
         }

@@ -5,6 +5,15 @@
 //!
 //! For example, attempt 1 saves a key and the arguments in the record, and times out. The model rewords its call for
 //! attempt 2, but the harness sends what it saved. The library `once` is the real implementation of these rules.
+//!
+//! All agents that run one operation share its record. For a call with the same material arguments:
+//!
+//! | Record's state | Reached by, for example | The next attempt |
+//! |---|---|---|
+//! | `Ready` | A new key, or only refused connections | Is sent |
+//! | `Sending`, `Unknown` | A request, a timeout | May wait for one in flight. Is sent only within the key's lifetime |
+//! | `Completed` | A success | Reports "completed" without sending |
+//! | `Failed` | A rejection, with no possible effect before | Reports "failed", but pins a new key after a restart |
 
 use super::Run;
 use super::agent::Phase;
@@ -29,19 +38,21 @@ impl<'a, R: Recorder> Run<'a, R> {
         // Two calls are the same write if their material arguments, such as the amount, are equal.
         let is_same_write = |saved: ArgsId| pin.changed_argument(rules.args(saved), new_args).is_none();
 
-        // One call of `once` spans all of an agent's retries, until the agent reports or restarts.
+        // One call of `once` spans all of an agent's retries, until the agent reports or restarts. Its `called_at`
+        // limits how long the agent waits for other attempts before it sends its own.
         let once_call = *self.once_call().get_or_insert(OnceCall { called_at: now, known_key: None });
         let record = match self.operation().record.take() {
-            // The service must not confuse the pinned key with that of an agent which derives its key from the call.
+            // A pinned key is usually simulated by the *intent key*, a hash of the operation ID and the call. If an
+            // agent without a record sends that hash too, the service would take the two keys for one.
             None if rules.is_intent_key_taken => self.pin_new_key(self.unused_key()),
-            // The usual first attempt pins the intent key, a hash of the operation ID and the call.
             None => self.pin_new_key(Key::Intent(self.agent.args)),
             // For example, the operation runs again after a rejection, which the service may replay for the old key.
             Some(old) if old.needs_new_key(once_call, is_same_write(old.args)) => self.pin_new_key(self.unused_key()),
             Some(record) => record,
         };
 
-        let decision = record.decide(once_call, pin.key_lifetime, patience(self.spec.strategy.timeout), now);
+        let wait_before_resend = patience(self.spec.strategy.timeout);
+        let decision = record.decide(once_call, pin.key_lifetime, wait_before_resend, now);
         let Record { key, args: saved_args, state, .. } = record;
         self.operation().record = Some(record);
         // If this key is rejected, `known_key` makes a retry report that failure instead of pinning another key.
@@ -162,6 +173,7 @@ impl<'a, R: Recorder> Run<'a, R> {
                 agent.wait(Phase::WaitingForRecord, self.now);
             }
         }
+        // Every agent but the current one is *parked*. The event loop caches their earliest timer, so refresh that.
         self.parked_timer = self.earliest_parked_timer();
     }
 }

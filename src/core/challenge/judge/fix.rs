@@ -7,6 +7,9 @@
 //! - Survive the *ordinary events*: everyday faults such as a reset connection, a 503 or a 429.
 //! - Ask a person as rarely as the best *standard policy*, and make as few calls. The standard policies are the usual
 //!   combinations of a key, a lookup and a number of attempts.
+//!
+//! A [`Grade`] has a `score` only if the fix solves the challenge. A run that shows a flaw goes with the grade: as its
+//! `counterexample` if the challenge's moves cause it, and as its `failure` if a crash or an ordinary event does.
 
 use std::cmp::Reverse;
 
@@ -49,7 +52,8 @@ impl ChallengeSpec {
             let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
             return GradedSubmission { grade, counterexample: Some(moves), failure: None };
         }
-        if totals.too_long > 0 {
+        let has_skipped_long_runs = totals.too_long > 0;
+        if has_skipped_long_runs {
             return Grade::inconclusive(&totals).into();
         }
         if let Some(problem_without_faults) = totals.baseline_problem() {
@@ -89,7 +93,7 @@ impl ChallengeSpec {
     ) -> GradedSubmission {
         let score = self.score(spec);
         let best = self.best_standard_fix();
-        // A lower score is better.
+        // A lower score is better. Scores compare by how often a person is asked, and then by the number of calls.
         let better_score = best.map(|best| best.score).filter(|best_score| *best_score < score);
         let lacks_margin = self.lacks_margin(spec);
         // If no standard policy survives the ordinary events, the best mark cannot depend on them.
@@ -111,8 +115,9 @@ impl ChallengeSpec {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
         }
 
-        let at_par = better_score.is_none() && !lacks_margin && ordinary_failure.is_none();
-        let grade = Grade { score: Some(score), at_par, told: feedback.join(" "), counterexample: None };
+        let earns_best_mark = better_score.is_none() && !lacks_margin && ordinary_failure.is_none();
+        let grade =
+            Grade { score: Some(score), at_par: earns_best_mark, told: feedback.join(" "), counterexample: None };
         GradedSubmission { grade, counterexample: None, failure: ordinary_failure }
     }
 

@@ -33,7 +33,8 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
     let by_trial = Trial { run: run.spec().flattened(), harm, assumptions }.causes();
 
-    // Blame the duplicates in order. A kind may be listed twice, and its first position decides its place.
+    // `blamed` also decides the order of the result. If duplicate 1 has an expired key and duplicate 2 is a second
+    // worker's, it is [KeyRetention, StartedOnce, KeyRetention]. Only the first position of a kind counts.
     let mut blamed = Vec::new();
     for duplicate in &duplicates {
         let by_origin = blamed_by_origin(*duplicate, assumptions);
@@ -67,6 +68,7 @@ const fn is_duplicate(harm: OutcomeKind) -> bool {
 
 /// The assumptions that rule out the origin of a duplicate. Empty if the policy relied on a key to prevent it.
 fn blamed_by_origin(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<AssumptionKind> {
+    // The service had already applied this key. The origin does not explain why it applied the key again.
     if duplicate.has_known_key {
         return Vec::new();
     }
@@ -75,6 +77,7 @@ fn blamed_by_origin(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<Ass
         Origin::Workers(..) => &[AssumptionKind::StartedOnce, AssumptionKind::OneKeySource],
         Origin::Restart => &[AssumptionKind::StartedOnce],
         Origin::Person => &[AssumptionKind::PersonWaits],
+        // A retry with a new key, or none, assumes that a request without a clear response had no effect.
         Origin::Retry(_) => &[AssumptionKind::NoHiddenEffect],
     };
     candidates.iter().copied().filter(|kind| assumptions.iter().any(|assumption| assumption.kind == *kind)).collect()
@@ -88,6 +91,9 @@ fn lease_of_first_copy(duplicates: &[Duplicate]) -> Option<SimDuration> {
 }
 
 /// The clause of `NoCopies` for a queue. `work` is the processing time of the service.
+///
+/// The clause states the assumption that has failed, so it is false: "the queue's lease of 30 s outlasts the 45 s of
+/// work". If the lease does cover the work, the response must have been late or lost.
 fn lease_clause(lease: SimDuration, work: SimDuration) -> String {
     if lease < work {
         format!("the queue's lease of {} outlasts the {} of work", lease.human(), work.human())
@@ -188,6 +194,7 @@ impl AssumptionKind {
                 remove_circumstance(parts, CircumstanceKind::Rewording);
                 change_strategies(parts, |strategy| strategy.drift = None);
             }
+            // A lookup, a success cache (`memo`) or a hash of the arguments can take a second, equal order for a retry.
             Self::UniqueArguments => parts.change_policies(|strategy, key| {
                 strategy.verify = Verify::None;
                 strategy.memo = SuccessCache::None;
@@ -199,26 +206,30 @@ impl AssumptionKind {
                 change_strategies(parts, |strategy| report_unknown_instead(strategy, Reaction::Completed));
             }
             Self::FailedIsTrue => change_strategies(parts, |strategy| {
-                // This assumption does not cover "failed" after a refusal, so that reaction stays.
+                // A false "failed" after a refusal is blamed on `SameArguments`, so that reaction stays.
                 let on_refused = strategy.on_refused;
                 report_unknown_instead(strategy, Reaction::Fail);
                 strategy.on_refused = on_refused;
             }),
             Self::ResendsConnect => {
-                // A record takes a refused connection as proof of no effect, but a reset leaves the outcome open.
+                // If a request charges and the SDK's resend cannot connect, a pinned key's record sees only that error,
+                // and concludes that nothing has happened. After a reset instead, the record keeps the outcome unknown.
                 let faults = parts.base_scenario.fault.plan.calls.iter_mut();
                 for fault in faults.filter(|fault| fault.request == RequestDelivery::Refused) {
                     fault.request = RequestDelivery::Once(MessageDelivery::Reset);
                 }
             }
+            // Both fail through a second worker: it charges after the first has reported "failed", or with another key.
             Self::FailedIsFinal | Self::OneKeySource => remove_workers(parts),
             Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
+            // Both say that a request arrives before its key expires.
             Self::RequestTime | Self::KeyRetention => parts.base_scenario.contract.retention = Retention::Forever,
             Self::NoOverlap => {
                 parts.base_scenario.contract.in_progress = InProgress::Conflict;
                 parts.base_scenario.contract.lock = Retention::Forever;
             }
             Self::LockHolds => parts.base_scenario.contract.lock = Retention::Forever,
+            // The crash stays, but can no longer separate the key from the effect.
             Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
         }
     }

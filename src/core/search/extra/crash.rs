@@ -32,10 +32,11 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
         let uninterrupted = with_crash(&faultless, agent, None).simulate()?;
         let Some((committed_at, call)) = first_commit(&uninterrupted, agent) else { continue };
 
-        let stated = strategy_of(scenario, agent).crash.clone().unwrap_or(DEFAULT_CRASH);
-        let mut crash = Crash { at: committed_at.since(Time::ZERO), ..stated };
+        let crash_settings = strategy_of(scenario, agent).crash.clone().unwrap_or(DEFAULT_CRASH);
+        let mut crash = Crash { at: committed_at.since(Time::ZERO), ..crash_settings };
         let mut plan = FaultPlan::default();
-        // Without latency there is no moment between the commit and its response, so the response is lost.
+        // Without latency there is no moment between the commit and its response, so the agent would report before
+        // it crashes. Lose the response instead, and crash 1 ms after the commit, while the agent is still waiting.
         if scenario.network.latency.is_zero() {
             crash.at = SimDuration::ms(crash.at.as_ms() + 1).min(SimDuration::MAX);
             plan.calls.push(CallFault { response: MessageDelivery::Lost, ..CallFault::none(call) });
@@ -108,22 +109,22 @@ pub(in crate::search) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> 
     let strategy = strategy_of(scenario, agent);
     let crash = strategy.crash.as_ref()?;
 
-    // First try saving only the key, and then the progress too.
-    let progress = [crash.progress, Survival::Kept].into_iter().find(|&progress| {
-        let with_saved_state = Crash { key: Survival::Kept, progress, ..crash.clone() };
-        let trial = with_crash(spec, agent, Some(with_saved_state)).simulate();
-        trial.is_ok_and(|trace| !trace.kinds().into_iter().any(is_wrong))
-    })?;
+    // The key is saved in both trials. The first leaves the progress as it was, and the second saves that too.
+    let progress = [crash.progress, Survival::Kept]
+        .into_iter()
+        .find(|&progress| survives(spec, agent, Crash { key: Survival::Kept, progress, ..crash.clone() }))?;
     let key_is_enough = progress == crash.progress;
-    // Only a `PerRun` key, which is random and held in memory, needs saving.
+    // Only a `PerRun` key, which is random and held in memory, needs saving. With any other key, `key: Kept` changes
+    // nothing, so it was the saved progress that helped.
     let saves = match strategy.key {
         KeyPolicy::PerRun if key_is_enough => "saves its key before the first request",
         KeyPolicy::PerRun => "saves its key and each attempt before sending",
         _ => "saves each attempt before sending",
     };
 
-    // The user's agent will crash at the suggested time in every run. If its progress survives, an interrupted attempt
-    // counts against its limit. So suggest 1 h, by when the agent has reported.
+    // The JSON needs a time. Only `runs` ignores it: in the check's other runs, the agent really crashes then. An agent
+    // that keeps its progress counts an interrupted attempt, so with a limit of one attempt, an early crash would make
+    // it give up even without a fault. Suggest 1 h instead, by when the agent has normally reported.
     let preferred_at = if progress == Survival::Kept { SimDuration::hours(1) } else { crash.at };
     // Other agents may share the strategy, and a crash before an agent's start is invalid.
     let latest_start = scenario.all_agent_settings().map(|(_, _, starts_at)| starts_at).max().unwrap_or_default();
@@ -134,6 +135,12 @@ pub(in crate::search) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> 
         crash.resume_after,
         if progress == Survival::Kept { "kept" } else { "lost" },
     ))
+}
+
+/// Whether the run has no wrong outcome if the agent crashes in this way.
+fn survives(spec: &RunSpec, agent: AgentId, crash: Crash) -> bool {
+    let trial = with_crash(spec, agent, Some(crash)).simulate();
+    trial.is_ok_and(|trace| !trace.kinds().into_iter().any(is_wrong))
 }
 
 fn agent_name(scenario: &Scenario, agent: AgentId) -> String {

@@ -25,28 +25,36 @@ pub enum FaultSchedule {
     Chance(f64),
 }
 
-/// The scenario's fault plan, followed by the entries that were armed during the run.
+/// Which real call is the plan's call 1, under [`FaultSchedule::AsPlanned`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum PlanStart {
+    /// No call is, until [`Faults::restart`].
+    Suspended,
+    /// The call that follows this many others. After one login, the plan's call 1 is the real call 2.
+    AfterCalls(u32),
+}
+
 #[derive(Debug)]
 pub(super) struct Faults {
+    /// The scenario's fault plan, followed by the entries that were armed during the run.
     plan: FaultPlan,
     /// How many of `plan.calls` come from the scenario.
     scenario_entries: usize,
     schedule: FaultSchedule,
-    /// The number of calls that precede the plan's call 1. `None` while the plan is suspended.
-    calls_before: Option<u32>,
+    plan_start: PlanStart,
     /// A fault whose first entry overrides the plan for the next call.
     pub(super) armed: Option<Fault>,
-    /// The faults that were actually injected, for the trace.
+    /// The faults for the trace, by real call number. Under `AsPlanned`, it starts as the scenario's whole plan.
     injected: Fault,
     /// Whether the trace needs a new copy of `injected`.
-    changed: bool,
+    is_trace_stale: bool,
 }
 
 impl Faults {
     pub(super) fn new(scenario: &Scenario, schedule: FaultSchedule) -> Self {
         let mut plan = scenario.fault.plan.clone();
         let mut injected = scenario.fault.clone();
-        // `Every` and `Chance` use only the plan's first entry. Its calls are added to `injected` as they come.
+        // `Every` and `Chance` use only the plan's first entry. Each call that gets it is added to `injected` later.
         let repeats_first_entry = schedule != FaultSchedule::AsPlanned;
         if repeats_first_entry {
             plan.calls.truncate(1);
@@ -56,32 +64,32 @@ impl Faults {
             scenario_entries: plan.calls.len(),
             plan,
             schedule,
-            calls_before: Some(0),
+            plan_start: PlanStart::AfterCalls(0),
             armed: None,
             injected,
-            changed: repeats_first_entry,
+            is_trace_stale: repeats_first_entry,
         }
     }
 
     /// Stops the plan's outages, and its faults for numbered calls, until `restart`. The lab does this if a client
     /// starts with a call that writes nothing, such as a login, so that "call 1" can be the first write.
     pub(super) fn suspend(&mut self) {
-        self.calls_before = None;
+        self.plan_start = PlanStart::Suspended;
         self.plan.outages.clear();
         self.injected.plan.outages.clear();
         self.injected.plan.calls.clear();
-        self.changed = true;
+        self.is_trace_stale = true;
     }
 
     /// Applies the plan as if the run had started after `calls` calls and `elapsed` time.
     pub(super) fn restart(&mut self, outages: &[Outage], calls: u32, elapsed: SimDuration) {
-        self.calls_before = Some(calls);
+        self.plan_start = PlanStart::AfterCalls(calls);
         let free_entries = Fault::LONGEST_PLAN.saturating_sub(self.injected.plan.len());
         for outage in outages.iter().take(free_entries) {
             let outage = Outage { from: outage.from + elapsed, until: outage.until + elapsed, ..*outage };
             self.plan.outages.push(outage);
             self.injected.plan.outages.push(outage);
-            self.changed = true;
+            self.is_trace_stale = true;
         }
     }
 
@@ -91,10 +99,10 @@ impl Faults {
 
     /// The injected faults, if they have changed since they were last taken.
     pub(super) fn take_change(&mut self) -> Option<Fault> {
-        if !self.changed {
+        if !self.is_trace_stale {
             return None;
         }
-        self.changed = false;
+        self.is_trace_stale = false;
         Some(self.injected.clone())
     }
 
@@ -110,15 +118,19 @@ impl Faults {
     /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in the plan.
     fn inject_scheduled(&mut self, call: u32, seed: u32) -> Option<usize> {
         let index = self.plan.calls[..self.scenario_entries].iter().position(|entry| match self.schedule {
-            FaultSchedule::AsPlanned => self.calls_before.is_some_and(|before| entry.call.get() + before == call),
+            FaultSchedule::AsPlanned => match self.plan_start {
+                PlanStart::Suspended => false,
+                PlanStart::AfterCalls(skipped) => skipped + entry.call.get() == call,
+            },
             FaultSchedule::Every(n) => call.is_multiple_of(n.max(1)),
             FaultSchedule::Chance(probability) => {
-                draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call))) < probability
+                let random_fraction = draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call)));
+                random_fraction < probability
             }
         })?;
 
         // If the plan runs as it is written, `new` has already copied its entries to `injected`.
-        let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.calls_before == Some(0);
+        let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.plan_start == PlanStart::AfterCalls(0);
         if !runs_as_written {
             let entry = self.plan.calls[index];
             self.set_injected(call, Some(&entry));
@@ -142,7 +154,8 @@ impl Faults {
         let is_only_fault = self.injected.plan.len() == 1;
         self.injected.name = if is_only_fault { fault.name.clone() } else { Text::new("several faults") };
 
-        // Reuse an entry that differs only in its call number, or else append this one.
+        // A call finds its fault by index, so the call number in the entry does not matter. Reuse an entry that differs
+        // only in that number, or else append this one.
         let is_equivalent = |other: &CallFault| CallFault { call: entry.call, ..*other } == *entry;
         Some(place(&mut self.plan.calls, is_equivalent, || *entry))
     }
@@ -154,6 +167,6 @@ impl Faults {
         if self.injected.plan.len() < Fault::LONGEST_PLAN {
             self.injected.plan.calls.extend(entry.map(|entry| CallFault { call, ..*entry }));
         }
-        self.changed = true;
+        self.is_trace_stale = true;
     }
 }
