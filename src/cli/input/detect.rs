@@ -22,6 +22,8 @@ pub(in crate::cli) fn possible_kinds(json: impl Read) -> Vec<Kind> {
     // Callers pass only the start of a long file, so ignore errors and use the names that were read until then.
     _ = serde_json::Deserializer::from_reader(json).deserialize_any(&mut fields);
     let has_field = |field: &str| fields.names.iter().any(|name| name == field);
+
+    // A result is identified by two fields together, whatever else it has.
     if has_field("scenario") && has_field("verdict") {
         return vec![Kind::Result];
     }
@@ -72,7 +74,10 @@ impl<'de> Visitor<'de> for &mut TopLevelFields {
         f.write_str("an object")
     }
 
-    /// A log may be an array of entries. No other kind is an array, so only its first entry's log fields count.
+    /// Reads an array, such as the transcript `[{"role": "user", …}, …]`, by the fields of its first entry.
+    ///
+    /// Only a log can be an array, so this keeps only the [`WEAK_LOG_FIELDS`]. If it kept every field, the entry
+    /// `{"role": "user", "run": 1}` would make the file look like a record.
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<(), A::Error> {
         let first: Option<BTreeMap<String, IgnoredAny>> = elements.next_element()?;
         let names = first.unwrap_or_default().into_keys();

@@ -37,7 +37,7 @@ pub struct ChallengeRules {
     pub move_limit: u32,
     /// The tricks of a level. Empty in any other challenge.
     pub tricks: Vec<Trick>,
-    /// The par that the file states, which saves the search for it.
+    /// The *par*, the fewest moves that solve the challenge, if the file states it. Otherwise a search finds it.
     pub par: Option<usize>,
     /// The circumstances that the player can choose, or with which a fix is tested. In a level, they come from its
     /// tricks, as `agent-restarts` does from `crash`. They have default times, which a player's move replaces.

@@ -75,6 +75,7 @@ impl RunSpec {
     fn of_parts(mut parts: Parts) -> Self {
         // An edit may have replaced a strategy whose key is pinned or hashed.
         parts.reapply_keys();
+        // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         parts.upgrade_pinned_intent_key_if_reworded();
         if parts.is_only_scenario() {
             return Self::from_scenario(parts.base_scenario);
@@ -109,17 +110,18 @@ impl RunSpec {
         let Some(parts) = self.parts() else { return self.clone() };
         let mut flat = Parts::of(Scenario::clone(&self.settings));
         rename_changed_presets(&mut flat.base_scenario);
+        // The settings cannot say `pinned` or `hashed`, so copy the key of each agent that has its own strategy.
         for agent in flat.policy_owners() {
             flat.set_key_of(agent, parts.key_of(agent).clone());
         }
 
-        // Two kinds are not in the settings, and so must stay: *rules* such as `no-responses`, which no field can hold,
-        // and circumstances whose agent did not fit into the run.
+        // A circumstance must stay in the list if the settings do not express it. Either no field can hold it, as with
+        // `no-responses`, or it would add an agent to a run that is full.
         let left_out = self.unsimulated_circumstances();
-        let stays = |circumstance: &&Circumstance| {
+        let is_missing_from_settings = |circumstance: &&Circumstance| {
             circumstance.needs_simulator_rule(&self.settings) || left_out.contains(circumstance)
         };
-        flat.circumstances = parts.circumstances.iter().filter(stays).cloned().collect();
+        flat.circumstances = parts.circumstances.iter().filter(is_missing_from_settings).cloned().collect();
         Self::of_parts(flat)
     }
 

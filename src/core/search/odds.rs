@@ -71,8 +71,12 @@ pub const USUAL_CUT: f64 = 1e-12;
 ///
 /// A run exceeds the event limit.
 pub fn odds(scenario: &Scenario, chances: &Chances, cut: f64) -> Result<Odds, TooManyEvents> {
-    enumerate_runs(&RunSpec::from_scenario(scenario.clone()), chances, cut, &AtomicBool::new(false))
-        .unwrap_or(Err(TooManyEvents))
+    let never_stop = AtomicBool::new(false);
+    match enumerate_runs(&RunSpec::from_scenario(scenario.clone()), chances, cut, &never_stop) {
+        Enumeration::Complete(odds) => Ok(odds),
+        Enumeration::Failed(error) => Err(error),
+        Enumeration::Cancelled => unreachable!("nothing sets the flag"),
+    }
 }
 
 /// Like [`odds`], but lowers the threshold towards `cut` in steps and ends early, with a larger error, if the work
@@ -93,27 +97,36 @@ pub(super) fn odds_of_spec(
     stop: &AtomicBool,
 ) -> Option<Result<Odds, TooManyEvents>> {
     let mut most_precise = None;
-    let rough_cuts = [1e-4, 1e-6, 1e-8, 1e-10].map(|rough| cut.max(rough));
-    for cut in rough_cuts.into_iter().chain([cut]) {
-        match enumerate_runs(spec, chances, cut, stop) {
-            None => break,
-            Some(Ok(odds)) if odds.events <= REFINABLE_EVENTS_MAX => most_precise = Some(Ok(odds)),
-            Some(slow_or_failed) => return Some(slow_or_failed),
+    let rough_cuts = ROUGH_CUTS.map(|rough| cut.max(rough));
+    for step_cut in rough_cuts.into_iter().chain([cut]) {
+        match enumerate_runs(spec, chances, step_cut, stop) {
+            Enumeration::Cancelled => break,
+            Enumeration::Failed(error) => return Some(Err(error)),
+            Enumeration::Complete(odds) => {
+                most_precise = Some(odds);
+                if odds.events > REFINABLE_EVENTS_MAX {
+                    break;
+                }
+            }
         }
     }
-    most_precise
+    most_precise.map(Ok)
 }
+
+/// The pruning thresholds that are tried before the caller's own, so that an early end still has a result.
+const ROUGH_CUTS: [f64; 4] = [1e-4, 1e-6, 1e-8, 1e-10];
 
 /// Refinement stops above this many events, since the next step costs about ten times more. A typical run has 20.
 const REFINABLE_EVENTS_MAX: u64 = 4_000_000;
 
-/// One enumeration; `None` if cancelled.
-fn enumerate_runs(
-    spec: &RunSpec,
-    chances: &Chances,
-    cut: f64,
-    stop: &AtomicBool,
-) -> Option<Result<Odds, TooManyEvents>> {
+/// How one pass over the tree ended.
+enum Enumeration {
+    Complete(Odds),
+    Failed(TooManyEvents),
+    Cancelled,
+}
+
+fn enumerate_runs(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool) -> Enumeration {
     let spec = spec.with_horizon_for(chances.lateness.longest());
     let participants = spec.participants();
     let mut tree = Tree {
@@ -127,40 +140,43 @@ fn enumerate_runs(
         problem: None,
         stop,
     };
-    let root = Branch { decided_calls: 0, decided_lookups: 0, delay: None, weight: 1.0, is_exact: true };
+    let root =
+        Branch { decided_calls: 0, decided_lookups: 0, delay: None, probability_without_delay: 1.0, is_exact: true };
     tree.follow(&mut FaultPlan::default(), root);
 
     // A cancelled enumeration has incomplete sums.
     if stop.load(Ordering::Relaxed) {
-        return None;
+        return Enumeration::Cancelled;
     }
     match tree.problem {
-        Some(problem) => Some(Err(problem)),
-        None => Some(Ok(tree.sums.totals())),
+        Some(problem) => Enumeration::Failed(problem),
+        None => Enumeration::Complete(tree.sums.totals()),
     }
 }
 
 /// A position in the tree. The faults that lead to it are in a [`FaultPlan`], which all branches share and modify.
 #[derive(Clone, Copy)]
 struct Branch {
-    /// The number of the last call for which a fault, or no fault, has been chosen.
+    /// How many calls, from the first, have been given a fault or no fault. Later calls run without one for now.
     decided_calls: u32,
     decided_lookups: u32,
     /// The random delay whose range may still be split.
     delay: Option<RandomDelay>,
-    /// The product of the probabilities of all choices so far, except the range of `delay`.
-    weight: f64,
+    /// The product of the probabilities of all choices so far, except the range of `delay`, which may still shrink.
+    /// If 10 % of requests are late and the range covers half of those, this is 0.1, and [`Self::probability`] is 0.05.
+    probability_without_delay: f64,
+    /// False once a delay was fixed at its mean without a full split. All leaves below then add to [`Odds::error`].
     is_exact: bool,
 }
 
 impl Branch {
     /// This branch after a further choice that has the given probability.
     fn scaled(self, probability: f64) -> Self {
-        Self { weight: self.weight * probability, ..self }
+        Self { probability_without_delay: self.probability_without_delay * probability, ..self }
     }
 
     fn probability(self, chances: &Chances) -> f64 {
-        self.weight * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
+        self.probability_without_delay * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
     }
 
     const fn has_decided(self, target: Target) -> bool {
@@ -194,6 +210,9 @@ struct Tree<'a> {
 
 impl Tree<'_> {
     /// Adds every leaf below `branch` to the sums, after splitting its random delay if it has one.
+    ///
+    /// The range is split again after every choice, because a new fault causes new events. For example, a lost retry
+    /// adds a timeout, and a late request can arrive before or after that timeout.
     fn follow(&mut self, plan: &mut FaultPlan, branch: Branch) {
         if self.problem.is_some() || self.stop.load(Ordering::Relaxed) {
             return;
@@ -275,7 +294,7 @@ impl Tree<'_> {
         }
 
         for (kind, probability) in chances.likely(target.is_lookup()) {
-            // The recursion may have changed the delay in the plan.
+            // The previous sibling may have left the mean of a narrower range in the shared plan.
             if let Some(delay) = branch.delay {
                 delay.fix_at_mean(plan);
             }
@@ -306,9 +325,10 @@ impl Tree<'_> {
             }
             Lateness::Tail { from, to } => {
                 // A branch can split only one random delay. An earlier one stays at its mean, which is approximate.
+                // Its range is then final, so the probability of that range joins the product.
                 let late_branch = Branch {
                     delay: Some(RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to)),
-                    weight: branch.probability(chances),
+                    probability_without_delay: branch.probability(chances),
                     is_exact: branch.is_exact && branch.delay.is_none(),
                     ..branch
                 };
@@ -342,6 +362,7 @@ impl Tree<'_> {
     }
 }
 
+/// Faults hit only the first `chances.calls` calls and lookups, and only if some fault of theirs has a chance.
 fn can_have_fault(target: Target, chances: &Chances) -> bool {
     target.number() <= chances.calls && chances.likely(target.is_lookup()).next().is_some()
 }

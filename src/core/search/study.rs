@@ -65,8 +65,8 @@ pub fn study() -> Vec<Part> {
 }
 
 fn transport_retries() -> Part {
-    let careful = strategy("verify-then-retry");
-    let with_sdk = Strategy { timeout: SimDuration::secs(150), transport: Some(paper_sdk()), ..careful.clone() };
+    let verifying = strategy("verify-then-retry");
+    let with_sdk = Strategy { timeout: SimDuration::secs(150), transport: Some(paper_sdk()), ..verifying.clone() };
     let keyed_sdk = Transport { repeats_key: true, ..paper_sdk() };
     let with_sdk_and_key = Strategy { key: KeyPolicy::PerIntent, transport: Some(keyed_sdk), ..with_sdk.clone() };
 
@@ -78,7 +78,7 @@ fn transport_retries() -> Part {
               request that may already have taken effect.",
         measured: "exactly-once, in percent",
         lines: vec![
-            line("verifies before it retries", careful, Some((72.0, 77.0))),
+            line("verifies before it retries", verifying, Some((72.0, 77.0))),
             line("with transport retries", with_sdk, Some((50.0, 51.0))),
             line("with transport retries and one key", with_sdk_and_key, None),
         ],

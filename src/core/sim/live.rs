@@ -167,25 +167,29 @@ struct ChargeRef<'a> {
 pub struct Live {
     scenario: Scenario,
     faults: Faults,
+    /// The queue, the service's store, and the calls and lookups so far.
     state: Simulator,
     /// Gives keys and arguments the numbers by which the simulator knows them.
     interner: Interner,
+    /// Receives every event. It keeps the trace, counts the charges, and notes what the latest step has lost.
     journal: Journal,
     /// How many requests each agent has sent.
     attempts: [u32; Scenario::AGENTS_MAX],
     open_calls: BTreeMap<u32, OpenCall>,
     open_lookups: BTreeMap<MessageId, OpenLookup>,
     outgoing: VecDeque<Outgoing>,
-    /// The call of each request that the upstream is handling, by message number. `None` for the mock service.
+    /// `None` if the mock service handles the calls of this run. With an upstream, it maps the message number of each
+    /// request to its call number, from [`Outgoing::Work`] until the upstream responds.
     upstream: Option<BTreeMap<u32, u32>>,
     /// The latest upstream charge of each task under each key.
     upstream_charges: BTreeMap<(TaskId, Option<Key>), ChargeId>,
+    /// The state of the deprecated methods, which guess which request caused which effect upstream.
     heuristics: deprecated::Heuristics,
-    /// The task of each call, if the caller assigns tasks.
+    /// The task that [`Live::assign_next_call`] gave each call. Calls without one are grouped in the default way.
     assigned_tasks: Vec<Option<usize>>,
-    /// The number of tasks, if it is known.
+    /// The number of tasks, if it is known. Once that many have a charge, any further charge is a duplicate.
     tasks_max: Option<usize>,
-    /// Whether the next charge is a task of its own, whichever call causes it.
+    /// Set while a further item of a bulk request is charged, so that it does not count as a duplicate of the first.
     is_next_charge_separate: bool,
     faulted_calls: BTreeSet<u32>,
     /// The payment intents, as in Stripe's API, that are charged or cancelled.
@@ -276,15 +280,15 @@ impl Live {
 
     fn charge_ref(&self, id: ChargeId) -> Option<ChargeRef<'_>> {
         // The charges from before the run have the lowest ids.
-        let priors = &self.scenario.contract.ledger;
-        if let Some(prior) = priors.get(id.index()) {
-            return Some(ChargeRef { args: &prior.0, key: None, at: Time::ZERO });
+        let existing_charges = &self.scenario.contract.ledger;
+        if let Some(existing) = existing_charges.get(id.index()) {
+            return Some(ChargeRef { args: &existing.0, key: None, at: Time::ZERO });
         }
-        let entry = self.journal.charges.get(id.index() - priors.len())?;
+        let entry = self.journal.charges.get(id.index() - existing_charges.len())?;
         Some(ChargeRef { args: self.call_args(entry.call as usize), key: entry.key, at: entry.at })
     }
 
-    /// Runs a query against the first `visible_count` charges.
+    /// Runs a query against the first `visible_count` charges. The service's read lag still hides the later ones.
     fn run_query(&self, query: &Query, visible_count: u32) -> Found {
         let lookup = self.interner.lookup_for(query);
         let mut matches: Vec<_> =
@@ -364,10 +368,17 @@ impl Live {
     }
 
     /// Runs one *step*: lends the simulator's network and service to `action`, and attributes its events to `call`.
-    /// Emits [`Outgoing::Lost`] if no response to the call can arrive any more.
+    /// Emits [`Outgoing::Lost`] if no response to the call can arrive any more. For example, if the service needs
+    /// no time and the response is lost:
+    ///
+    /// | Step | The journal notes | Afterwards |
+    /// |---|---|---|
+    /// | The request is sent | no loss | Its arrival is in the queue. |
+    /// | The request arrives | a charge, and the lost response | Nothing is in flight, so `Lost` is emitted. |
     #[expect(clippy::disallowed_methods, reason = "a live run is always a plain scenario")]
     fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
         let participants = Participants::new(&self.scenario);
+        // The journal counts a charge as it happens, so it needs the task in advance. Most steps charge nothing.
         let task = self.task_of_next_charge(call);
         let charges_before = self.charges().len();
         self.journal.begin_step(call, task);
@@ -382,7 +393,7 @@ impl Live {
         let result = action(&mut run);
         self.message_count = run.message_count;
 
-        // Later calls with any of these names belong to the task that was just charged.
+        // If this step charged `acme`, later calls for `acme` must find the same task.
         if self.charges().len() > charges_before {
             for name in self.task_names(call) {
                 self.charged_tasks.entry(name).or_insert(task);
@@ -390,7 +401,9 @@ impl Live {
         }
 
         if let Some(open) = self.open_calls.get_mut(&call) {
-            open.lost_response = self.journal.lost_response.or(open.lost_response);
+            if let Some(lost_in_this_step) = self.journal.lost_response {
+                open.lost_response = Some(lost_in_this_step);
+            }
             // After one lost response, a copy of the request may still bring another.
             if self.journal.has_lost_message && !self.is_in_flight(call) {
                 self.outgoing.push_back(Outgoing::Lost { call });
@@ -399,6 +412,7 @@ impl Live {
         result
     }
 
+    /// Call this right after the lookup's step, because the next step clears `has_lost_message`.
     fn emit_if_lookup_lost(&mut self, lookup: MessageId) {
         if self.journal.has_lost_message && self.open_lookups.contains_key(&lookup) {
             self.outgoing.push_back(Outgoing::LookupLost { lookup });

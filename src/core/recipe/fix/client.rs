@@ -2,6 +2,17 @@
 //!
 //! [`recipe()`] lists every change that could apply, makes each in turn, and keeps those that altered the policy. For
 //! example, `DropLookAlike` is kept for `verify-then-retry`, but not for `naive-retry`, which has no lookup to drop.
+//!
+//! The harness saves a pinned key in a *record*, and may resend it during the key's *lifetime*. The service decides
+//! which form of the recipe is possible. With a timeout of 30 s:
+//!
+//! | The service keeps keys | Lifetime | The client |
+//! |---|---|---|
+//! | for 5 min | 270 s | resends the key, and reports unknown after the lifetime |
+//! | for 20 s, or not at all | 0 s | sends once, because a resend could take effect again |
+//!
+//! A *material* argument, such as the amount, makes a call another operation if it changes. A strategy's `drift` lists
+//! the arguments that change in a retry, and its `transport` is an SDK that resends on its own.
 
 use serde_json::Value;
 
@@ -19,7 +30,7 @@ const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ClientChange {
     PinKey,
-    /// Pins the key with a lifetime of zero. The *lifetime* is how long the harness may resend the key.
+    /// Pins the key with a lifetime of zero.
     SendOnce,
     /// Shortens the lifetime to this, so that the last resend arrives before the service forgets the key.
     ShortenLifetime(SimDuration),
@@ -64,19 +75,21 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     changes.extend(timeout_change);
 
     if run.person_waits().is_some() {
-        let so_far = with_changes(run, &changes);
-        changes.extend(person::needed_wait(&so_far).map(ClientChange::LetPersonWait));
+        let changed_run = with_changes(run, &changes);
+        changes.extend(person::needed_wait(&changed_run).map(ClientChange::LetPersonWait));
     }
     changes
 }
 
-/// [`recipe()`], plus two changes for the safety check, which tries many faults besides the file's own. If the first
-/// request fails there, a retry must not charge another amount. If a request is slower, a person must wait longer.
+/// [`recipe()`], plus two changes for the safety check, which tries many faults besides the file's own:
+///
+/// - The check makes a first request fail, after which a retry could charge another amount: `KeepArguments`.
+/// - The check has slower requests than the file, so its `LetPersonWait` replaces the one for the file's fault.
 pub(super) fn recipe_for_check(run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe(run);
     changes.extend(without_no_ops(run, vec![ClientChange::KeepArguments]));
-    let so_far = with_changes(run, &changes);
-    if let Some(wait) = person::wait_for_check(&so_far) {
+    let changed_run = with_changes(run, &changes);
+    if let Some(wait) = person::wait_for_check(&changed_run) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
         changes.push(ClientChange::LetPersonWait(wait));
     }
@@ -99,7 +112,11 @@ fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
     if !times_out {
         return None;
     }
-    Some(LONG_TIMEOUT.max(processing + processing).max(round_trip).min(SimDuration::MAX))
+
+    // With a short latency, 45 s of work gets a timeout of 120 s, and 100 s of work gets 200 s.
+    let twice_the_work = processing + processing;
+    let advised = LONG_TIMEOUT.max(twice_the_work).max(round_trip);
+    Some(advised.min(SimDuration::MAX))
 }
 
 /// The recipe for a service that keeps keys long enough for a resend. `lifetime` is `None` if they never expire.
@@ -145,11 +162,11 @@ fn changes_for_honest_reports(pinned: &RunSpec) -> Vec<ClientChange> {
 
 /// Keeps the changes that alter the run, once those before them are made.
 fn without_no_ops(run: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
-    let mut so_far = run.clone();
+    let mut changed_run = run.clone();
     changes.retain(|change| {
-        let next = so_far.with(|parts| change.apply(parts));
-        let alters_run = next != so_far;
-        so_far = next;
+        let next = changed_run.with(|parts| change.apply(parts));
+        let alters_run = next != changed_run;
+        changed_run = next;
         alters_run
     });
     changes
@@ -218,6 +235,7 @@ impl ClientChange {
             Self::DropLookAlike if strategy.verify.looks_alike() => drop_lookup(strategy),
             Self::DropLookupByKey if strategy.verify == Verify::ByKey => drop_lookup(strategy),
             Self::StopGuessing(correction) => correction.apply(strategy),
+            // `on_unverified` is the reaction to an inconclusive lookup. "Failed" and "completed" would be guesses.
             Self::EscalateFailedLookup
                 if strategy.verify == Verify::ByKey
                     && matches!(strategy.on_unverified, Reaction::Fail | Reaction::Completed) =>
@@ -227,6 +245,7 @@ impl ClientChange {
             Self::StopIfRefused if strategy.on_refused == Reaction::Retry => strategy.on_refused = Reaction::Fail,
             Self::ReportRefusal if strategy.on_refused == Reaction::Completed => strategy.on_refused = Reaction::Fail,
             Self::EscalateAtEnd => strategy.on_exhausted = OnExhausted::Escalate,
+            // A guard above did not match, so this strategy does not have the defect.
             _ => {}
         }
     }
@@ -247,6 +266,7 @@ impl ClientChange {
                     lifetime.human()
                 );
             }
+            // "That" is the change to the service. The default lifetime needs no mention.
             Self::Resend(Pin::KEY_LIFETIME) => "Only after that, resend the pinned key.",
             Self::Resend(lifetime) => {
                 return format!("Only after that, resend the pinned key for up to {}.", lifetime.human());
@@ -299,11 +319,15 @@ fn send_once(parts: &mut Parts) {
 fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
     *key = KeySource::Pinned(pin.clone());
     strategy.key = KeyPolicy::PerIntent;
-    // `drift` lists the arguments that change in a retry. An empty one says only that the old key was hashed.
+
+    // `key_follows` derives the key from a retry's changed arguments, which a pinned key never does. A drift without
+    // arguments exists only to hold that flag, so it is removed altogether.
     strategy.drift.take_if(|drift| drift.args.is_empty());
     if let Some(drift) = &mut strategy.drift {
         drift.key_follows = false;
     }
+
+    // A restarted agent finds the key in its record.
     if let Some(crash) = &mut strategy.crash {
         crash.key = Survival::Kept;
     }

@@ -32,13 +32,14 @@ pub(super) struct Profile {
     pub(super) client: Client,
     pub(super) service: Service,
     pub(super) key_scope: KeyScope,
-    /// What survives a restart.
+    /// What survives a restart: as the strategy's `crash` says, or else as in the check's default crash.
     pub(super) crash: Crash,
     /// How the model rewords a retry, if the file says so.
     pub(super) rewording: Option<Rewording>,
     /// How long a person waits before deciding an unknown outcome. `None` without a person, or without a pinned key.
     pub(super) person_waits: Option<SimDuration>,
-    /// Whether another agent runs the same operation with another source of keys.
+    /// Whether another agent runs the same operation with another source of keys, such as `per-run` beside `pinned`.
+    /// The service then sees two different keys, and cannot recognise the repeat.
     pub(super) has_rival_key: bool,
 }
 
@@ -80,7 +81,8 @@ pub(super) struct Client {
 pub(super) struct Sdk {
     pub(super) resends: u32,
     pub(super) repeats_key: bool,
-    /// Whether it resends after a failure that may have had an effect.
+    /// Whether it resends after a failure that may have had an effect. The harness sees only the last result: if a
+    /// request charges and times out, and its resend cannot connect, it seems that nothing has happened.
     pub(super) hides_effects: bool,
 }
 
@@ -241,7 +243,7 @@ impl KeyScope {
         };
         match source {
             KeySource::None => Self::Keyless,
-            // The service rejects the first attempt, so every effect has the intent key.
+            // The service rejects the first attempt for having no key. All later attempts have the operation's key.
             KeySource::AfterFirst if is_required => Self::Operation,
             KeySource::AfterFirst => Self::AfterFirstAttempt,
             KeySource::PerAttempt => Self::Attempt,
@@ -299,6 +301,7 @@ impl Client {
             (Setback::ConnectionError, *on_reset),
             (Setback::Unavailable, *on_unavailable),
         ];
+        // A conflict (409) is about a key that the service has stored, so it cannot occur without keys.
         if key_scope != KeyScope::Keyless {
             reactions.push((Setback::Conflict, *on_conflict));
         }
@@ -307,16 +310,19 @@ impl Client {
         }
 
         let attempts = max_attempts.get();
-        let longest_pause = backoff.pause(attempts, |_, longest| longest);
+        // Backoffs never shrink, so one beyond the last attempt bounds them all. The closure picks the jitter.
+        let longest_backoff = backoff.pause(attempts, |_shortest, longest| longest);
+        let longest_lookup = *verify_after + service.lag + *timeout;
+        // Arguments that change from attempt 3 on never change in a client with two attempts.
+        let reachable_drift =
+            drift.clone().filter(|Drift { from_attempt, args: _, key_follows: _ }| from_attempt.get() <= attempts);
+
         Self {
             attempts,
             timeout: *timeout,
-            // One timeout is for the request, and one for the lookup.
-            longest_attempt: *timeout + *timeout + longest_pause + *verify_after + service.lag,
+            longest_attempt: *timeout + longest_backoff + longest_lookup,
             sdk: transport.as_ref().and_then(|transport| Sdk::of(transport, *timeout)),
-            drift: drift
-                .clone()
-                .filter(|Drift { from_attempt, args: _, key_follows: _ }| from_attempt.get() <= attempts),
+            drift: reachable_drift,
             compares_arguments: lookup_compares || cache_compares,
             reactions,
             on_exhausted: match on_exhausted {
@@ -341,13 +347,16 @@ impl Sdk {
             // The SDK's timeout causes a resend only if it fires before the attempt ends.
             RetryTrigger::Timeout => *timeout < attempt_timeout,
             RetryTrigger::Reset | RetryTrigger::Conflict | RetryTrigger::ServerError => true,
+            // A request that is refused with a 429 has had no effect.
             RetryTrigger::TooMany => false,
         };
         let hides_effects = retry_on.each().any(may_hide_effect);
 
+        // Every trigger that can fire either hides an effect or is the 429.
         let has_trigger = hides_effects || retry_on.has(RetryTrigger::TooMany);
         let shortest_backoff = backoff.pause(0, |shortest, _longest| shortest);
-        if retries.get() == 0 || !has_trigger || shortest_backoff >= attempt_timeout {
+        let attempt_ends_first = shortest_backoff >= attempt_timeout;
+        if retries.get() == 0 || !has_trigger || attempt_ends_first {
             return None;
         }
         Some(Self { resends: retries.get(), repeats_key: *repeats_key, hides_effects })
@@ -385,6 +394,8 @@ impl Service {
                 Some(_) | None => Locking::Always,
             },
         };
+
+        // `recorded` says when the service saves a key: together with the effect, after it, or before it.
         let is_hurt_by_crash = match recorded {
             KeyRecording::WithEffect => false,
             // A crash leaves an effect without its key, so a retry takes effect again.

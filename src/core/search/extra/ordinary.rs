@@ -97,6 +97,7 @@ fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     let mut plans = vec![FaultPlan::default()];
     plans.extend(on_first_call);
     plans.extend(on_second_call.iter().cloned());
+    // A retry or a lookup needs a cause, so also try each of their faults after a loss on call 1.
     for loss in [FaultKind::RequestLost, FaultKind::ResponseLost] {
         for next in on_second_call.iter().chain(&on_lookup) {
             let mut plan = single_fault(loss, first, SimDuration::ZERO);
@@ -143,8 +144,12 @@ pub(crate) fn usual_delay(settings: &Scenario) -> SimDuration {
 /// The time that the slow service takes: one and a half timeouts, but less than a [`trusted_lock`].
 pub(crate) fn slow_processing(settings: &Scenario) -> SimDuration {
     let usual = settings.strategy.timeout.scaled(3, 2);
-    let longest = trusted_lock(settings).map_or(usual, |lock| SimDuration::ms(lock.as_ms() - 1));
-    usual.min(longest).max(settings.contract.processing)
+    let slow = match trusted_lock(settings) {
+        Some(lock) => usual.min(SimDuration::ms(lock.as_ms() - 1)),
+        None => usual,
+    };
+    // A service that is slower anyway keeps its own time.
+    slow.max(settings.contract.processing)
 }
 
 /// The duration of the service's lock on a key, if the contract states a processing time below it. With a 60 s lock and

@@ -10,6 +10,9 @@ use crate::model::{AgentId, Fault, Text, Time};
 use crate::sim::queue::SentCall;
 use crate::trace::{Delivery, EventKind, Message, MessageId, Notice, Observed, Payload, Report, Response};
 
+/// A connection that broke after it was made. Unlike a refused one, it may have delivered its request.
+const CONNECTION_BROKEN: Response = Response::Broken { refused: false };
+
 impl Live {
     /// Whether the run has room for a request with this key.
     pub fn accepts(&self, key: Option<&str>) -> bool {
@@ -22,6 +25,7 @@ impl Live {
 
     /// Assigns the next call to a task. Without this, each customer is one task.
     pub fn assign_next_call(&mut self, task: usize) {
+        // The list has one entry for each call, so first fill in the earlier calls that were not assigned.
         self.assigned_tasks.resize(self.calls(), None);
         self.assigned_tasks.push(Some(task));
     }
@@ -66,7 +70,7 @@ impl Live {
         self.open_calls.insert(call, OpenCall { agent, attempt, request, wants_progress, lost_response: None });
         self.log_event(agent, EventKind::AttemptStarted { attempt, key, times_out_at: None });
         self.run_step(call, |run| run.send_request(agent, sent));
-        // Without latency, the request arrives at once.
+        // Process the events that are due now: on a network without latency, the request has already arrived.
         self.land(self.now);
         Ok(call)
     }
@@ -118,7 +122,7 @@ impl Live {
         self.log_event(agent, EventKind::Arrived(id));
     }
 
-    /// Stops waiting for a call.
+    /// Ends the wait for a call, whose client has seen `answer`. Returns `None` if the call is not open.
     pub(super) fn close(&mut self, call: u32, answer: Response) -> Option<OpenCall> {
         let open = self.open_calls.remove(&call)?;
         self.remember_ending(call, answer);
@@ -127,7 +131,7 @@ impl Live {
 
     /// Records a client disconnect, which the trace shows as a timeout.
     pub fn hang_up(&mut self, call: u32) {
-        if let Some(OpenCall { agent, attempt, .. }) = self.close(call, Response::Broken { refused: false }) {
+        if let Some(OpenCall { agent, attempt, .. }) = self.close(call, CONNECTION_BROKEN) {
             self.log_event(agent, EventKind::TimedOut { attempt });
         }
         self.emit_if_complete(call);
@@ -135,7 +139,7 @@ impl Live {
 
     /// Resets a call's connection.
     pub fn reset_connection(&mut self, call: u32) {
-        self.replace_lost_response(call, Response::Broken { refused: false });
+        self.replace_lost_response(call, CONNECTION_BROKEN);
     }
 
     /// Ends a call with `answer`, because the service's own response will never arrive.
