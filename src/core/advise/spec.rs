@@ -4,6 +4,12 @@
 //! is the base scenario with the circumstances applied.
 //!
 //! The released [`Advice`] holds only a `Scenario`, so [`SpecAdvice`] keeps the whole spec beside it.
+//!
+//! | Step | Sets in [`Advice`] | Meaning |
+//! |---|---|---|
+//! | `judge` | `now` | The current policy's outcomes under every fault plan of the search |
+//! | `with_fix`, if the policy is unsafe | `mend` | The fix. Until this step it is `Unneeded`, even if one is needed. |
+//! | | `meanwhile` | A stopgap until the service changes, if there is one |
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -22,7 +28,6 @@ use crate::search::safety::{ExtraRuns, Failure, sweep};
 #[derive(Clone, Debug)]
 pub struct SpecAdvice {
     spec: RunSpec,
-    /// The current policy's outcomes (`now`), the fix (`mend`), and a stopgap until the service changes (`meanwhile`).
     results: Advice,
     /// The runs beyond the bounded search, such as an agent crash. `results` does not keep them, so a report simulates
     /// them again on first use.
@@ -84,7 +89,7 @@ impl SpecAdvice {
         bounds(self.spec.settings())
     }
 
-    /// What has to change. `None` if the policy is safe.
+    /// What has to change. `None` if the policy is safe, or if [`Self::with_fix`] has not run.
     pub fn changes(&self) -> Option<Changes> {
         self.needs_fix().then(|| Changes::for_check(&self.spec))
     }
@@ -137,8 +142,9 @@ impl SpecAdvice {
             return policy;
         }
 
-        // The full search would fail in CI. So give the saved file a lost response, with which `retryscope check` still
-        // notices a client that retries unsafely.
+        // Even the recommended client is unsafe, for example until the service changes, so the full search would always
+        // fail in CI. Give the saved file one lost response instead, if the client survives that. `retryscope check`
+        // then passes now, and fails if the client later retries unsafely.
         let with_fault = policy.with_fault(lost_response());
         let passes_check = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
         if passes_check { with_fault } else { policy }
@@ -185,7 +191,8 @@ fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
     if file_plan.is_empty() {
         return;
     }
-    // `results.wrong` is the example that the user will see. Keep it if the client can prevent that failure alone.
+    // `results.wrong` is the one failure that the user will see, and `results.wrongs` counts all failures. Keep the
+    // search's example if the client can prevent it alone, as with a duplicate after a lost response.
     if let Some((example_plan, _)) = &results.wrong
         && !needs_service_change(file_run.settings(), example_plan)
     {

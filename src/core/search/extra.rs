@@ -1,7 +1,14 @@
 //! The *extra runs* of the safety check.
 //!
-//! The check first searches every combination of a few faults, such as 3 faults in 4 calls. Extra runs test what that
-//! search cannot reach: an agent's [`crash`], the [`exhaustion`] of all its attempts, and further [`ordinary`] faults.
+//! The safety check decides whether a retry policy can cause a duplicate or a false report. Its *main search* tries
+//! every combination of faults up to a limit, such as at most 3 faults among the first 4 requests. That misses some
+//! failures: a policy with 5 attempts may go wrong only if all 5 responses are lost. So the check adds these runs:
+//!
+//! - [`crash`]: an agent crashes and restarts.
+//! - [`exhaustion`]: every attempt fails.
+//! - [`ordinary`]: a fixed list of everyday faults, such as a 503.
+//! - The *witnesses* in `search::assumption`, each of which makes one assumption of the policy false.
+//!
 //! If several runs fail, [`priority`] chooses the one to show.
 
 pub(super) mod crash;
@@ -12,11 +19,11 @@ pub(crate) mod priority;
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Fault, FaultPlan, Text};
 
-/// The part of the check that a run belongs to.
+/// The part of the check that a run belongs to. It decides how a report describes the run's failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Trigger {
-    /// A fault plan within the bounds.
+    /// Not an extra run: the faults come from the main search, or from the user's scenario file.
     Faults,
     /// This agent crashes after its commit, and restarts.
     Crash(AgentId),

@@ -78,7 +78,8 @@ impl Sweep {
         let mut ranges: Vec<TimeRange> = Vec::new();
         self.previous_run.clear();
         let mut at = from;
-        // Set if 1 ms more changes the order of events. The next iteration then starts a new range at that millisecond.
+        // Whether the latest shift by 1 ms changed the order of events. The flag carries over to the next iteration: if
+        // 30.000 s and 30.001 s differ, one range ends at 30.000 s, and the next starts with the run for 30.001 s.
         let mut shift_changed_order = false;
         for _ in 0..CROSSINGS_MAX {
             if at > until {
@@ -124,6 +125,7 @@ impl Sweep {
     fn ms_to_next_crossing(&mut self, participants: &Participants<'_>, plan: &FaultPlan) -> Option<u64> {
         collect_times(participants, plan, &self.current_run, &mut self.current_times_ms);
         collect_times(participants, plan, &self.shifted_run, &mut self.shifted_times_ms);
+        // Both runs have the same events, so each pair is one event or deadline, before and after the shift.
         let pairs = self.current_times_ms.iter().zip(&self.shifted_times_ms);
 
         let fixed_times = &mut self.fixed_times_ms;
@@ -167,10 +169,13 @@ fn without_times(mut event: Event) -> Event {
 ///
 /// That includes deadlines that never become events: a lookup sent at 2 s with a timeout of 5 s adds 2 s and 7 s, even
 /// if it is answered in time. Runs of the same shape give lists that correspond by index.
+///
+/// A needless time only costs a few more runs. A missing time can make the sweep jump over a critical delay.
 fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Event], times_ms: &mut Vec<u64>) {
     let scenario = participants.scenario;
     let contract = &scenario.contract;
     let key_and_lock_lifetimes = [contract.retention.limit(), contract.lock.limit()];
+    // `Backoff::pause` asks this function to choose from the range that jitter allows.
     let shortest_jitter = |shortest: SimDuration, _longest| shortest;
     // The length of a backoff depends on the attempts so far, or for an SDK on its resends in the current attempt.
     let mut attempts_by_agent = [0_u32; Scenario::AGENTS_MAX];
@@ -196,6 +201,7 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
             EventKind::AttemptStarted { .. } => {
                 *attempts += 1;
                 *resends = 0;
+                // The earliest time for a lookup about this attempt, without and with the service's read lag.
                 add_time(at + strategy.verify_after);
                 add_time(at + strategy.verify_after + contract.reads.lag);
             }
@@ -237,6 +243,7 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
                 *resends += 1;
             }
             EventKind::HarnessResumed { progress_kept: false, .. } => *attempts = 0,
+            // After the last report, the run awaits late messages only until the horizon.
             EventKind::Reported(_) => add_time(at + scenario.horizon),
             // These events imply no further deadlines.
             any_event!(Stood | Arrived | ArrivedToNobody | Replayed | Refused | Held | Unheard | Read | ReadFailed)
@@ -245,14 +252,18 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
         }
     }
 
-    // These times are known before the run.
+    add_scheduled_times(participants, plan, times_ms);
+}
+
+/// Adds the times that are known before the run: a repeated turn, each agent's start and crashes, and the outages.
+fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_ms: &mut Vec<u64>) {
     times_ms.extend(participants.rules().and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
     for (spec, agent) in participants.agents().zip((0..).map(AgentId)) {
         times_ms.push(spec.starts_at.as_ms());
         times_ms.extend(pinned_key_deadlines(participants, agent, spec.starts_at).map(Time::as_ms));
         times_ms.extend(spec.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
-        times_ms
-            .extend(participants.rules().and_then(|rules| Some(rules.for_agent(agent).circumstance_crash?.at.as_ms())));
+        let circumstance_crash = participants.rules().and_then(|rules| rules.for_agent(agent).circumstance_crash);
+        times_ms.extend(circumstance_crash.map(|crash| crash.at.as_ms()));
     }
     times_ms.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
 }
@@ -262,7 +273,8 @@ fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, at: Tim
     let timeout = participants.spec(agent).strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key.pin());
     pin.into_iter().flat_map(move |pin| {
-        // A call waits this long for an attempt in flight, but leaves `SENDING_MARGIN` of the key's lifetime to send.
+        // A tool call that finds an earlier attempt in flight waits for its result until `end_of_wait`. It does so only
+        // if the key is still valid `SENDING_MARGIN` later, so the simulator compares that time too.
         let end_of_wait = at + patience(timeout);
         [end_of_wait, end_of_wait + SENDING_MARGIN, at + pin.key_lifetime]
     })

@@ -153,6 +153,7 @@ impl<R: Recorder> Run<'_, R> {
     /// Records the charges that exist before the run.
     #[inline]
     pub(super) fn record_prior_charges(&mut self) {
+        // A lookup can mistake such a charge for the agent's own if both have the same `look_alike` class.
         for look_alike in self.participants.priors() {
             let charge = self.state.store.commit(LedgerRow { look_alike: *look_alike, at: None, key: None });
             self.log_event(AgentId(0), EventKind::Stood { charge });

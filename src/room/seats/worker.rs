@@ -2,6 +2,13 @@
 //!
 //! A seat's page sends requests, called *turns*. The worker applies a turn's inputs, and replies with a drawing of the
 //! screen. Slow work, such as grading a player's fix, runs on other threads as a *search*.
+//!
+//! Each reply has a `count` of applied turns and a `frame` number, which the next turn repeats. They make a retry safe:
+//!
+//! | The page sends | The seat has | Result |
+//! |---|---|---|
+//! | Count 4, frame 9, a key | Count 4, frame 9 | The key applies. The reply (count 5, frame 10) is lost. |
+//! | The same turn again | Count 5, frame 10 | The key is ignored. Frame 11 is sent in full. |
 
 use std::collections::HashMap;
 use std::io;
@@ -182,8 +189,7 @@ impl SeatSession {
         let has_drawn = self.frame_number > 0;
         let page_has_latest_frame = has_drawn && turn.frame == Some(self.frame_number);
 
-        // The page sends back the count of applied turns from its latest reply. If a response is lost, the page resends
-        // the turn with the old count, and the inputs must not apply twice.
+        // A turn with an old count is a resend, whose inputs must not apply twice.
         let has_current_count = turn.count == Some(self.applied_turns);
         // Inputs that arrive before the first frame were meant for a screen from before the program restarted.
         let inputs = if has_current_count && has_drawn { &turn.inputs[..] } else { &[] };

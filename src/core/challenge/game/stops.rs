@@ -9,6 +9,8 @@
 //! | 00:30 | `Timer` | The agent has timed out, so the player may want to release the request. |
 //! | Before the retry | `Call` | The player can let the model reword its call, if the challenge has that trick. |
 //! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
+//!
+//! A held message waits halfway, so it arrives `time_from_halfway()` after its release, which is 1 s here.
 
 use super::{Game, Stop};
 use crate::challenge::Kind;
@@ -47,7 +49,8 @@ impl Game {
                 // The agent no longer waits for this response, so deliver it without asking.
                 self.decline_tricks();
 
-                // A player who holds another message may want to release it now, so the game must still stop once.
+                // A player who holds another message may want to release it now, so the game must still stop once. If
+                // a further message is halfway at this instant, its stop will offer the release.
                 let is_holding = self.held().next().is_some();
                 let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
                 if !is_holding || stops_now_anyway {
@@ -57,6 +60,7 @@ impl Game {
                 self.stop = Stop::Timer;
             }
 
+            // A single move can only be "proceed", so make it for the player.
             let has_choice = self.moves().len() > 1;
             if has_choice {
                 return Ok(());
@@ -87,8 +91,10 @@ impl Game {
 
     /// The time of the first duplicate, if a duplicate wins this challenge. Nothing can undo it, so the game ends then.
     fn winning_duplicate_at(&self) -> Option<Time> {
-        let is_break = self.challenge.challenge().kind == Kind::Break;
-        if !is_break || self.challenge.rules().goal == Some(Goal::FalseSuccess) {
+        // In a `break` challenge, the player must cause a duplicate, unless its goal is a false report of success.
+        let duplicate_wins =
+            self.challenge.challenge().kind == Kind::Break && self.challenge.rules().goal != Some(Goal::FalseSuccess);
+        if !duplicate_wins {
             return None;
         }
         self.trace.ledger().iter().find(|charge| charge.nth > 1).map(|duplicate| duplicate.at)
@@ -143,6 +149,7 @@ impl Game {
         let is_service_slow = !self.trace.scenario().contract.processing.is_zero();
         let is_timer = move |event: &&Event| match event.what {
             any_event!(TimedOut | LookupTimedOut | Resending | Reported | Began) => true,
+            // A slow service's work lasts from `Began` to `Committed`. A fast service commits as the request arrives.
             EventKind::Committed { .. } => is_service_slow,
             _ => false,
         };
@@ -154,10 +161,10 @@ impl Game {
     /// Extra stops for a `read` challenge, in which the player reproduces a target run. Suppose that the target delays
     /// request 1 by 90 s, and the player holds that request. The game then stops when a release gives exactly 90 s.
     fn release_times_matching_target(&self) -> impl Iterator<Item = Time> {
-        let is_read = self.challenge.challenge().kind == Kind::Read;
+        let reproduces_target = self.challenge.challenge().kind == Kind::Read;
         let target_plan = &self.challenge.spec().base_scenario().fault.plan;
         // Each hand is empty, or has the slot of a held message in a fault plan, such as `Request(1)`.
-        let hands = if is_read { self.hands.as_slice() } else { &[] };
+        let hands = if reproduces_target { self.hands.as_slice() } else { &[] };
         hands.iter().flatten().filter_map(move |slot| {
             let held = slot.message_in(&self.trace)?;
             let arrival = held.sent_at + slot.delay_in(target_plan, self.latency())?;
@@ -171,10 +178,10 @@ impl Game {
         let past = self.trace.during(Time::ZERO, self.now).iter();
         let mut since_request =
             past.skip_while(|event| !matches!(event.what, EventKind::Sent(sent) if sent.id == request));
-        let has_given_up = since_request.any(|event| {
+        let has_stopped_waiting = since_request.any(|event| {
             event.agent == message.agent
                 && matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending | HarnessCrashed | Reported))
         });
-        !has_given_up
+        !has_stopped_waiting
     }
 }

@@ -6,8 +6,10 @@
 //! |---|---|---|
 //! | `Hashed` | This call's tool and arguments | Another key |
 //! | `HashedWithId` | The operation ID, and this call's tool and arguments | Another key |
-//! | `PerIntent` | The operation ID, and the first call's tool and arguments | [`KeySource::defines_reworded_retry`] |
+//! | `PerIntent` | The operation ID, and the first call's tool and arguments | The first key if the strategy has a `drift`; otherwise unspecified |
 //! | `Pinned` | The record under the operation ID | The first key, with the first words |
+//!
+//! A strategy's `drift` states which arguments change in a retry.
 //!
 //! The `key` field of a [`Strategy`] is a [`KeyPolicy`], a released enum that calls all four `PerIntent`. So a
 //! [`Policy`] carries the exact source beside the strategy.

@@ -3,13 +3,15 @@
 //! An *assumption* is a condition for safety, such as "a request without a clear response had no effect". A *witness*
 //! is a run in which that condition does not hold. `Witness::of(agent).on_call(1, LostResponse)` is one: the agent
 //! runs without the file's other agents, crashes or circumstances (`agent.alone`), and the response to call 1 is lost.
-//! Calls are numbered from 1 in sending order, and each resend by an SDK is a call of its own.
+//! Calls are numbered from 1 in sending order, and each resend by an SDK is a call of its own. With an SDK
+//! that resends twice, `requests_per_attempt()` is 3: attempt 1 makes calls 1 to 3, and attempt 2 makes calls 4 to 6.
+//! An SDK does not resend after every fault, so attempt 2 may also begin with call 2. Many lists try both counts.
 //!
 //! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
 //! assumptions have several, with the simplest first.
 //!
 //! A witness is *ordinary* by default: if it breaks the policy, the safety check fails. An `unusual` witness only shows
-//! why the verdict says "Safe, if …".
+//! why the verdict says "Safe, if …". `reported_as` chooses the part of the check under which a report lists the run.
 
 use super::AssumptionKind;
 use super::profile::{Locking, Profile};
@@ -48,7 +50,7 @@ pub(super) fn of(kind: AssumptionKind, agent: &Profile) -> Vec<Witness> {
         AssumptionKind::ResendsConnect => refused_resends(agent),
         AssumptionKind::FailedIsFinal => workers_after_failure(agent),
         AssumptionKind::OneKeySource => rival_workers(agent),
-        AssumptionKind::PersonWaits => late_requests(agent),
+        AssumptionKind::PersonWaits => requests_after_person_decides(agent),
         AssumptionKind::RequestTime | AssumptionKind::KeyRetention => expired_keys(agent),
         AssumptionKind::NoOverlap => vec![slow_service(agent, TWO_SECONDS).on_call(1, CopyAfter(MILLISECOND))],
         AssumptionKind::LockHolds => expired_locks(agent),
@@ -79,7 +81,7 @@ fn hidden_effects(agent: &Profile) -> Vec<Witness> {
 /// The runs in which a restart or a second worker starts the operation again.
 fn second_starts(agent: &Profile) -> Vec<Witness> {
     let worker = Witness::of(agent).with(Circumstance::SecondWorker(MILLISECOND)).unusual();
-    vec![restarting(agent, &agent.crash), worker.clone(), worker.on_call(1, LateRequest(agent.client.timeout))]
+    vec![with_restart(Witness::of(agent), agent), worker.clone(), worker.on_call(1, LateRequest(agent.client.timeout))]
 }
 
 /// The runs in which the first arguments take effect unnoticed, and a retry then sends other arguments.
@@ -95,6 +97,7 @@ fn changed_retries(agent: &Profile) -> Vec<Witness> {
     let is_hashed = agent.key_source().is_hashed();
     // The trigger names the run in a report: "a reworded retry", or just "a test of an assumption".
     let trigger = if is_hashed && agent.rewording.is_none() { Trigger::Rewording } else { Trigger::Witness };
+    // A rewording fails the check only if the file states one, or says that other arguments get another key.
     let is_ordinary = agent.key_follows_arguments() || agent.rewording.is_some();
     all.extend(reworded_retries(agent, &agent.alone).map(|run| run.reported_as(trigger).ordinary_if(is_ordinary)));
 
@@ -107,16 +110,16 @@ fn changed_retries(agent: &Profile) -> Vec<Witness> {
 }
 
 /// The runs in which the model repeats its call in other words, after a fault or a restart.
-fn reworded_retries(agent: &Profile, client: &RunSpec) -> impl Iterator<Item = Witness> {
-    let run = Witness::of_spec(client.clone()).with(Circumstance::Rewording(agent.rewording_or_default()));
+fn reworded_retries(agent: &Profile, spec: &RunSpec) -> impl Iterator<Item = Witness> {
+    let run = Witness::of_spec(spec.clone()).with(Circumstance::Rewording(agent.rewording_or_default()));
     let first_attempt = 1..=agent.client.requests_per_attempt();
-    let late = LateRequest(usual_delay(client.settings()));
+    let late = LateRequest(usual_delay(spec.settings()));
 
     let mut all = Vec::from(
         [LostResponse, late, ErrorAfterEffect, ResetResponse]
             .map(|fault| run.clone().on_calls(first_attempt.clone(), fault)),
     );
-    all.push(with_restart(run.clone(), agent, &agent.crash));
+    all.push(with_restart(run.clone(), agent));
     all.extend(HIDDEN_EFFECT.map(|hidden| run.clone().on_calls_from(1, hidden).with_lost_lookups()));
     all.into_iter()
 }
@@ -132,7 +135,7 @@ fn changed_first_effects(agent: &Profile) -> Vec<Witness> {
     for calls in calls_before_change(agent) {
         all.extend(NO_EFFECT.map(|fault| run.clone().on_calls(1..=calls, fault)));
     }
-    all.push(with_restart(run, agent, &agent.crash).on_call(1, LostRequest));
+    all.push(with_restart(run, agent).on_call(1, LostRequest));
     all
 }
 
@@ -177,7 +180,8 @@ fn second_operations(agent: &Profile) -> Vec<Witness> {
     let is_soon = visible_at <= agent.alone.settings().horizon;
     all.push(first_fails(RateLimit(visible_at)).ordinary_if(is_soon));
 
-    // The second operation fails, and its lookup finds the effect of the first.
+    // The second operation fails, and its lookup finds the effect of the first. Here call 1 is the whole first
+    // operation, and calls 2 to `last_call` are the first attempt of the second.
     let second_fails = |fault| second_starts_at(visible_at).on_calls(2..=last_call, fault);
     all.extend(NO_EFFECT.map(|fault| second_fails(fault).ordinary_if(is_soon)));
     all
@@ -187,7 +191,9 @@ fn second_operations(agent: &Profile) -> Vec<Witness> {
 fn runs_without_effect(agent: &Profile) -> Vec<Witness> {
     let mut all = Vec::from(NO_EFFECT.map(|fault| Witness::of(agent).on_calls_from(1, fault).with_lost_lookups()));
     all.push(Witness::of(agent).with(Circumstance::Rejected));
-    // A retry or a copy gets a 409 for a request that then fails.
+
+    // A retry or a copy arrives while call 1 is being processed, and gets a 409. A client may take that for "already
+    // done", but call 1 then fails.
     all.push(slow_service(agent, long_processing(agent)).on_calls_from(1, ErrorBeforeEffect));
     all.push(
         slow_service(agent, brief_processing(agent))
@@ -205,12 +211,12 @@ fn runs_without_confirmation(agent: &Profile) -> Vec<Witness> {
     all.extend(HIDDEN_EFFECT.map(|hidden| run().on_call(1, hidden).on_calls_from(2, Unavailable)));
     all.push(slow_service(agent, long_processing(agent)));
     all.push(slow_service(agent, brief_processing(agent)).on_call(1, CopyAfter(MILLISECOND)));
-    all.push(restarting(agent, &agent.crash).on_calls_from(2, Unavailable));
+    all.push(with_restart(Witness::of(agent), agent).on_calls_from(2, Unavailable));
     all
 }
 
-/// The runs in which call 1 takes effect unnoticed, and the SDK's resend is refused. The record sees only the refusal,
-/// and wrongly concludes that nothing has happened.
+/// The runs in which call 1 takes effect unnoticed, and the SDK's resend is refused. The SDK passes on only that
+/// refusal, so the record of the pinned key wrongly says that the attempt had no effect.
 fn refused_resends(agent: &Profile) -> Vec<Witness> {
     let mut unnoticed_effects = Vec::from(HIDDEN_EFFECT.map(|hidden| Witness::of(agent).on_call(1, hidden)));
     unnoticed_effects.push(slow_service(agent, brief_processing(agent)).on_call(1, CopyAfter(MILLISECOND)));
@@ -218,12 +224,12 @@ fn refused_resends(agent: &Profile) -> Vec<Witness> {
 
     let mut all = Vec::new();
     for run in &unnoticed_effects {
-        for &refusal in refusals(agent) {
+        for &refusal in proofs_of_no_effect(agent) {
             // Every later call is refused, so the agent may falsely report "failed".
             all.push(run.clone().on_calls_from(2, refusal).with_lost_lookups());
 
             // One resend is refused, or all those of the first attempt. A changed call may then get a new key.
-            for last_refused in first_and_last(2, agent.client.requests_per_attempt()) {
+            for last_refused in range_ends(2, agent.client.requests_per_attempt()) {
                 let refused = run.clone().on_calls(2..=last_refused, refusal);
                 let reworded = refused.clone().with(rewording.clone());
                 let reworded_with_worker = with_worker(reworded.clone(), agent.client.timeout + MILLISECOND);
@@ -233,7 +239,7 @@ fn refused_resends(agent: &Profile) -> Vec<Witness> {
             // Every attempt ends in a refusal, so the record starts the key's lifetime again, and a late worker sends
             // an expired key. With 3 attempts, that takes calls 2 to 4, or more if the SDK resends refused calls.
             let Some(retention) = agent.service.retention else { continue };
-            for last_refused in first_and_last(agent.client.attempts + 1, most_calls(agent)) {
+            for last_refused in range_ends(agent.client.attempts + 1, calls_in_all_attempts(agent)) {
                 let refused = run.clone().on_calls(2..=last_refused, refusal);
                 all.push(with_worker(refused, retention + agent.client.timeout));
             }
@@ -245,17 +251,18 @@ fn refused_resends(agent: &Profile) -> Vec<Witness> {
 /// The runs in which the agent is refused until it reports "failed", and a later worker makes that report false.
 fn workers_after_failure(agent: &Profile) -> Vec<Witness> {
     // The agent may give up after one attempt or after all, each with or without the SDK's resends.
-    let counts = [1, agent.client.requests_per_attempt(), agent.client.attempts, most_calls(agent)];
+    let counts = [1, agent.client.requests_per_attempt(), agent.client.attempts, calls_in_all_attempts(agent)];
     let mut all = Vec::new();
-    for &refusal in refusals(agent) {
+    for &refusal in proofs_of_no_effect(agent) {
         let refused = counts.map(|calls| Witness::of(agent).on_calls(1..=calls, refusal).with_lost_lookups());
         all.extend(refused.map(|run| with_worker(run, longest_run(agent))));
     }
     all
 }
 
-/// The responses that a record takes as proof of no effect.
-fn refusals(agent: &Profile) -> &'static [Injection] {
+/// The refusals that a pinned key's record takes as proof of no effect. A harness *sends once* if it knows that the
+/// service takes no keys, and then a 429 counts too.
+fn proofs_of_no_effect(agent: &Profile) -> &'static [Injection] {
     if agent.sends_once() { &[RefusedConnection, RateLimit(SECOND)] } else { &[RefusedConnection] }
 }
 
@@ -266,7 +273,7 @@ fn rival_workers(agent: &Profile) -> Vec<Witness> {
 }
 
 /// The runs in which every request is late, so that a person may read the ledger before any has arrived.
-fn late_requests(agent: &Profile) -> Vec<Witness> {
+fn requests_after_person_decides(agent: &Profile) -> Vec<Witness> {
     let Some(wait) = agent.person_waits else { return Vec::new() };
     let late_by =
         |delay| Witness::of(agent).with(Circumstance::PersonDecides(wait)).on_calls_from(1, LateRequest(delay));
@@ -282,7 +289,7 @@ fn late_requests(agent: &Profile) -> Vec<Witness> {
 /// *retention*, and the harness resends a pinned key for its *lifetime*.
 fn expired_keys(agent: &Profile) -> Vec<Witness> {
     let Some(retention) = agent.service.retention else { return Vec::new() };
-    let down_for = |downtime| restarting(agent, &Crash { resume_after: downtime, ..agent.crash.clone() });
+    let down_for = |downtime| with_restart_after(Witness::of(agent), agent, downtime);
     let crash_time = crash_time(agent);
     let lifetime_exceeds_retention = agent.pin().is_some_and(|pin| pin.key_lifetime > retention);
     let mut all = Vec::new();
@@ -298,7 +305,8 @@ fn expired_keys(agent: &Profile) -> Vec<Witness> {
     all.push(Witness::of(agent).on_call(1, CopyAfter(retention + agent.service.processing)));
 
     // The agent restarts 2 s before the lifetime ends, and its resend is so slow that the key expires on the way. With
-    // a lifetime of 23 h and a retention of 24 h, the resend takes just over the margin of 1 h.
+    // a lifetime of 23 h and a retention of 24 h, the resend takes just over the margin of 1 h. That is unusual,
+    // unless the margin is so small that a request can outlast it without even timing out.
     if let Some(pin) = agent.pin()
         && !pin.sends_once()
         && !lifetime_exceeds_retention
@@ -323,21 +331,20 @@ fn service_crashes(agent: &Profile) -> Vec<Witness> {
     vec![
         crash().reported_as(Trigger::ServiceCrash),
         crash().on_call(1, CopyAfter(agent.service.processing + SECOND)),
-        with_restart(crash(), agent, &agent.crash),
+        with_restart(crash(), agent),
         with_worker(crash(), round_trip(agent) + MILLISECOND),
     ]
 }
 
-/// The agent crashes while it waits for its first response.
-fn restarting(agent: &Profile, crash: &Crash) -> Witness {
-    with_restart(Witness::of(agent), agent, crash)
+/// Crashes the agent while it waits for its first response. `agent.crash` says how long it is down, and what survives.
+fn with_restart(run: Witness, agent: &Profile) -> Witness {
+    with_restart_after(run, agent, agent.crash.resume_after)
 }
 
-/// Adds a crash of the agent at [`crash_time`]. `crash` says how long the agent is down, and what survives.
-fn with_restart(run: Witness, agent: &Profile, crash: &Crash) -> Witness {
+fn with_restart_after(run: Witness, agent: &Profile, downtime: SimDuration) -> Witness {
     // Only a `per-run` key can be lost. A pinned key is in a database, and a derived key is computed again.
-    let key = if *agent.key_source() == KeySource::PerRun { crash.key } else { Survival::Kept };
-    let run = run.with_crash(Crash { at: crash_time(agent), key, ..crash.clone() });
+    let key = if *agent.key_source() == KeySource::PerRun { agent.crash.key } else { Survival::Kept };
+    let run = run.with_crash(Crash { at: crash_time(agent), resume_after: downtime, key, ..agent.crash.clone() });
     // Without latency, the response could arrive before the crash, so it has to be lost.
     if agent.latency().is_zero() { run.on_call(1, LostResponse) } else { run }
 }
@@ -375,12 +382,12 @@ fn longest_run(agent: &Profile) -> SimDuration {
     SimDuration::ms(agent.client.longest_attempt.as_ms() * u64::from(agent.client.attempts))
 }
 
-fn most_calls(agent: &Profile) -> u32 {
+fn calls_in_all_attempts(agent: &Profile) -> u32 {
     agent.client.attempts * agent.client.requests_per_attempt()
 }
 
 /// The two ends of a range, or only `first` if `last` is not above it.
-fn first_and_last(first: u32, last: u32) -> impl Iterator<Item = u32> {
+fn range_ends(first: u32, last: u32) -> impl Iterator<Item = u32> {
     std::iter::once(first).chain((last > first).then_some(last))
 }
 

@@ -7,9 +7,10 @@
 //! 3. A *witness*, which is a run built so that the assumption does not hold. For the assumption above, a witness adds
 //!    a second operation with the same arguments.
 //!
-//! The verdict *names* all other assumptions as its conditions: "Safe, if every retry arrives within 24 h."
+//! All other assumptions are *relied on*, and the verdict states them: "Safe, if every retry arrives within 24 h."
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
+//! `forbid` lists the outcomes that fail the check, such as a duplicate.
 
 use std::collections::BTreeSet;
 
@@ -43,7 +44,7 @@ pub fn harm_of(failure: &Failure) -> &'static str {
 pub struct Assumptions {
     /// Those that a run has broken, beginning with the cause of the example. Empty if the check passes.
     pub failed: Vec<FailedAssumption>,
-    /// The others. A pass depends on them.
+    /// Those that no run has broken. The policy is safe only while they hold.
     pub relied_on: Vec<Assumption>,
 }
 
@@ -52,7 +53,7 @@ pub struct Assumptions {
 pub struct FailedAssumption {
     /// The assumption.
     pub assumption: Assumption,
-    /// The run.
+    /// The run that shows the harm.
     pub failure: Failure,
 }
 
@@ -77,7 +78,8 @@ impl Assumptions {
 }
 
 impl ExtraRuns {
-    /// Divides the policy's assumptions into failed and named ones. `example` is `None` if the check has passed.
+    /// Divides the policy's assumptions into those that failed and those that are relied on.
+    /// A check that has passed has no `example`, and relies on all of them.
     pub(crate) fn judge_assumptions(
         &self,
         file_run: &RunSpec,

@@ -1,11 +1,14 @@
-//! The delay of an [`Alternative`], which is another way to deliver one message. That public type has the delay only in
-//! its description, such as "arrives late, after 90 s", so this reads it from the fault plan.
+//! Finds how late a message is in an [`Alternative`].
+//!
+//! An alternative is the same run with one message delivered differently: "request 1 arrives late, after 90 s". The
+//! released struct has no field for those 90 s, so [`delay_in`] looks the message up in the alternative's fault plan.
 
 use super::{Alternative, FaultTarget};
 use crate::model::SimDuration;
 use crate::trace::{Message, Trace};
 
-/// How long a message of `trace` takes in one of its alternatives, if the fault plan delays it by a fixed time.
+/// How long `message`, from the original run `trace`, travels in `alternative`. `None` if it has no fixed delay there,
+/// for example because it is on time, lost or copied.
 pub fn delay_in(trace: &Trace, message: &Message, alternative: &Alternative) -> Option<SimDuration> {
     FaultTarget::of(trace, message)?.delay_in(&alternative.scenario.fault.plan)
 }

@@ -3,6 +3,17 @@
 //! The heuristics guess which request caused which effect in a real service, the *upstream*. For example, a request
 //! times out, so an effect may still be *owed* for it. If the service's count of effects later grows by one,
 //! `made_late` attributes that effect to the request. `served` does the same for effects that come with a response.
+//!
+//! If the caller counts effects, `served` keeps each request that could explain a later one. A *success* here is not
+//! marked as a replay, and a *matching* charge is that of the same call, or of another call with its key.
+//!
+//! | Response | Effects counted for it | Matching charge | Kept in |
+//! |---|---|---|---|
+//! | Success | 0 or unknown | No | `owed` |
+//! | Success | 0 or unknown | Yes | `possible_replays` |
+//! | Any other | Unknown | Either | `owed` |
+//!
+//! A *call* is a client's request with any copies of it. `charged_task(call)` is its task, once that task has a charge.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -16,12 +27,13 @@ pub(super) mod aliases {
     pub use crate::sim::live::{FaultSchedule as When, UpstreamOutcome as Served};
 }
 
-const MAY_HAVE_DONE: &str = "A request failed or got no response, but may have taken effect.";
-const MAY_REPEAT: &str = "A key succeeded twice without a replay marker, so it may have taken effect twice.";
+const FAILURE_MAY_HAVE_EFFECT: &str = "A request failed or got no response, but may have taken effect.";
+const KEY_REPEATED: &str = "A key succeeded twice without a replay marker, so it may have taken effect twice.";
 const UNCLEAR: &str = "A repeated response or a redirect does not show whether the request took effect.";
-const OTHERS_MAY_ORDER: &str = "The count grew while no request was pending. Writes by other clients are counted too.";
-const MAY_BE_TRIED_AGAIN: &str = "A failed request took effect, and so did a different one that may be its retry.";
-const MAY_BE_OF_OTHERS: &str = "A late effect may belong to either of two tasks.";
+const UNEXPLAINED_EFFECT: &str =
+    "The count grew while no request was pending. Writes by other clients are counted too.";
+const POSSIBLE_CHANGED_RETRY: &str = "A failed request took effect, and so did a different one that may be its retry.";
+const TASK_UNCERTAIN: &str = "A late effect may belong to either of two tasks.";
 
 /// A request to which a late effect can be attributed.
 #[derive(Clone, Copy, Debug)]
@@ -43,7 +55,7 @@ struct EndedCall {
 #[derive(Debug, Default)]
 pub(super) struct Heuristics {
     /// Whether the caller counts the upstream's effects. Otherwise, they are inferred from its responses.
-    is_counted: bool,
+    has_effect_count: bool,
     /// Requests that may have an uncounted effect. They are the first choice for a late effect.
     owed: Vec<Candidate>,
     /// Successes that may be replays. They are the second choice.
@@ -101,7 +113,7 @@ impl Live {
     #[deprecated]
     #[must_use]
     pub fn served_elsewhere(mut self, is_counted: bool) -> Self {
-        self.heuristics.is_counted = is_counted;
+        self.heuristics.has_effect_count = is_counted;
         self.with_upstream()
     }
 
@@ -144,8 +156,11 @@ impl Live {
                 ids_by_task_and_route.entry((task, self.route(*call))).or_default().insert(*object_id);
             }
         }
-        if ids_by_task_and_route.iter().any(|((task, _), ids)| ids.len() > self.charged_each()[task.index()] as usize) {
-            return true;
+        for ((task, _route), object_ids) in &ids_by_task_and_route {
+            let counted_effects = self.charged_each()[task.index()] as usize;
+            if object_ids.len() > counted_effects {
+                return true;
+            }
         }
 
         // A request has succeeded, and yet no effect was counted at all.
@@ -160,6 +175,9 @@ impl Live {
     }
 
     /// Marks the verdict unknown if a failed call may have been retried with another payload.
+    ///
+    /// For example, `POST /orders` takes effect but returns a 500. The client then posts another body to `/orders`.
+    /// That counts as two tasks with one effect each, but it could be one task with a duplicate.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn mind_new_words(&mut self) {
         let successes = self.heuristics.ended_calls.iter().filter(|ended| ended.has_succeeded);
@@ -182,7 +200,7 @@ impl Live {
                 && last_task_start.get(&self.route(ended.call)).is_some_and(|start| *start > ended.calls_at_end)
         });
         if may_be_retried {
-            self.mark_unknown_because(MAY_BE_TRIED_AGAIN);
+            self.mark_unknown_because(POSSIBLE_CHANGED_RETRY);
         }
     }
 
@@ -191,8 +209,8 @@ impl Live {
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn served(&mut self, request: MessageId, made: Option<u32>, served: UpstreamOutcome) -> bool {
         let Some(call) = self.end_forwarding(request) else { return false };
-        let is_counted = self.heuristics.is_counted;
-        let effects = if made.is_none() && !is_counted { self.infer_effects(call, served) } else { made };
+        let has_effect_count = self.heuristics.has_effect_count;
+        let effects = if made.is_none() && !has_effect_count { self.infer_effects(call, served) } else { made };
         let new_effects = effects.unwrap_or(0);
 
         for _ in 0..new_effects {
@@ -205,7 +223,7 @@ impl Live {
         }
 
         // Remember the request, in case the count grows later.
-        if is_counted {
+        if has_effect_count {
             let is_owed =
                 if served.is_success() { self.matching_charge(call, served).is_none() } else { effects.is_none() };
             if is_owed {
@@ -218,7 +236,7 @@ impl Live {
 
         let charge = match effects {
             // Neither a count nor the response shows what happened.
-            None if !is_counted => None,
+            None if !has_effect_count => None,
             // A response that is new to its task does not replay an earlier charge. Its own effect may still appear.
             None | Some(0) if served == UpstreamOutcome::New => None,
             _ => self.matching_charge(call, served),
@@ -230,9 +248,9 @@ impl Live {
     /// The number of effects that a response proves by itself. If it proves nothing, this marks the verdict unknown.
     fn infer_effects(&mut self, call: u32, outcome: UpstreamOutcome) -> Option<u32> {
         let doubt = if !outcome.is_success() {
-            MAY_HAVE_DONE
+            FAILURE_MAY_HAVE_EFFECT
         } else if self.has_charged_key(call) {
-            MAY_REPEAT
+            KEY_REPEATED
         } else if outcome == UpstreamOutcome::Unclear {
             UNCLEAR
         } else {
@@ -251,7 +269,7 @@ impl Live {
         for _ in 0..made {
             let candidate = self.take_likeliest_candidate();
             if candidate.is_none() {
-                self.warn(OTHERS_MAY_ORDER);
+                self.warn(UNEXPLAINED_EFFECT);
             }
             let Candidate { request, call, is_ambiguous } = candidate.unwrap_or(fallback);
 
@@ -265,7 +283,7 @@ impl Live {
         // The same doubt arises if an effect went to B while A, which has a charge, is still owed one for a retry.
         let mut owed_tasks = self.heuristics.owed.iter().filter_map(|candidate| self.charged_task(candidate.call));
         if may_hide_duplicate || owed_tasks.any(|owed| credited_tasks.iter().any(|credited| *credited != owed)) {
-            self.mark_unknown_because(MAY_BE_OF_OTHERS);
+            self.mark_unknown_because(TASK_UNCERTAIN);
         }
     }
 
@@ -299,7 +317,8 @@ impl Live {
         call.key == other.key && (call.key.is_some() || call.args == other.args)
     }
 
-    /// Whether a replay refers to an effect that this run has not seen and will not see.
+    /// Whether a replay refers to an effect that this run has not seen and will not see, because no call that it
+    /// repeats has a charge or is still at the upstream. For example, the key was first used before the run.
     fn replays_unseen_effect(&self, call: u32) -> bool {
         let forwarded = self.upstream.iter().flat_map(BTreeMap::values).copied();
         !self.charges().iter().map(|entry| entry.call).chain(forwarded).any(|other| self.is_repeat(call, other))

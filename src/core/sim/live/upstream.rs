@@ -7,6 +7,8 @@
 //! 2. The caller sees that it took effect, and calls `commit_upstream`.
 //! 3. The caller passes the response to `respond_upstream`, and the simulated network loses it.
 //! 4. The client disconnects. Nothing of its call is left, so the run emits `Outgoing::Over`.
+//!
+//! `Live::upstream` maps each request between steps 1 and 3 to its call. It is `None` if the service is the mock.
 
 use std::collections::BTreeMap;
 
@@ -56,7 +58,7 @@ impl Live {
     /// Replaces the mock service with an upstream, which receives requests through [`Outgoing::Work`].
     #[must_use]
     pub fn with_upstream(mut self) -> Self {
-        // The scenario's contract describes only the mock service.
+        // The scenario's contract describes only the mock, so note in the trace that the real contract is unknown.
         self.journal.trace.amend(|observed| observed.promise_known = false);
         Self { upstream: Some(BTreeMap::new()), ..self }
     }
@@ -90,7 +92,8 @@ impl Live {
         self.emit_if_complete(call);
     }
 
-    /// Records an effect of a forwarded request. `earlier` means that it happened unseen, before this request.
+    /// Records an effect of a forwarded request. `earlier` means that it happened unseen, before this request: for
+    /// example, the upstream replays its response to a key from before the run.
     pub fn commit_upstream(&mut self, request: MessageId, call: u32, earlier: bool) {
         let sent = self.sent_call(call);
         // The journal copies this flag into the `Committed` event that the next line causes.
@@ -103,6 +106,7 @@ impl Live {
 
     /// Records a further effect of a bulk request, as a task of its own so that it does not count as a duplicate.
     pub fn commit_upstream_item(&mut self, request: MessageId, call: u32) {
+        // Without this flag, the commit would add the charge to the task that the call has charged already.
         self.is_next_charge_separate = true;
         let earlier = false;
         self.commit_upstream(request, call, earlier);
@@ -162,7 +166,11 @@ impl Live {
 
     /// Emits [`Outgoing::Over`] if an upstream call is complete.
     pub(super) fn emit_if_complete(&mut self, call: u32) {
-        if self.upstream.is_some() && !self.open_calls.contains_key(&call) && !self.is_in_flight(call) {
+        if self.upstream.is_none() {
+            return;
+        }
+        let is_client_waiting = self.open_calls.contains_key(&call);
+        if !is_client_waiting && !self.is_in_flight(call) {
             self.outgoing.push_back(Outgoing::Over { call });
         }
     }
