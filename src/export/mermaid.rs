@@ -65,7 +65,7 @@ fn conclusions(run: &Trace) -> Vec<String> {
                 Some([long_label, _]) => long_label,
                 None => agent.kind.map_or("", OutcomeKind::words),
             };
-            notes.push(format!("{effects}, {who} reported {}: {outcome}", agent.said()));
+            notes.push(format!("{effects}, {who} reported {}: {outcome}", agent.report_text()));
         }
     }
     notes

@@ -78,7 +78,7 @@ fn task_spans(trace: &Trace) -> Vec<Span> {
     for (id, agent) in trace.agents().zip(trace.agent_results()) {
         // In a run that was observed instead of simulated, the client may have reported somewhere else.
         let is_report_unknown = agent.report.is_none() && trace.misses_report();
-        let report = if is_report_unknown { "not known".to_owned() } else { agent.said() };
+        let report = if is_report_unknown { "not known".to_owned() } else { agent.report_text() };
         let outcome = match agent.kind {
             Some(kind) => kind.name().to_owned(),
             None => trace.incomplete_outcome().unwrap_or_default(),

@@ -27,7 +27,7 @@ use std::fmt;
 
 use retryscope_core::model::Contract;
 pub use retryscope_core::model::number::thousands;
-use retryscope_core::model::text::shown;
+use retryscope_core::model::text::truncated_name;
 use retryscope_core::trace::{Trace, Verdict};
 
 /// The number of runs with a duplicate, and how many of those were reported as completed.
@@ -42,7 +42,7 @@ fn contract_label(name: &str) -> String {
     if name == Contract::default().name.as_str() {
         format!("{name} (a service that honours idempotency keys)")
     } else {
-        shown(name)
+        truncated_name(name)
     }
 }
 

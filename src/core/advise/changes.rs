@@ -72,8 +72,10 @@ fn instruction(question: &Question, before: &Scenario, after: &Scenario) -> Stri
             attempts => format!("After {}, report unknown and let a person decide", counted(attempts, "attempt")),
         },
         (LOOKUP, Verify::None) => "Remove the lookup before a retry".to_owned(),
-        (LOOKUP, Verify::ByKey) => effect.reword("If an attempt gets no clear response, look up the charge by its key"),
-        (LOOKUP, _) => effect.reword("If an attempt gets no clear response, look for a matching charge"),
+        (LOOKUP, Verify::ByKey) => {
+            effect.substitute_nouns("If an attempt gets no clear response, look up the charge by its key")
+        }
+        (LOOKUP, _) => effect.substitute_nouns("If an attempt gets no clear response, look for a matching charge"),
         _ => format!(
             "{}: {} (instead of: {})",
             question.label,
@@ -86,7 +88,7 @@ fn instruction(question: &Question, before: &Scenario, after: &Scenario) -> Stri
 /// The instructions for differences that no question covers. A *habit* is one behaviour of a strategy, such as its
 /// reaction to a timeout.
 fn habit_changes(scenario: &Scenario, before: &Strategy, after: &Strategy) -> Vec<String> {
-    let describe = |habit: Habit| scenario.task.effect().reword(habit.sentence().trim_end_matches('.'));
+    let describe = |habit: Habit| scenario.task.effect().substitute_nouns(habit.sentence().trim_end_matches('.'));
     let old = before.habits();
     let new = after.habits();
 

@@ -96,7 +96,7 @@ impl SpecAdvice {
         items.push("Commit the scenario file with the client's code, and check it in CI.".into());
 
         // If the task is not a payment, replace words such as "charge".
-        items.iter().map(|item| scenario.task.effect().reword(item)).collect()
+        items.iter().map(|item| scenario.task.effect().substitute_nouns(item)).collect()
     }
 
     fn fix_states_key_lifetime(&self) -> bool {

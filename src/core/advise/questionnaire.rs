@@ -127,24 +127,24 @@ impl Question {
             let is_hashed = drift.key_follows;
             let text =
                 if is_hashed { "a hash of arguments that change" } else { "one key, with arguments that change" };
-            return effect.reword(text);
+            return effect.substitute_nouns(text);
         }
         if let Some(index) = self.given(scenario) {
-            return effect.reword(&self.answers[index].say);
+            return effect.substitute_nouns(&self.answers[index].say);
         }
 
         // The scenario has a value that no listed answer has.
         match self.id.as_str() {
-            CLIENT_KEY if strategy.key == KeyPolicy::AfterFirst => effect.reword("a key on retries only"),
+            CLIENT_KEY if strategy.key == KeyPolicy::AfterFirst => effect.substitute_nouns("a key on retries only"),
             ATTEMPTS => {
                 let last_resort = match strategy.on_exhausted {
                     OnExhausted::Failed => "report failed",
                     OnExhausted::Escalate => "ask a person",
                     OnExhausted::Completed => "report completed",
                 };
-                effect.reword(&format!("{}, then {last_resort}", strategy.max_attempts))
+                effect.substitute_nouns(&format!("{}, then {last_resort}", strategy.max_attempts))
             }
-            LOOKUP => effect.reword("looks for a recent matching charge"),
+            LOOKUP => effect.substitute_nouns("looks for a recent matching charge"),
             _ => self.single_field_text(scenario).unwrap_or_else(|| self.refer_to_source(scenario)),
         }
     }
@@ -166,7 +166,7 @@ impl Question {
 
         Some(match serde_json::from_value::<SimDuration>(value.clone()) {
             Ok(duration) => duration.human(),
-            Err(_) => json::plain(&value),
+            Err(_) => json::unquoted_text(&value),
         })
     }
 

@@ -89,7 +89,7 @@ impl SpecAdvice {
             Some(failure) => harm_of(&failure),
             None => words(*wrong_outcome).verb_phrase,
         };
-        format!("Not safe: it can {}.", self.spec().settings().task.effect().reword(harm))
+        format!("Not safe: it can {}.", self.spec().settings().task.effect().substitute_nouns(harm))
     }
 
     /// What "safe" promises for this policy.
@@ -224,10 +224,15 @@ pub(super) fn describe_remaining_harm(run: &RunSpec, results: &SweepResult) -> O
     }
 
     let harm = harm_of(&failure);
-    Some(run.settings().task.effect().reword(&format!("It can still {harm}. Example: {}.", failure.describe())))
+    Some(
+        run.settings()
+            .task
+            .effect()
+            .substitute_nouns(&format!("It can still {harm}. Example: {}.", failure.describe())),
+    )
 }
 
 /// The actions that make these questionnaire answers true, such as "Ask the service owner to keep keys for 24 hours."
 pub(super) fn required_actions(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
-    answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().reword(todo)).collect()
+    answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().substitute_nouns(todo)).collect()
 }

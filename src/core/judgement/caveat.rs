@@ -140,7 +140,8 @@ impl Caveat {
             Self::OtherArguments(id) => {
                 let charge = &trace.ledger()[id.index()];
                 let task = trace.task_of(charge.agent);
-                let [intended, made] = [&task.args, trace.args_of(charge)].map(|args| task.effect().shown(args));
+                let [intended, made] =
+                    [&task.args, trace.args_of(charge)].map(|args| task.effect().argument_texts(args));
                 // The changed argument may not be among those that are shown.
                 let detail = if intended == made {
                     "A retry changed its arguments.".to_owned()

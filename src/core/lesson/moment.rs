@@ -197,6 +197,6 @@ fn no_such_event(trace: &Trace, kind: LessonEvent, nth: Nth) -> String {
             kinds_in_run.push(occurrence.kind);
         }
     }
-    let unquoted_names: Vec<String> = kinds_in_run.iter().map(|kind| json::plain(&json!(kind))).collect();
+    let unquoted_names: Vec<String> = kinds_in_run.iter().map(|kind| json::unquoted_text(&json!(kind))).collect();
     format!("found {name}, which never happens in the run, allowed: {}", unquoted_names.join(", "))
 }

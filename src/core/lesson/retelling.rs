@@ -33,6 +33,6 @@ pub(crate) fn retell<'a>(texts: impl IntoIterator<Item = &'a mut Text>, effect: 
         for (payment_phrase, general_phrase) in PAYMENT_PHRASES {
             general = general.replace(payment_phrase, general_phrase);
         }
-        *text = Text::new(&effect.reword(&general));
+        *text = Text::new(&effect.substitute_nouns(&general));
     }
 }

@@ -15,6 +15,7 @@ use super::participants::AgentSpec;
 use super::strategy::{Backoff, KeyPolicy};
 use super::{
     AgentId, ArgsId, Contract, Fault, FaultPlan, Participants, Scenario, SimDuration, Strategy, Text, json, key,
+    number, text,
 };
 
 // rustc ignores a deprecation on `pub use`, so these only show in the documentation. They cannot become type aliases,
@@ -317,4 +318,28 @@ impl From<&str> for Text {
     fn from(raw: &str) -> Self {
         Self::new(raw)
     }
+}
+
+/// See [`text::truncated_name`].
+#[deprecated(note = "renamed to `truncated_name`")]
+pub fn shown(name: &str) -> String {
+    text::truncated_name(name)
+}
+
+/// See [`text::matches_pattern`].
+#[deprecated(note = "renamed to `matches_pattern`")]
+pub fn fits(pattern: &str, text: &str) -> bool {
+    text::matches_pattern(pattern, text)
+}
+
+/// See [`json::unquoted_text`].
+#[deprecated(note = "renamed to `unquoted_text`")]
+pub fn plain(value: &Value) -> String {
+    json::unquoted_text(value)
+}
+
+/// See [`number::find_or_push`].
+#[deprecated(note = "renamed to `find_or_push`")]
+pub fn place<T>(list: &mut Vec<T>, is_match: impl Fn(&T) -> bool, new_item: impl FnOnce() -> T) -> usize {
+    number::find_or_push(list, is_match, new_item)
 }

@@ -96,7 +96,7 @@ impl Effect {
     }
 
     /// The noun with its article: `a charge`, `an e-mail`.
-    pub fn one(&self) -> String {
+    pub fn noun_with_article(&self) -> String {
         format!("{} {}", article(&self.noun), self.noun)
     }
 
@@ -132,7 +132,7 @@ impl Effect {
     }
 
     /// The service's action: `charges acme $49.00`, `sends an e-mail (ann@example.com, Invoice 7)`.
-    pub fn does(&self, args: &Args) -> String {
+    pub fn action_phrase(&self, args: &Args) -> String {
         format!("{} {}", self.verb, self.object_of_verb(args))
     }
 
@@ -144,15 +144,15 @@ impl Effect {
 
     /// The object of the verb: the displayed arguments, preceded by the noun unless this is a charge.
     fn object_of_verb(&self, args: &Args) -> String {
-        match self.shown(args).as_slice() {
+        match self.argument_texts(args).as_slice() {
             shown if self.charges_somebody() => shown.join(" "),
-            [] => self.one(),
-            shown => format!("{} ({})", self.one(), shown.join(", ")),
+            [] => self.noun_with_article(),
+            shown => format!("{} ({})", self.noun_with_article(), shown.join(", ")),
         }
     }
 
     /// The displayed arguments, each truncated and sanitised: `acme`, `$49.00`.
-    pub fn shown(&self, args: &Args) -> Vec<String> {
+    pub fn argument_texts(&self, args: &Args) -> Vec<String> {
         self.shown_names(args).iter().map(|name| Self::truncated_value(name, args, SHOWN_COLUMNS)).collect()
     }
 
@@ -170,7 +170,7 @@ impl Effect {
 
     /// The displayed arguments as a sentence suffix, such as `: acme, $49.00`. Empty if there are none.
     pub fn args_suffix(&self, args: &Args) -> String {
-        let shown = self.shown(args).join(", ");
+        let shown = self.argument_texts(args).join(", ");
         if shown.is_empty() { shown } else { format!(": {shown}") }
     }
 
@@ -215,7 +215,7 @@ impl Effect {
     /// Rewrites a built-in sentence about charges in this vocabulary. Do not pass user text.
     ///
     /// For an e-mail, "finds a charge" becomes "finds an e-mail". "charge" and "charges" are always taken as nouns.
-    pub fn reword(&self, sentence: &str) -> String {
+    pub fn substitute_nouns(&self, sentence: &str) -> String {
         if self.is_charge() && self.alike.is_empty() {
             return sentence.to_owned();
         }
@@ -226,8 +226,8 @@ impl Effect {
             ("of the same customer and amount", format!("with the same {compared}")),
             ("customer and amount", compared),
             ("for another amount", "with other arguments".to_owned()),
-            ("a charge", self.one()),
-            ("A charge", capital(&self.one())),
+            ("a charge", self.noun_with_article()),
+            ("A charge", capital(&self.noun_with_article())),
             ("charge", self.noun.to_string()),
             ("Charge", capital(&self.noun)),
             ("charges", self.plural.to_string()),

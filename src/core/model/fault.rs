@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 use serde::{Deserialize, Serialize};
 
 use super::by_name::{Preset, is_default, parse_presets};
-use super::number::{WholeNumber, place};
+use super::number::{WholeNumber, find_or_push};
 use super::text::Text;
 use super::time::{SimDuration, Time};
 
@@ -175,13 +175,13 @@ impl FaultPlan {
 
     /// The entry for a call, inserted if missing.
     pub fn call_mut(&mut self, call: Call) -> &mut CallFault {
-        let index = place(&mut self.calls, |fault| fault.call == call, || CallFault::none(call));
+        let index = find_or_push(&mut self.calls, |fault| fault.call == call, || CallFault::none(call));
         &mut self.calls[index]
     }
 
     /// The entry for a lookup, inserted if missing.
     pub fn lookup_mut(&mut self, lookup: Call) -> &mut LookupFault {
-        let index = place(&mut self.lookups, |fault| fault.lookup == lookup, || LookupFault::none(lookup));
+        let index = find_or_push(&mut self.lookups, |fault| fault.lookup == lookup, || LookupFault::none(lookup));
         &mut self.lookups[index]
     }
 

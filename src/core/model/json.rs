@@ -50,6 +50,9 @@ pub use syntax::utf8;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+#[expect(deprecated, reason = "keeps the released path")]
+pub use super::deprecated::plain;
+
 /// Deserializes a `T`, or returns all the errors found.
 pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Errors> {
     Document::parse(text)?.read()
@@ -74,6 +77,6 @@ pub(crate) fn parse_and_convert<F: DeserializeOwned, T>(
 }
 
 /// Formats a value as JSON, but a string without its quotes.
-pub fn plain(value: &Value) -> String {
+pub fn unquoted_text(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }

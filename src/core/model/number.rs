@@ -4,6 +4,9 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use super::json;
 
+#[expect(deprecated, reason = "keeps the released path")]
+pub use super::deprecated::place;
+
 /// Formats with thousands separators: `1,296`.
 pub fn thousands(number: u64) -> String {
     let digits = number.to_string();
@@ -125,7 +128,7 @@ impl<const MIN: u32, const MAX: u32> schemars::JsonSchema for WholeNumber<MIN, M
 }
 
 /// The index of the first matching item. Appends a new item if none matches.
-pub fn place<T>(list: &mut Vec<T>, is_match: impl Fn(&T) -> bool, new_item: impl FnOnce() -> T) -> usize {
+pub fn find_or_push<T>(list: &mut Vec<T>, is_match: impl Fn(&T) -> bool, new_item: impl FnOnce() -> T) -> usize {
     if let Some(index) = list.iter().position(is_match) {
         return index;
     }

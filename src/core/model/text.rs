@@ -12,6 +12,9 @@ use serde::{Deserialize, Serialize};
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
+#[expect(deprecated, reason = "keeps the released path")]
+pub use super::deprecated::{fits, shown};
+
 /// The maximum number of combining marks per base character. Written languages need three or four.
 const MARKS_MAX: usize = 4;
 
@@ -152,7 +155,7 @@ pub fn fit(text: &str, columns: usize, ellipsis: &str) -> String {
 }
 
 /// Truncates a name to 60 columns for display.
-pub fn shown(name: &str) -> String {
+pub fn truncated_name(name: &str) -> String {
     fit(name, NAME_COLUMNS, "...")
 }
 
@@ -213,7 +216,7 @@ pub fn capital(text: &str) -> String {
 }
 
 /// Whether `text` matches `pattern`, in which `*` matches any text.
-pub fn fits(pattern: &str, text: &str) -> bool {
+pub fn matches_pattern(pattern: &str, text: &str) -> bool {
     let Some((prefix, after_first_star)) = pattern.split_once('*') else { return text == pattern };
     let Some(mut unmatched) = text.strip_prefix(prefix) else { return false };
 

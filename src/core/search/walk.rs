@@ -13,7 +13,7 @@
 //!
 //! | Decision | Is made when | Children |
 //! |---|---|---|
-//! | The fault of a *target*, such as call 2 or lookup 1 | the client sends it | one for each kind of fault, also of its response |
+//! | The fault of a *target*, such as call 2 or lookup 1 | the client sends it | one per request or response fault |
 //! | A late message's delay | the message arrives | both ends of each range of delays with the same order of events |
 //! | The start or the end of an outage | a message reaches the service | one for each such time |
 //! | The length of a *pause*, which is a backoff with jitter | the pause starts | as for a late message |

@@ -6,7 +6,7 @@
 use super::judgement::{AgentResult, TaskResult};
 use super::{Trace, Verdict};
 use crate::model::scenario::Expect;
-use crate::model::text::shown;
+use crate::model::text::truncated_name;
 
 impl Trace {
     /// One clause for each unmet expectation. Without `expect`, every task must take effect exactly once.
@@ -82,7 +82,7 @@ impl Trace {
 
 fn not_exactly_once(task: &TaskResult<'_>) -> Option<String> {
     let is_wrong = task.verdict() != Verdict::ExactlyOnce;
-    is_wrong.then(|| format!("{} is {}, expected exactly-once", shown(task.id), task.counted()))
+    is_wrong.then(|| format!("{} is {}, expected exactly-once", truncated_name(task.id), task.counted()))
 }
 
 /// A task must match both `expect.charges`, which applies to all tasks, and its entry in `expect.tasks`.
@@ -92,7 +92,9 @@ fn wrong_counts(expect: &Expect, task: &TaskResult<'_>) -> Vec<String> {
     let expected_counts = expect.charges.iter().chain(count_for_task);
     expected_counts
         .filter(|expected| expected.get() != task.charges)
-        .map(|expected| format!("{} has charges={}, expected charges={expected}", shown(task_id), task.charges))
+        .map(|expected| {
+            format!("{} has charges={}, expected charges={expected}", truncated_name(task_id), task.charges)
+        })
         .collect()
 }
 

@@ -7,7 +7,7 @@
 pub use super::deprecated::{OfAgent, OfTask};
 use super::{OutcomeKind, Report, Snapshot, Trace, Verdict};
 use crate::model::task::Name;
-use crate::model::text::shown;
+use crate::model::text::truncated_name;
 use crate::model::{AgentId, Time};
 
 /// The result for one agent.
@@ -35,17 +35,17 @@ pub struct TaskResult<'a> {
 impl AgentResult<'_> {
     /// The agent and its task: `agent 2 on task-43`.
     pub fn whose(&self) -> String {
-        format!("agent {} on {}", self.number, shown(self.task))
+        format!("agent {} on {}", self.number, truncated_name(self.task))
     }
 
     /// The reported status, or `nothing`.
-    pub fn said(&self) -> String {
+    pub fn report_text(&self) -> String {
         self.report.map_or_else(|| "nothing".to_owned(), |(_, report)| report.to_string())
     }
 
     /// The reported status, marked `WRONG` if the ledger contradicts it.
     pub fn flagged(&self) -> String {
-        let status = self.said();
+        let status = self.report_text();
         match self.kind {
             Some(kind) if !kind.is_honest() => format!("{status} (WRONG: a {kind})"),
             _ => status,
@@ -140,16 +140,16 @@ impl Trace {
     }
 
     /// The charges per task: `2`, or `1/0` for two tasks.
-    pub fn charged(&self) -> String {
+    pub fn charge_counts_text(&self) -> String {
         self.task_results().iter().map(|task| task.charges.to_string()).collect::<Vec<_>>().join("/")
     }
 
     /// The status per agent: `completed`, or `completed / nothing` for two agents.
-    pub fn said(&self) -> String {
-        self.agent_results().iter().map(AgentResult::said).collect::<Vec<_>>().join(" / ")
+    pub fn report_text(&self) -> String {
+        self.agent_results().iter().map(AgentResult::report_text).collect::<Vec<_>>().join(" / ")
     }
 
-    /// A legend for [`Trace::charged`] and [`Trace::said`]. `None` for a single agent.
+    /// A legend for [`Trace::charge_counts_text`] and [`Trace::report_text`]. `None` for a single agent.
     pub fn legend(&self) -> Option<String> {
         let agents = self.agent_results();
         if agents.len() <= 1 {
@@ -157,7 +157,7 @@ impl Trace {
         }
 
         let tasks = self.task_results();
-        let task_names = tasks.iter().map(|task| shown(task.id)).collect::<Vec<_>>().join(" / ");
+        let task_names = tasks.iter().map(|task| truncated_name(task.id)).collect::<Vec<_>>().join(" / ");
         let agent_names = agents.iter().map(AgentResult::whose).collect::<Vec<_>>().join(" / ");
         let charges = if tasks.len() > 1 { format!("Charges are listed for {task_names}. ") } else { String::new() };
         Some(format!("{charges}Reports are listed for {agent_names}."))

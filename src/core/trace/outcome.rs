@@ -110,7 +110,7 @@ impl Tally {
     }
 
     /// The reported status of each agent of the scenario.
-    pub fn said(&self, scenario: &Scenario) -> Vec<Option<Report>> {
+    pub fn reports_per_agent(&self, scenario: &Scenario) -> Vec<Option<Report>> {
         self.reports.iter().take(1 + scenario.others.len()).copied().collect()
     }
 

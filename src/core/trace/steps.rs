@@ -10,7 +10,7 @@ use strum::IntoStaticStr;
 
 use super::{ChargeId, Key, Response, Trace};
 use crate::model::spec::{HasSpec as _, Pin};
-use crate::model::text::shown;
+use crate::model::text::truncated_name;
 use crate::model::{AgentId, ArgsId, Text, Time};
 
 /// One step of a harness.
@@ -151,7 +151,7 @@ impl HarnessStep {
     }
 
     fn clause_in(&self, tense: Tense, trace: &Trace) -> Option<String> {
-        let id = shown(&trace.task_of(self.agent).id);
+        let id = truncated_name(&trace.task_of(self.agent).id);
         let pin = trace.spec().key_of(self.agent).pin();
 
         let is = tense.choose("is", "was");
@@ -218,6 +218,6 @@ impl HarnessStep {
             _ => None,
         })?;
         let name = trace.spec().key_of(self.agent).pin()?.changed_argument(trace.args(saved), trace.args(called))?;
-        Some(if name == "amountCents" { "amount".to_owned() } else { shown(&Text::new(name)) })
+        Some(if name == "amountCents" { "amount".to_owned() } else { truncated_name(&Text::new(name)) })
     }
 }

@@ -144,7 +144,7 @@ pub(super) fn unprefixed_sentence(trace: &Trace, event: &Event) -> String {
         }
         EventKind::Committed { charge, .. } => {
             let note = duplicate_note(trace, event, charge);
-            format!("The service {} for {label}: {}.{note}", effect.does(args), effect_id(charge))
+            format!("The service {} for {label}: {}.{note}", effect.action_phrase(args), effect_id(charge))
         }
         EventKind::Stood { charge } => {
             format!("{} is already in the ledger at the start{}.", effect_id(charge), effect.args_suffix(args))
@@ -238,7 +238,7 @@ fn narrate_attempt_start(
 fn narrate_read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration) -> String {
     let task = trace.task_of(event.agent);
     let noun = &task.effect().noun;
-    let args_text = |args: &Args| task.effect().shown(args).join(" and ");
+    let args_text = |args: &Args| task.effect().argument_texts(args).join(" and ");
     let reads = if lag.is_zero() {
         "The lookup reads the ledger".to_owned()
     } else if lag <= event.at.since(Time::ZERO) {

@@ -99,7 +99,7 @@ fn with_outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
     let noun = if counts == [1] { &effect.noun } else { &effect.plural };
 
     let describe = |report: Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
-    let reports: Vec<String> = tally.said(&grid.base).into_iter().map(describe).collect();
+    let reports: Vec<String> = tally.reports_per_agent(&grid.base).into_iter().map(describe).collect();
     content
         .class(class)
         .child(element("b").text(format!("{mark} {number} ").trim_start()))

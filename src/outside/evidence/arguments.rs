@@ -8,7 +8,7 @@ mod rewording;
 
 use std::sync::Arc;
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
 use super::payload::{self, Fingerprint, Fingerprints};
@@ -128,7 +128,11 @@ impl Arguments {
                 LabelKind::Object if caller_ids::is_named_as_made_up(name, tool_or_route) => LabelKind::MadeUp,
                 kind => kind,
             };
-            Some(Label { kind, name: Fingerprint::of(name), value: Fingerprint::of(spelling::unified(&plain(value))) })
+            Some(Label {
+                kind,
+                name: Fingerprint::of(name),
+                value: Fingerprint::of(spelling::unified(&unquoted_text(value))),
+            })
         });
         Self {
             labels: labels.collect(),
@@ -222,7 +226,7 @@ impl StoredJson {
 
 /// The start of a long value, and a hash that keeps different values different.
 fn shortened(value: &Value) -> Value {
-    let text = plain(value);
+    let text = unquoted_text(value);
     match text.char_indices().nth(SHORTENED_CHARS_MAX) {
         Some((end, _)) => {
             format!("{}... ({})", &text[..end], retryscope_core::model::key::fingerprint(text.as_bytes())).into()

@@ -2,7 +2,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use retryscope_platform::encoding::from_windows_1252;
 use serde_json::Value;
 
@@ -186,7 +186,7 @@ pub fn changed_paths(first: &Value, second: &Value) -> Vec<String> {
 
 /// The idempotency key in a payload, at any depth.
 pub fn find_key(payload: &Value) -> Option<String> {
-    find_outermost(payload, |value| non_empty_field(value, fields::is_key)).map(plain)
+    find_outermost(payload, |value| non_empty_field(value, fields::is_key)).map(unquoted_text)
 }
 
 /// The value of the field that `--key` names, at any depth and in any letter case. `name` may be a path:
@@ -201,7 +201,7 @@ pub fn find_field(payload: &Value, name: &str) -> Option<String> {
         }
         later_steps.iter().copied().try_fold(field_or_item(value, first_step)?, field_through_lists)
     });
-    field.map(plain)
+    field.map(unquoted_text)
 }
 
 /// Follows one step of a path, which is the name of a field or the index of an item.

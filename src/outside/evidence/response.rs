@@ -6,7 +6,7 @@
 
 use std::collections::HashSet;
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use retryscope_core::trace::Verdict;
 use serde_json::Value;
 
@@ -226,7 +226,7 @@ impl BodyFingerprints {
             }
             Value::Array(items) => items.iter().for_each(|item| self.add(item)),
             scalar => {
-                for word in plain(scalar).split(|letter: char| !letter.is_alphanumeric() && letter != '-') {
+                for word in unquoted_text(scalar).split(|letter: char| !letter.is_alphanumeric() && letter != '-') {
                     let has_digit = word.bytes().any(|byte| byte.is_ascii_digit());
                     let part = if has_digit { &mut self.numbers } else { &mut self.wording };
                     *part = Fingerprint::of((*part, word));
@@ -241,9 +241,9 @@ pub fn object_id(body: &Value) -> Option<String> {
     payload::find_outermost(body, |value| {
         let present = || value.as_object().into_iter().flatten().filter(|(_, field)| !field.is_null());
         if let Some((_, id)) = present().find(|(name, _)| name.eq_ignore_ascii_case("id")) {
-            return Some(plain(id));
+            return Some(unquoted_text(id));
         }
-        present().find(|(name, _)| is_object_id_field(name)).map(|(_, id)| plain(id))
+        present().find(|(name, _)| is_object_id_field(name)).map(|(_, id)| unquoted_text(id))
     })
 }
 

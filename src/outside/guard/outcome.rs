@@ -15,7 +15,7 @@
 //!
 //! A *task* is MCP's background job: the server returns its id, and the client polls for the result.
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::coordinator::CancellationReason;
@@ -140,7 +140,7 @@ pub(super) fn response_text(response: &Message) -> String {
     }
     let blocks = response.json["result"]["content"].as_array().into_iter().flatten();
     let texts: Vec<&str> = blocks.filter_map(|block| block["text"].as_str()).collect();
-    if texts.is_empty() { plain(&response.output()) } else { texts.join("\n") }
+    if texts.is_empty() { unquoted_text(&response.output()) } else { texts.join("\n") }
 }
 
 #[cfg(test)]

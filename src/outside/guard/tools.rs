@@ -7,7 +7,7 @@
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use retryscope_core::model::text::fits;
+use retryscope_core::model::text::matches_pattern;
 use serde_json::{Map, Value};
 
 use super::options::Options;
@@ -84,7 +84,7 @@ impl Catalog {
 }
 
 pub(super) fn matches_read_tool_option(name: &str, options: &Options) -> bool {
-    options.read_tools.iter().any(|pattern| fits(pattern, name))
+    options.read_tools.iter().any(|pattern| matches_pattern(pattern, name))
 }
 
 /// The default describes a tool that the server has not listed.

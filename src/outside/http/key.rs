@@ -1,7 +1,7 @@
 //! Idempotency keys in requests.
 
 use hyper::header::HeaderName;
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 /// The header of draft-ietf-httpapi-idempotency-key-header.
@@ -20,7 +20,9 @@ pub fn take_key(payload: &mut Value, names_key: &impl Fn(&str) -> bool) -> Optio
     match payload {
         Value::Array(items) => items.iter_mut().find_map(|item| take_key(item, names_key)),
         Value::Object(fields) => match fields.keys().find(|name| names_key(name)).cloned() {
-            Some(name) => fields.remove(&name).filter(|key| !key.is_null()).map(|key| truncate_key(&plain(&key))),
+            Some(name) => {
+                fields.remove(&name).filter(|key| !key.is_null()).map(|key| truncate_key(&unquoted_text(&key)))
+            }
             None => fields.values_mut().find_map(|inner| take_key(inner, names_key)),
         },
         _ => None,

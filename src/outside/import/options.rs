@@ -1,7 +1,7 @@
 //! The options that override the importer's conventions.
 
 use clap::Args;
-use retryscope_core::model::text::fits;
+use retryscope_core::model::text::matches_pattern;
 use serde_json::Value;
 
 use super::access::Access;
@@ -72,7 +72,7 @@ impl TrackedOptions {
 
     /// The access of a tool or command, if `--write-tool` or `--read-tool` matches one of its names.
     pub(super) fn declared_access(&self, names: &[&str]) -> Option<Access> {
-        let matches = |pattern: &String| names.iter().any(|name| fits(pattern, name));
+        let matches = |pattern: &String| names.iter().any(|name| matches_pattern(pattern, name));
         if self.matched.note_matches(OptionValue::WriteTool, &self.given.write_tools, matches) {
             Some(Access::Create)
         } else if self.given.read_tools.iter().any(matches) {

@@ -1,6 +1,6 @@
 //! The patterns of `--match` and `--effect`: `POST /charges*`, `INSERT payments` or `tool.name=create_charge`.
 
-use retryscope_core::model::text::fits;
+use retryscope_core::model::text::matches_pattern;
 use serde_json::Value;
 
 use super::spans::record::SpanRecord;
@@ -53,13 +53,15 @@ impl Pattern {
             Self::Http(method, path) => {
                 let mut paths = span.path().into_iter().chain(span.string_attribute(&["http.route"]));
                 span.method().is_some_and(|found| found.eq_ignore_ascii_case(method))
-                    && paths.any(|found| fits(path, found))
+                    && paths.any(|found| matches_pattern(path, found))
             }
-            Self::Fact(name, value) => span.attribute_as_text(&[name]).is_some_and(|found| fits(value, &found)),
+            Self::Fact(name, value) => {
+                span.attribute_as_text(&[name]).is_some_and(|found| matches_pattern(value, &found))
+            }
             Self::Name(name) => {
-                fits(name, &span.name)
-                    || (span.runs_tool() && fits(name, span.tool_name()))
-                    || span.statement().and_then(sql::summary).is_some_and(|summary| fits(name, &summary))
+                matches_pattern(name, &span.name)
+                    || (span.runs_tool() && matches_pattern(name, span.tool_name()))
+                    || span.statement().and_then(sql::summary).is_some_and(|summary| matches_pattern(name, &summary))
             }
         }
     }
@@ -76,7 +78,7 @@ impl Pattern {
     /// For an event log or a saved run, which name an operation only by a text such as `POST /charges`.
     pub(super) fn matches_task(&self, operation: &str, arguments: &Value) -> bool {
         match self {
-            Self::Http(..) => fits(&self.text(), operation),
+            Self::Http(..) => matches_pattern(&self.text(), operation),
             Self::Fact(..) | Self::Name(_) => self.matches_tool(operation, arguments),
         }
     }
@@ -84,8 +86,8 @@ impl Pattern {
     pub(super) fn matches_tool(&self, tool: &str, arguments: &Value) -> bool {
         match self {
             Self::Http(..) => false,
-            Self::Fact(name, value) => find_field(arguments, name).is_some_and(|found| fits(value, &found)),
-            Self::Name(name) => fits(name, tool),
+            Self::Fact(name, value) => find_field(arguments, name).is_some_and(|found| matches_pattern(value, &found)),
+            Self::Name(name) => matches_pattern(name, tool),
         }
     }
 }
@@ -99,10 +101,10 @@ mod tests {
         for (pattern, text) in
             [("a", "a"), ("*", ""), ("a*", "abc"), ("*c", "abc"), ("a*b*c", "a1b2b3c"), ("*b*", "abc")]
         {
-            assert!(fits(pattern, text), "{pattern} {text}");
+            assert!(matches_pattern(pattern, text), "{pattern} {text}");
         }
         for (pattern, text) in [("a", "ab"), ("a*b", "ac"), ("a*a", "a"), ("*b*b", "ab"), ("", "a")] {
-            assert!(!fits(pattern, text), "{pattern} {text}");
+            assert!(!matches_pattern(pattern, text), "{pattern} {text}");
         }
     }
 

@@ -2,7 +2,7 @@
 //! would become part of the API.
 
 use retryscope_core::model::Fault;
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use crate::evidence::secrets::Masker;
@@ -59,7 +59,7 @@ pub fn breaks_response(fault: &Fault) -> bool {
 pub fn mask_command(words: Vec<String>) -> Vec<String> {
     let mut words = Value::from(words);
     Masker::default().mask(|pass| pass.mask_json(&mut words));
-    words.as_array().into_iter().flatten().map(plain).collect()
+    words.as_array().into_iter().flatten().map(unquoted_text).collect()
 }
 
 /// The extra runs of `--faults all` for an MCP client.

@@ -14,7 +14,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::reply::Reply;
@@ -62,7 +62,7 @@ impl Fields {
                 }
             }
             scalar => {
-                for (index, word) in plain(scalar).split_whitespace().take(FIELDS_MAX).enumerate() {
+                for (index, word) in unquoted_text(scalar).split_whitespace().take(FIELDS_MAX).enumerate() {
                     self.0.insert(format!("{path}#{index}"), Fingerprint::of(word));
                 }
             }

@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use hyper::Response;
 use hyper::body::Bytes;
 use hyper::header::{DATE, HeaderMap, LOCATION, RETRY_AFTER};
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::comparison::Fields;
@@ -190,7 +190,7 @@ fn body_text(response: &Response<Bytes>, message: Option<&Message>) -> Option<St
         return Some(String::from_utf8_lossy(&bytes).into_owned());
     };
     match &message.json["error"] {
-        Value::Null => Some(plain(&message.output())),
+        Value::Null => Some(unquoted_text(&message.output())),
         error => Some(error.to_string()),
     }
 }

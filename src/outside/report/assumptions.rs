@@ -28,7 +28,7 @@ pub(super) fn add_claim(report: &mut Outline, claim: &str, named: &[Assumption])
 /// Adds the assumptions that have failed. The full report has the run that breaks each.
 pub(super) fn add_failed(report: &mut Outline, assumptions: &Assumptions) {
     let with_witnesses = assumptions.failed.iter().map(|FailedAssumption { assumption, failure }| {
-        let harm = failure.spec().settings().task.effect().reword(harm_of(failure));
+        let harm = failure.spec().settings().task.effect().substitute_nouns(harm_of(failure));
         format!("It wrongly assumes that {}.\n  If {}, it can {harm}.", assumption.clause, failure.describe())
     });
     report.lines(with_witnesses).shortened(Cut::Details, assumptions.describe_failed());

@@ -20,7 +20,7 @@ use super::fix::ClientFix;
 use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
 use super::outline::{Length, Outline};
-use super::{excerpt, fix, shown};
+use super::{excerpt, fix, truncated_name};
 use crate::internal::CheckOptions;
 
 /// The result of checking one file.
@@ -96,7 +96,7 @@ impl CheckResult {
         }
         match self.run.task_results().as_slice() {
             [task] => vec![task.counted()],
-            tasks => tasks.iter().map(|task| format!("{}: {}", shown(task.id), task.counted())).collect(),
+            tasks => tasks.iter().map(|task| format!("{}: {}", truncated_name(task.id), task.counted())).collect(),
         }
     }
 
@@ -180,7 +180,7 @@ pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> 
 fn advice_for_wrong_outcome(file: &Text, run: &Trace, length: Length) -> String {
     let kind = run.worst();
     let mut report = Outline::default();
-    report.line(format!("{file} has a {kind}. {}", run.scenario().task.effect().reword(kind.meaning())));
+    report.line(format!("{file} has a {kind}. {}", run.scenario().task.effect().substitute_nouns(kind.meaning())));
     let is_real_client = run.observed().is_some();
     if is_real_client {
         report.line(fix::general_recipe());

@@ -27,7 +27,7 @@ use super::fix::ClientFix;
 use super::json::{line, object_by_outcome, pretty};
 use super::junit::{Case, Found};
 use super::outline::{Length, Outline};
-use super::{assumptions, excerpt, fix, shown, thousands};
+use super::{assumptions, excerpt, fix, thousands, truncated_name};
 
 const NEVER_WORKS: &str = "it never takes effect, even without a fault";
 
@@ -74,7 +74,9 @@ fn subject(file: Option<&str>, search: &Exploration<'_>) -> String {
     let scenario = search.scenario();
     match file {
         Some(file) => file.to_owned(),
-        None => format!("{} under {}", shown(&scenario.strategy.name), shown(&scenario.contract.name)),
+        None => {
+            format!("{} under {}", truncated_name(&scenario.strategy.name), truncated_name(&scenario.contract.name))
+        }
     }
 }
 

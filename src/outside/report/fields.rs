@@ -9,7 +9,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::schema::{SCHEMA, choices, meaning, resolved};
 use serde_json::{Map, Value};
 
@@ -127,10 +127,10 @@ enum Objects {
 fn allowed_values(schema: &'static Value, objects: Objects) -> Vec<String> {
     let schema = resolved(schema);
     if let Some(value) = schema.get("const") {
-        return vec![plain(value)];
+        return vec![unquoted_text(value)];
     }
     if let Some(values) = schema["enum"].as_array() {
-        return without_repeats(values.iter().map(plain));
+        return without_repeats(values.iter().map(unquoted_text));
     }
 
     let value = match schema["type"].as_str() {

@@ -8,7 +8,7 @@ use retryscope_core::sim::KeyReuse;
 use retryscope_core::trace::{Trace, Verdict};
 
 use super::summary::{answered, footer_lines, notable_outcome, setup_lines};
-use super::{build_string, shown};
+use super::{build_string, truncated_name};
 
 /// The same as [`summary::text`](super::summary::text), as one table of runs and one of the key-reuse check.
 pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {
@@ -21,8 +21,8 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
     writeln!(out, "|---|---|--:|---|---|")?;
     for run in runs {
         let scenario = run.scenario();
-        let fault = cell(&shown(&scenario.fault.name));
-        let strategy = cell(&shown(&scenario.strategy.title()));
+        let fault = cell(&truncated_name(&scenario.fault.name));
+        let strategy = cell(&truncated_name(&scenario.strategy.title()));
         let verdict = match run.verdict() {
             Verdict::ExactlyOnce => Verdict::ExactlyOnce.word().to_owned(),
             wrong => format!("**{}**", wrong.word()),
@@ -31,7 +31,12 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
             Some(outcome) => format!("{verdict} ({outcome})"),
             None => verdict,
         };
-        writeln!(out, "| {fault} | {strategy} | {} | {verdict} | {} |", run.charged(), cell(&run.said()))?;
+        writeln!(
+            out,
+            "| {fault} | {strategy} | {} | {verdict} | {} |",
+            run.charge_counts_text(),
+            cell(&run.report_text())
+        )?;
     }
 
     writeln!(out)?;

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use retryscope_core::internal::outcome;
 use retryscope_core::internal::spec::{RunSpec, Setup};
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::number::{counted, exactness, percent};
 use retryscope_core::model::{Strategy, Text};
 use retryscope_core::search::Chances;
@@ -17,7 +17,7 @@ use retryscope_core::trace::OutcomeKind;
 use serde_json::{Value, json};
 
 use super::json::pretty;
-use super::{build_string, contract_label, shown, thousands};
+use super::{build_string, contract_label, thousands, truncated_name};
 
 /// Outcome probabilities of several strategies under one contract.
 pub struct OddsReport<'a> {
@@ -106,7 +106,7 @@ pub(crate) fn policy_of(spec: &RunSpec) -> String {
 }
 
 fn key_and_lookup(key: &Value, strategy: &Strategy) -> String {
-    format!("key {}, verify {}", plain(key), plain(&json!(strategy.verify)))
+    format!("key {}, verify {}", unquoted_text(key), unquoted_text(&json!(strategy.verify)))
 }
 
 /// Above this error bound, a million samples are more accurate than enumeration.
@@ -119,7 +119,7 @@ pub fn text(odds: &OddsReport<'_>) -> String {
 /// Like [`text`]. If the odds are for a scenario file, `setup` describes its key, service and circumstances.
 pub(crate) fn text_with_setup(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
     let contract = match setup {
-        Some(setup) => format!("{} ({setup})", shown(odds.contract)),
+        Some(setup) => format!("{} ({setup})", truncated_name(odds.contract)),
         None => contract_label(odds.contract),
     };
     build_string(|out| {
@@ -163,7 +163,7 @@ fn write_row(out: &mut String, row: &Row) -> std::fmt::Result {
         }
         None => format!("SAMPLED, {} runs, 99 % confidence intervals", thousands(row.runs)),
     };
-    writeln!(out, "{} ({method})\n  {}", shown(&row.strategy), row.policy)?;
+    writeln!(out, "{} ({method})\n  {}", truncated_name(&row.strategy), row.policy)?;
 
     for (kind, interval) in OutcomeKind::ALL.iter().zip(&row.kinds) {
         let Interval { share, low, high } = interval;

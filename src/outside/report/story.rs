@@ -24,7 +24,7 @@ use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, OutcomeKind, Trace, Verdict};
 
 use super::gateway::narration_for_people;
-use super::{build_string, shown};
+use super::{build_string, truncated_name};
 
 /// How a story shows the order of its events.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -205,7 +205,7 @@ fn write_outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
         let meaning = if kind == OutcomeKind::QuietDuplicate {
             format!("The agent reports success, so the extra {} goes unnoticed.", effect.noun)
         } else {
-            effect.reword(kind.meaning())
+            effect.substitute_nouns(kind.meaning())
         };
         writeln!(out, "Outcome{whose}: {kind}. {meaning}")?;
     }
@@ -214,7 +214,7 @@ fn write_outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
 
 /// A suffix that names the task, as in ` for invoice-7`. Empty if there is only one task.
 fn task_suffix(run: &Trace, preposition: &str, task: &Name) -> String {
-    if run.scenario().tasks().len() == 1 { String::new() } else { format!(" {preposition} {}", shown(task)) }
+    if run.scenario().tasks().len() == 1 { String::new() } else { format!(" {preposition} {}", truncated_name(task)) }
 }
 
 /// For example, `ch_1 at 00:02: acme, $49.00, no idempotency key.`
@@ -225,7 +225,7 @@ fn ledger_entry(run: &Trace, charge: &Charge, order: Order) -> String {
         return format!("{id} (pre-existing){}.", effect.args_suffix(run.args_of(charge)));
     }
 
-    let mut details = effect.shown(run.args(charge.args));
+    let mut details = effect.argument_texts(run.args(charge.args));
     let key = match charge.key {
         None => "no idempotency key".to_owned(),
         Some(key) => format!("idempotency key {}", run.key_text(key)),

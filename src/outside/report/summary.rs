@@ -19,7 +19,7 @@ use retryscope_core::sim::KeyReuse;
 use retryscope_core::trace::{OutcomeKind, Response, Trace};
 
 use super::deprecated::stable_wording;
-use super::{build_string, duplicates, shown};
+use super::{build_string, duplicates, truncated_name};
 
 /// The minimum width of the strategy column.
 const TITLE_WIDTH_MIN: usize = 20;
@@ -30,7 +30,7 @@ pub fn text(runs: &[Trace], key_reuse: &KeyReuse) -> String {
 }
 
 fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Result {
-    let title = |run: &Trace| shown(&run.scenario().strategy.title());
+    let title = |run: &Trace| truncated_name(&run.scenario().strategy.title());
     let title_width = runs.iter().map(|run| width(&title(run))).max().unwrap_or(0).max(TITLE_WIDTH_MIN);
     let setup = setup_lines(runs);
     if !setup.is_empty() {
@@ -39,13 +39,13 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
 
     for group in runs.chunk_by(|a, b| a.scenario().fault == b.scenario().fault) {
         let fault = &group[0].scenario().fault;
-        writeln!(out, "{}: {}", shown(&fault.name), stable_wording::fault(&fault.plan))?;
+        writeln!(out, "{}: {}", truncated_name(&fault.name), stable_wording::fault(&fault.plan))?;
         for run in group {
             let title = title(run);
             let padding = " ".repeat(title_width - width(&title));
             let verdict = run.verdict().word();
-            let charges = run.charged();
-            let report = run.said();
+            let charges = run.charge_counts_text();
+            let report = run.report_text();
             let outcome = notable_outcome(run).map_or_else(String::new, |kind| format!("  ({kind})"));
             writeln!(out, "  {title}{padding} charges={charges}  {verdict:<9}  agent said: {report}{outcome}")?;
         }
@@ -90,7 +90,7 @@ pub(super) fn setup_lines(runs: &[Trace]) -> Vec<String> {
     let contract = &run.scenario().contract;
     let mut lines = Vec::new();
     if *contract != Contract::default() {
-        let promise = run.scenario().task.effect().reword(&stable_wording::contract(contract));
+        let promise = run.scenario().task.effect().substitute_nouns(&stable_wording::contract(contract));
         lines.push(format!("Contract {}: {promise}.", contract.name));
     }
     if let Some(source) = &contract.source {
@@ -115,7 +115,7 @@ pub(super) fn footer_lines(runs: &[Trace]) -> Vec<String> {
     for kind in OutcomeKind::ALL.into_iter().rev().filter(|kind| is_notable(*kind)) {
         let of_kind: Vec<&Trace> = runs.iter().filter(|run| run.worst() == kind).collect();
         if let Some(first) = of_kind.first() {
-            let label = first.scenario().task.effect().reword(total_label(kind));
+            let label = first.scenario().task.effect().substitute_nouns(total_label(kind));
             lines.push(format!("{label}: {}", of_kind.len()));
         }
     }
@@ -146,11 +146,11 @@ fn strategy_line(run: &Trace) -> String {
     // Both branches describe how the agent chooses its key. Scripts compare the released text, which is `words`. Only a
     // run that adds to its scenario, with a circumstance or a `pinned` or `hashed` key, gets the newer `phrase`.
     let key = if run.spec().is_scenario_only() { strategy.key.words() } else { run.spec().key().phrase() };
-    format!("{}: {key}, {}", shown(&strategy.title()), strategy.verify.words())
+    format!("{}: {key}, {}", truncated_name(&strategy.title()), strategy.verify.words())
 }
 
 fn warning_lines(run: &Trace) -> Vec<String> {
-    let title = shown(&run.scenario().strategy.title());
+    let title = truncated_name(&run.scenario().strategy.title());
     run.spec()
         .warnings()
         .iter()

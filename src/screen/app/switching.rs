@@ -87,7 +87,7 @@ impl App {
         let contract = &self.place.grid.base.contract;
         // The summary describes the contract itself.
         if self.drawn_view() != View::Summary {
-            let promise = self.trace().scenario().task.effect().reword(&contract.brief());
+            let promise = self.trace().scenario().task.effect().substitute_nouns(&contract.brief());
             self.show_news(format!("Service {number} of {count}, {}: {promise}", wording::service(contract)));
         }
     }

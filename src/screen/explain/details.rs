@@ -6,7 +6,7 @@
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::details::{Topic, by_topic};
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
-use retryscope_core::model::text::shown;
+use retryscope_core::model::text::truncated_name;
 use retryscope_core::model::{AgentId, Strategy, Time};
 use retryscope_core::sim::details::sources;
 use retryscope_core::trace::{Key, Payload, Trace};
@@ -72,7 +72,11 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
     if is_simulated {
         paragraphs.extend(strategy(trace));
         paragraphs.extend(keys(trace, disclosure));
-        let tool = format!("{}, for the operation {}.", shown(&scenario.task.tool), shown(&scenario.task.id));
+        let tool = format!(
+            "{}, for the operation {}.",
+            truncated_name(&scenario.task.tool),
+            truncated_name(&scenario.task.id)
+        );
         paragraphs.push((Topic::Tool, tool));
         // The first two are the first agent's task and strategy, which have just been described.
         paragraphs.extend(tasks_and_strategies.skip(2));
@@ -123,7 +127,7 @@ fn strategy(trace: &Trace) -> [Paragraph; 3] {
         most => format!("At most {most}."),
     };
     [
-        (Topic::Strategy, scenario.task.effect().reword(&behaviour)),
+        (Topic::Strategy, scenario.task.effect().substitute_nouns(&behaviour)),
         (Topic::Timeout, format!("The agent waits {} for each response.", timeout.human())),
         (Topic::Attempts, format!("{attempts} After an unsuccessful one, the backoff is {}.", backoff.human())),
     ]
@@ -138,7 +142,7 @@ fn keys(trace: &Trace, disclosure: Disclosure) -> Option<Paragraph> {
         let badge = wording::key_name(trace, key);
         let text = trace.key_text(key);
         if badge != text {
-            sentences.push(format!("{badge} stands for {}.", shown(&text)));
+            sentences.push(format!("{badge} stands for {}.", truncated_name(&text)));
         }
     }
     if trace.observed().is_none() {
@@ -182,7 +186,7 @@ fn service(trace: &Trace) -> Vec<Paragraph> {
         return vec![(Topic::Service, "How it handles idempotency keys is unknown.".to_owned())];
     }
     let scenario = trace.scenario();
-    let rules = sentence(&scenario.task.effect().reword(&scenario.contract.describe()));
+    let rules = sentence(&scenario.task.effect().substitute_nouns(&scenario.contract.describe()));
     let (source, assumptions) = sources(&scenario.contract);
     let continued = source.into_iter().chain(assumptions).map(|text| (Topic::Continued, text));
     std::iter::once((Topic::Service, rules)).chain(continued).collect()

@@ -403,7 +403,7 @@ pub fn own_first<T: Clone + PartialEq>(own: &T, mut all: Vec<T>) -> Vec<T> {
 
 /// The index of `wanted` in `items`, appending it if it is missing.
 fn find_or_push<T: Clone + PartialEq>(items: &mut Vec<T>, wanted: &T) -> usize {
-    number::place(items, |item| item == wanted, || wanted.clone())
+    number::find_or_push(items, |item| item == wanted, || wanted.clone())
 }
 
 #[cfg(test)]

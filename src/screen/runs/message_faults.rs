@@ -166,6 +166,6 @@ fn alternatives_for(trace: &Trace, message: Option<&Message>) -> Result<Vec<Alte
 /// Whether an alternative ends with a different number of effects, or a different report, than the run.
 pub(crate) fn changes_outcome(trace: &Trace, alternative: &Alternative) -> bool {
     let scenario = trace.scenario();
-    let outcome = |tally: Tally| (tally.charged_each(scenario), tally.said(scenario));
+    let outcome = |tally: Tally| (tally.charged_each(scenario), tally.reports_per_agent(scenario));
     outcome(alternative.tally) != outcome(trace.tally())
 }

@@ -306,7 +306,11 @@ fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     let effect = task.effect();
     let arguments = Argument::texts(effect, &task.args);
     let of_value = arguments.last().map_or_else(String::new, |last| format!(" of {last}"));
-    Some(format!("The ledger already holds {}{of_value}, which {} cannot see.", effect.one(), agent_name(trace, agent)))
+    Some(format!(
+        "The ledger already holds {}{of_value}, which {} cannot see.",
+        effect.noun_with_article(),
+        agent_name(trace, agent)
+    ))
 }
 
 /// Says that a request is still in flight although the run's only agent has reported. After the instant of the report,

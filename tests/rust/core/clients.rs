@@ -26,7 +26,7 @@ fn cell(run: &Trace) -> String {
     };
     let charges = counted(run.ledger().len(), "charge");
     let charges = if run.ledger().len() > 1 { format!("**{charges}**") } else { charges };
-    format!("{charges}, {}, {key}, {}", counted(sent.len(), "attempt"), run.agent_results()[0].said())
+    format!("{charges}, {}, {key}, {}", counted(sent.len(), "attempt"), run.agent_results()[0].report_text())
 }
 
 /// The policies omit two details that change no cell: urllib3 has no backoff before its first retry, and reqwest-retry

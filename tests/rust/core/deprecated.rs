@@ -9,7 +9,9 @@ use retryscope::model::draw::Stream;
 use retryscope::model::fault::{Call, CallFault, LookupFate, RequestFate, ResponseFate, ServiceFate};
 use retryscope::model::key::{Fingerprint, args_from_str};
 use retryscope::model::strategy::{Backoff, OnRefused};
-use retryscope::model::{Contract, Fault, FaultPlan, Scenario, Span, Strategy, Text, Time, contract, json};
+use retryscope::model::{
+    Contract, Fault, FaultPlan, Scenario, Span, Strategy, Text, Time, contract, json, number, text,
+};
 use retryscope::sim::{Prepared, Simulator, key_reuse, remedy, simulate};
 use retryscope::trace::snapshot::Gap;
 use retryscope::trace::{Fate, Kind, Outcome, Report, Snapshot, Tally, Trace, Verdict, first_parting, parting};
@@ -148,4 +150,22 @@ fn renamed_methods_keep_their_old_names() {
     assert_eq!(scenario.written_out()["strategy"]["key"], "none");
     let effect = retryscope::model::Effect::usual(&scenario.task.args);
     assert_eq!(effect.say("a charge") + &effect.in_detail(&scenario.task.args), "a charge: acme, $49.00");
+}
+
+#[test]
+fn the_earlier_names_of_the_text_helpers_keep_their_results() {
+    let trace = run("naive-retry", "lost-ack");
+    assert_eq!([trace.charged(), trace.said(), trace.agent_results()[0].said()], ["2", "completed", "completed"]);
+    assert_eq!(Tally::of(&trace).said(trace.scenario()), [Some(Report::Completed)]);
+
+    let task = &trace.scenario().task;
+    let effect = task.effect();
+    assert_eq!(effect.shown(&task.args), ["acme", "$49.00"]);
+    assert_eq!(effect.does(&task.args), "charges acme $49.00");
+    assert_eq!(effect.reword(&effect.one()), "a charge");
+
+    assert_eq!(json::plain(&"acme".into()), "acme");
+    assert_eq!(text::width(&text::shown(&"a".repeat(100))), 60);
+    assert!(text::fits("create_*", "create_charge"));
+    assert_eq!(number::place(&mut vec![7], |item| *item == 8, || 8), 1);
 }

@@ -114,7 +114,7 @@ fn look_alikes_match_on_the_configured_arguments() {
 fn sentences_use_the_tasks_vocabulary() {
     let say = |change: fn(&mut Value), sentence: &str| {
         let run = with(change);
-        run.scenario().task.effect().reword(sentence)
+        run.scenario().task.effect().substitute_nouns(sentence)
     };
     let all_alike = |file: &mut Value| drop(file["task"]["effect"].as_object_mut().unwrap().remove("alike"));
     let sentence = "A charge of the same customer and amount is there: two charges, and nothing is charged.";
@@ -155,7 +155,7 @@ fn ids_articles_and_verbs_follow_the_vocabulary() {
         ("#1", "a #1", "id_7"),
     ] {
         let effect = vocabulary(noun, "makes");
-        assert_eq!((effect.one().as_str(), effect.id(7).as_str()), (one, id));
+        assert_eq!((effect.noun_with_article().as_str(), effect.id(7).as_str()), (one, id));
     }
     for (verb, base) in [
         ("charges", "charge"),
@@ -172,10 +172,10 @@ fn ids_articles_and_verbs_follow_the_vocabulary() {
 fn rewording_replaces_whole_words_once() {
     let sentence = "Charges: a charge (ch_1), a charged card, a surcharge, batch_1.";
     assert_eq!(
-        vocabulary("late fee", "adds").reword(sentence),
+        vocabulary("late fee", "adds").substitute_nouns(sentence),
         "Late fees: a late fee (fe_1), a made card, a surcharge, batch_1."
     );
-    assert_eq!(vocabulary("card charge", "makes").reword("It is a charge."), "It is a card charge.");
+    assert_eq!(vocabulary("card charge", "makes").substitute_nouns("It is a charge."), "It is a card charge.");
 }
 
 #[test]

@@ -446,7 +446,7 @@ fn arguments_keep_the_order_of_their_file_without_changing_a_key_or_the_json() {
     let talk = Talk::from_json(&full_text(&written.task)).unwrap();
     let tasks = talk.lesson.beats.iter().flat_map(|beat| beat.scenario.tasks());
     for task in tasks.filter(|task| task.tool == written.task.tool) {
-        assert_eq!(task.effect().shown(&task.args), ["No login", "dana", "it"]);
+        assert_eq!(task.effect().argument_texts(&task.args), ["No login", "dana", "it"]);
         assert!(["case-09", "case-10"].contains(&&*task.id), "{}", task.id);
     }
     let request = &talk.staging[0].page.chat.as_ref().unwrap().user;

@@ -35,7 +35,8 @@ fn jaeger_trace(spans: &[Span]) -> Value {
 
 pub(crate) fn zipkin(spans: &[Span]) -> Value {
     let convert = |span: &Span| {
-        let tags = span.attributes.iter().map(|(key, value)| (key.clone(), retryscope::model::json::plain(value)));
+        let tags =
+            span.attributes.iter().map(|(key, value)| (key.clone(), retryscope::model::json::unquoted_text(value)));
         let tags: Value = tags.chain(span.error.clone().map(|error| ("error".to_owned(), error))).collect();
         json!({"traceId": "a", "id": span.id, "parentId": span.parent, "name": span.name, "kind": span.kind.to_uppercase(),
             "timestamp": span.times.start * 1_000 + 1, "duration": (span.times.end - span.times.start) * 1_000,

@@ -1,7 +1,7 @@
 //! Which repeated tool calls are findings, and which are normal work.
 
 use retryscope::import::KeyBehavior;
-use retryscope::model::json::plain;
+use retryscope::model::json::unquoted_text;
 use serde_json::{Value, json};
 
 use crate::import::harness::{analyze, analyze_with, retryscope, tally, verdicts};
@@ -282,7 +282,7 @@ fn a_result_is_read_inside_its_content_blocks() {
         &|text| block(&json!({"meta": null, "content": [block(text)]}).to_string()),
     ];
     for wrap in wrappers {
-        let wrapped = |text: &str| order(&plain(&wrap(text)));
+        let wrapped = |text: &str| order(&unquoted_text(&wrap(text)));
         let analysis = analyze(&chat(&[wrapped(TIMEOUT), wrapped(r#"{"id":2}"#)]));
         assert_eq!(analysis.findings[0].calls[0].result.as_deref(), Some(TIMEOUT), "{}", wrap(""));
         assert_eq!(verdicts(&chat(&[wrapped(r#"{"id":1}"#), wrapped(r#"{"id":2}"#)])), "1 duplicate", "{}", wrap(""));

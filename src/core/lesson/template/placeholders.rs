@@ -86,7 +86,7 @@ fn vocabulary(task: &Task) -> Placeholders {
         ("earlier entry", Filling::Args(task.args.clone())),
         ("noun", words(&short_word(&effect.noun))),
         ("nouns", words(&short_word(&effect.plural))),
-        ("a noun", words(&effect.one())),
+        ("a noun", words(&effect.noun_with_article())),
         ("creates", words(&fit(creates, WORD_COLUMNS, "…"))),
         ("makes", words(&fit(makes, WORD_COLUMNS, "…"))),
         ("Create", words(&capital(&fit(&create, WORD_COLUMNS, "…")))),
@@ -118,7 +118,7 @@ fn general_story(task: &Task) -> Placeholders {
     let id = short_id(&operation_id(task));
     let arguments = Argument::texts(effect, &task.args);
 
-    let opening = format!("Please {} {} for {id}", effect.infinitive(), effect.one());
+    let opening = format!("Please {} {} for {id}", effect.infinitive(), effect.noun_with_article());
     let request = if arguments.is_empty() {
         format!("{opening}.")
     } else {

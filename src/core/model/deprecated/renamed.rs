@@ -32,6 +32,30 @@ impl Scenario {
 }
 
 impl Effect {
+    /// See [`Self::substitute_nouns`].
+    #[deprecated(note = "renamed to `substitute_nouns`")]
+    pub fn reword(&self, sentence: &str) -> String {
+        self.substitute_nouns(sentence)
+    }
+
+    /// See [`Self::argument_texts`].
+    #[deprecated(note = "renamed to `argument_texts`")]
+    pub fn shown(&self, args: &Args) -> Vec<String> {
+        self.argument_texts(args)
+    }
+
+    /// See [`Self::action_phrase`].
+    #[deprecated(note = "renamed to `action_phrase`")]
+    pub fn does(&self, args: &Args) -> String {
+        self.action_phrase(args)
+    }
+
+    /// See [`Self::noun_with_article`].
+    #[deprecated(note = "renamed to `noun_with_article`")]
+    pub fn one(&self) -> String {
+        self.noun_with_article()
+    }
+
     /// See [`Self::default_for`].
     #[deprecated(note = "renamed to `default_for`")]
     pub fn usual(args: &Args) -> &'static Self {
@@ -44,9 +68,9 @@ impl Effect {
         self.args_suffix(args)
     }
 
-    /// See [`Self::reword`].
-    #[deprecated(note = "renamed to `reword`")]
+    /// See [`Self::substitute_nouns`].
+    #[deprecated(note = "renamed to `substitute_nouns`")]
     pub fn say(&self, sentence: &str) -> String {
-        self.reword(sentence)
+        self.substitute_nouns(sentence)
     }
 }

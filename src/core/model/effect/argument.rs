@@ -23,8 +23,8 @@ pub struct Argument {
 }
 
 impl Argument {
-    /// The arguments of [`Effect::shown`]. If several values contain spaces, they get quotes to keep them apart:
-    /// `"Ann Lee", "March invoice"`.
+    /// The arguments of [`Effect::argument_texts`]. If several values contain spaces, they get quotes to keep them
+    /// apart: `"Ann Lee", "March invoice"`.
     pub fn all(effect: &Effect, args: &Args) -> Vec<Self> {
         Self::within(effect, args, SHOWN_COLUMNS)
     }

@@ -146,9 +146,11 @@ impl Scenario {
             ),
         ];
 
-        // `reword` replaces "charge" with the word for this task's effect.
-        let warnings =
-            checks.into_iter().filter(|(applies, _)| *applies).map(|(_, warning)| task.effect().reword(warning));
+        // `substitute_nouns` replaces "charge" with the word for this task's effect.
+        let warnings = checks
+            .into_iter()
+            .filter(|(applies, _)| *applies)
+            .map(|(_, warning)| task.effect().substitute_nouns(warning));
         warnings.chain(misleading_name_warning("strategy", &strategy.name, strategy)).collect()
     }
 }

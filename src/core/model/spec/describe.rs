@@ -6,7 +6,7 @@ use super::{KeySource, Pin, RunSpec};
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::{KeyRecording, Keys};
 use crate::model::strategy::habit::Habit;
-use crate::model::text::shown;
+use crate::model::text::truncated_name;
 use crate::model::{AgentId, Contract, Scenario, Strategy, Text};
 
 /// A run's key, service and circumstances. Every report and screen takes these words from [`RunSpec::setup`].
@@ -151,7 +151,7 @@ impl Pin {
             Some(names) if names.is_empty() => "No argument is material.".to_owned(),
             Some(names) => {
                 let names: Vec<&str> = names.iter().map(String::as_str).collect();
-                format!("Material arguments: {}.", shown(&Text::new(&names.join(", "))))
+                format!("Material arguments: {}.", truncated_name(&Text::new(&names.join(", "))))
             }
         };
         format!("{lifetime} {material}")

@@ -19,7 +19,7 @@ use super::trial::{FixChange, is_corrected_by, with_fix, without};
 use crate::model::number::counted;
 use crate::model::spec::file::short_strategy_json;
 use crate::model::spec::{Pin, RunSpec};
-use crate::model::text::shown;
+use crate::model::text::truncated_name;
 use crate::model::{SimDuration, Text};
 use crate::recipe::lifetime;
 
@@ -101,7 +101,7 @@ impl Changes {
         if names.is_empty() {
             return None;
         }
-        let listed = shown(&Text::new(&names.join(", ")));
+        let listed = truncated_name(&Text::new(&names.join(", ")));
         Some(FixLine::Remark(format!("The material arguments, which a retry must not change, are {listed}.")))
     }
 

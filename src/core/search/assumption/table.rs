@@ -22,7 +22,7 @@ use super::witness::Witness;
 use crate::model::spec::{KeySource, Pin};
 use crate::model::strategy::Reaction;
 use crate::model::strategy::habit::Setback;
-use crate::model::text::shown;
+use crate::model::text::truncated_name;
 use crate::model::{SimDuration, Text};
 
 /// An assumption of one agent.
@@ -127,7 +127,7 @@ fn change_intended(agent: &Profile) -> Option<Row> {
         return None;
     }
     let names: Vec<&str> = changed.into_iter().map(String::as_str).collect();
-    let names = shown(&Text::new(&names.join(", ")));
+    let names = truncated_name(&Text::new(&names.join(", ")));
     Some(Row::new(AssumptionKind::ChangeIntended, format!("a retry that changes {names} is meant to do so")))
 }
 

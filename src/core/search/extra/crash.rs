@@ -91,8 +91,11 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
         (_, _, Survival::Lost) => "starts over",
         (_, _, Survival::Kept) => "resumes",
     };
-    // `reword` replaces "charge" if the task has another kind of effect.
-    scenario.task.effect().reword(&format!("{} crashes after the charge, and {restart}", agent_name(scenario, agent)))
+    // `substitute_nouns` replaces "charge" if the task has another kind of effect.
+    scenario
+        .task
+        .effect()
+        .substitute_nouns(&format!("{} crashes after the charge, and {restart}", agent_name(scenario, agent)))
 }
 
 /// The crash of an agent that restarts after the service has forgotten its key, as a clause.

@@ -1,12 +1,12 @@
 //! The paragraphs of a run's description, each with its topic.
 //!
-//! An *observed* run comes from a real client or a log. Built-in sentences speak of charges, and `reword` adapts them
-//! to a task with another effect, such as an e-mail.
+//! An *observed* run comes from a real client or a log. Built-in sentences speak of charges, and `substitute_nouns`
+//! adapts them to a task with another effect, such as an e-mail.
 
 use super::{key_reuse, sources};
 use crate::model::Scenario;
 use crate::model::spec::HasSpec as _;
-use crate::model::text::{capital, shown};
+use crate::model::text::{capital, truncated_name};
 use crate::trace::{OutcomeKind, Trace, names};
 
 /// What a paragraph is about.
@@ -67,7 +67,7 @@ pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
     let scenario = trace.scenario();
     let mut all = Vec::new();
     if !scenario.name.is_empty() {
-        all.push((Topic::Scenario, shown(&scenario.name)));
+        all.push((Topic::Scenario, truncated_name(&scenario.name)));
     }
     if let Some(about) = &scenario.about {
         all.push((Topic::About, about.what.to_string()));
@@ -92,7 +92,10 @@ pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
         all.push((Topic::WhatIf, capital(&circumstances.join("; ")) + "."));
     }
     if with_future {
-        all.push((Topic::Fault, format!("{}: {}.", shown(&scenario.fault.name), scenario.fault.plan.describe())));
+        all.push((
+            Topic::Fault,
+            format!("{}: {}.", truncated_name(&scenario.fault.name), scenario.fault.plan.describe()),
+        ));
     }
 
     all.extend(service(trace));
@@ -108,16 +111,19 @@ fn service(trace: &Trace) -> Vec<(Topic, String)> {
     let effect = trace.scenario().task.effect();
     let mut all = Vec::new();
     if trace.knows_contract() {
-        all.push((Topic::Service, format!("{}: {}.", shown(&contract.name), effect.reword(&contract.describe()))));
+        all.push((
+            Topic::Service,
+            format!("{}: {}.", truncated_name(&contract.name), effect.substitute_nouns(&contract.describe())),
+        ));
         let (source, assumptions) = sources(contract);
         all.extend(source.into_iter().chain(assumptions).map(|text| (Topic::Continued, text)));
-        all.push((Topic::Continued, effect.reword(&key_reuse(contract))));
+        all.push((Topic::Continued, effect.substitute_nouns(&key_reuse(contract))));
     } else {
         all.push((Topic::Service, "Its idempotency contract is unknown.".to_owned()));
     }
 
     for prior in &contract.ledger {
-        let args = effect.shown(&prior.0).join(", ");
+        let args = effect.argument_texts(&prior.0).join(", ");
         all.push((Topic::Before, format!("Already in the ledger at the start: {args}.")));
     }
     all
@@ -139,7 +145,7 @@ fn outcome(trace: &Trace) -> String {
 
 /// An outcome's name, followed by its meaning.
 fn explain_outcome(trace: &Trace, kind: OutcomeKind) -> String {
-    format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().reword(kind.meaning()))
+    format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().substitute_nouns(kind.meaning()))
 }
 
 /// Each agent's task, followed by its strategy. A later agent may share the first one's, which is not repeated.
@@ -158,8 +164,8 @@ fn agents(trace: &Trace) -> Vec<(Topic, String)> {
         let task = trace.task_of(agent);
         let (tool, args) = trace.tool_call_of(agent);
         let request = task.effect().asked(args);
-        let id = shown(&task.id);
-        let tool = shown(&tool);
+        let id = truncated_name(&task.id);
+        let tool = truncated_name(&tool);
         all.push((Topic::Task, format!("{start}{request} ({id}, tool {tool}). Goal: exactly once.")));
 
         let has_own_strategy = later_agent.is_none_or(|later| later.strategy.is_some());
@@ -168,8 +174,8 @@ fn agents(trace: &Trace) -> Vec<(Topic, String)> {
             all.push((Topic::Observed, format!("{}. This run was not simulated.", observed.source)));
         } else if has_own_strategy {
             let prefix = if later_agent.is_some() { format!("{name}: ") } else { String::new() };
-            let title = capital(&shown(&names::of_strategy(trace.strategy_of(agent))));
-            let description = task.effect().reword(&trace.spec().describe_strategy(agent));
+            let title = capital(&truncated_name(&names::of_strategy(trace.strategy_of(agent))));
+            let description = task.effect().substitute_nouns(&trace.spec().describe_strategy(agent));
             all.push((Topic::Strategy, format!("{prefix}{title}. {description}")));
         }
     }

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::{Entry, Live, TaskName, UpstreamOutcome};
 use crate::model::TaskId;
-use crate::model::json::plain;
+use crate::model::json::unquoted_text;
 use crate::trace::{ChargeId, MessageId, Response};
 
 /// The earlier names of two enums. Type aliases would give a warning, but break `use When::Variant`.
@@ -169,7 +169,7 @@ impl Live {
 
     /// A call's tool or route, without ids. `/orders/17/pay` and `/orders/18/pay` give the same text.
     fn route(&self, call: u32) -> String {
-        let tool = self.call_args(call as usize).map().get("tool").map(plain);
+        let tool = self.call_args(call as usize).map().get("tool").map(unquoted_text);
         let has_no_digit = |part: &&str| !part.contains(|letter: char| letter.is_ascii_digit());
         tool.unwrap_or_default().split('/').filter(has_no_digit).collect()
     }

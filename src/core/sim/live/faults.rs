@@ -7,7 +7,7 @@
 
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{Call, CallFault, Outage};
-use crate::model::number::place;
+use crate::model::number::find_or_push;
 use crate::model::{Fault, FaultPlan, Scenario, SimDuration, Text};
 
 /// A sent call stores its fault as an index into the plan. This index is beyond every plan.
@@ -157,7 +157,7 @@ impl Faults {
         // A call finds its fault by index, so the call number in the entry does not matter. Reuse an entry that differs
         // only in that number, or else append this one.
         let is_equivalent = |other: &CallFault| CallFault { call: entry.call, ..*other } == *entry;
-        Some(place(&mut self.plan.calls, is_equivalent, || *entry))
+        Some(find_or_push(&mut self.plan.calls, is_equivalent, || *entry))
     }
 
     /// Replaces a call's entry in `injected`, or removes it for `None`. An entry beyond a plan's limits is left out.

@@ -114,7 +114,7 @@ impl<'a> Chain<'a> {
     fn add_charge(&mut self, charge: &Charge) {
         let sentence = match charge.request {
             Some(request) => {
-                let does = self.effect().does(self.trace.args(charge.args));
+                let does = self.effect().action_phrase(self.trace.args(charge.args));
                 let label = self.trace.message_label(request);
                 format!("The service {does} for {label}. {}", self.why_treated_as_new(charge))
             }

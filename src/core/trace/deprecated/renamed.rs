@@ -1,11 +1,23 @@
 //! The earlier names of renamed methods.
 
 use crate::model::task::Args;
-use crate::model::{AgentId, Time};
+use crate::model::{AgentId, Scenario, Time};
 use crate::trace::judgement::{AgentResult, TaskResult};
-use crate::trace::{Action, Event, LedgerStatus, MessageId, Trace};
+use crate::trace::{Action, Event, LedgerStatus, MessageId, Report, Tally, Trace};
 
 impl Trace {
+    /// See [`Self::report_text`].
+    #[deprecated(note = "renamed to `report_text`")]
+    pub fn said(&self) -> String {
+        self.report_text()
+    }
+
+    /// See [`Self::charge_counts_text`].
+    #[deprecated(note = "renamed to `charge_counts_text`")]
+    pub fn charged(&self) -> String {
+        self.charge_counts_text()
+    }
+
     /// See [`Self::unmet_expectations`].
     #[deprecated(note = "renamed to `unmet_expectations`")]
     pub fn amiss(&self) -> Vec<String> {
@@ -100,5 +112,21 @@ impl Trace {
     #[deprecated(note = "renamed to `client_name`")]
     pub fn whose(&self) -> String {
         self.client_name()
+    }
+}
+
+impl AgentResult<'_> {
+    /// See [`Self::report_text`].
+    #[deprecated(note = "renamed to `report_text`")]
+    pub fn said(&self) -> String {
+        self.report_text()
+    }
+}
+
+impl Tally {
+    /// See [`Self::reports_per_agent`].
+    #[deprecated(note = "renamed to `reports_per_agent`")]
+    pub fn said(&self, scenario: &Scenario) -> Vec<Option<Report>> {
+        self.reports_per_agent(scenario)
     }
 }

@@ -11,7 +11,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
 use super::{LabelKind, is_retry_setting, is_uuid};
@@ -76,7 +76,7 @@ impl Comparison {
                 self.compare_values(first_item, second_item);
             }
         } else {
-            self.compare_texts(&plain(first), &plain(second));
+            self.compare_texts(&unquoted_text(first), &unquoted_text(second));
         }
     }
 
@@ -116,7 +116,7 @@ fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
 
 /// A title names its object, so a retry keeps at least a third of its words.
 fn is_other_title(first: &Value, second: &Value) -> bool {
-    let [first, second] = [first, second].map(|title| vocabulary(&plain(title)));
+    let [first, second] = [first, second].map(|title| vocabulary(&unquoted_text(title)));
     3 * first.intersection(&second).count() < first.len().min(second.len())
 }
 

@@ -1,6 +1,6 @@
 //! Reads HTTP statuses, and the bodies with which a service answers a repeated request.
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::content::ContentReader;
@@ -18,7 +18,9 @@ pub(super) fn read(status: u16, body: Option<&Value>, reader: ContentReader<'_>)
         // MCP 2026-07-28 sends every "invalid params" error under status 400, even one that a tool raised halfway.
         (400, Some(body)) if body["error"]["code"] == rpc::INVALID_PARAMS => rpc::read(body, reader),
         // These statuses usually mean that another request is running, but this body says that the conflict is final.
-        (409 | 423 | 425, Some(body)) if names_settled_conflict(&plain(body)) => Rule::RefusalStatus(status).into(),
+        (409 | 423 | 425, Some(body)) if names_settled_conflict(&unquoted_text(body)) => {
+            Rule::RefusalStatus(status).into()
+        }
         _ => read_error_status(status).into(),
     }
 }

@@ -12,7 +12,7 @@
 //! | `{"status": "queued", "error": "timed out"}` | A guessed timeout |
 //! | `{"id": 7, "message": "timed out"}` | A success: the message belongs to the object that the call made |
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
 use super::content::ContentReader;
@@ -219,7 +219,7 @@ pub(super) fn read_http_status(value: &Value) -> Option<Rule> {
     if !value.is_number() && !value.is_string() {
         return None;
     }
-    phrases::error_status(&plain(value)).map(http::read_relayed_status)
+    phrases::error_status(&unquoted_text(value)).map(http::read_relayed_status)
 }
 
 /// A shell reports signal N as 128 + N, and Python as -N. `timeout(1)` exits with 124.

@@ -4,7 +4,7 @@
 //! first comes before the tool runs and the second after it, and only the SDK's wording tells them apart. That wording
 //! proves a rejection, so it is parsed exactly, and not matched as a phrase.
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::content::ContentReader;
@@ -44,7 +44,7 @@ pub(super) fn read(response: &Value, reader: ContentReader<'_>) -> Reading {
 /// tasks extension of MCP 2026-07-28, and `result.task.taskId` in MCP 2025-11-25.
 pub(crate) fn task_id(result: &Value) -> Option<String> {
     let task = if result["resultType"] == "task" { result } else { &result["task"] };
-    task.get("taskId").map(plain)
+    task.get("taskId").map(unquoted_text)
 }
 
 fn read_error(error: &Value, reader: ContentReader<'_>) -> Reading {

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::names;
@@ -78,7 +78,7 @@ impl DeclaredSecrets {
         match value {
             Value::Object(members) => members.values().for_each(|member| self.add_strings_and_numbers(member)),
             Value::Array(items) => items.iter().for_each(|item| self.add_strings_and_numbers(item)),
-            Value::String(_) | Value::Number(_) => self.add(&plain(value)),
+            Value::String(_) | Value::Number(_) => self.add(&unquoted_text(value)),
             Value::Null | Value::Bool(_) => {}
         }
     }

@@ -7,7 +7,7 @@
 //! An *echo* is a known secret in a place where nothing marks it, such as a password that an error quotes. *Declared*
 //! secrets are those that the user passed in options. Only a *strict* masker has them, and it masks more readily.
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
 use super::echoes::{Echo, KnownSecrets};
@@ -122,7 +122,7 @@ impl<'a> Pass<'a> {
             Value::String(text) if secrecy.covers(text) => self.mask_credential(text),
             Value::String(text) => self.mask_text(text),
             Value::Number(_) if secrecy == Secrecy::Always => {
-                if let Some(mask) = self.collect_or_mask(&plain(value)) {
+                if let Some(mask) = self.collect_or_mask(&unquoted_text(value)) {
                     *value = mask.into();
                 }
             }

@@ -10,7 +10,7 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
@@ -64,7 +64,7 @@ impl Proxy<'_> {
             Some("tasks/cancel") => Method::Cancel,
             _ => return,
         };
-        let Some(task) = request.json["params"].get("taskId").map(plain) else { return };
+        let Some(task) = request.json["params"].get("taskId").map(unquoted_text) else { return };
         if method == Method::Cancel {
             self.coordinator.stop_task(&mut self.journal, task.clone());
         }
@@ -116,7 +116,7 @@ impl Proxy<'_> {
     }
 
     pub(super) fn on_task_notification(&mut self, notification: Message) {
-        let task = plain(&notification.json["params"]["taskId"]);
+        let task = unquoted_text(&notification.json["params"]["taskId"]);
         if let Some(report) = member(&notification.text, "params")
             && let Some(end) = self.end_from_status_report(&task, report)
         {

@@ -1,7 +1,7 @@
 //! The arguments that differ between attempts, cut to the part that differs.
 
 use retryscope_core::model::Text;
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::{ChangedArgument, FindingCall, LISTED_MAX};
@@ -35,8 +35,8 @@ fn collect_changes(path: &str, before: Option<&Value>, after: Option<&Value>, ch
         return;
     }
 
-    let old_text: Vec<char> = before.map(plain).unwrap_or_default().chars().collect();
-    let new_text: Vec<char> = after.map(plain).unwrap_or_default().chars().collect();
+    let old_text: Vec<char> = before.map(unquoted_text).unwrap_or_default().chars().collect();
+    let new_text: Vec<char> = after.map(unquoted_text).unwrap_or_default().chars().collect();
     changes.push(ChangedArgument {
         path: Text::new(path),
         before: before.is_some().then(|| differing_part(&old_text, &new_text)),

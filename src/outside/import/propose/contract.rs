@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use retryscope_core::model::contract::{InProgress, Keys, Repeat, Retention};
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::strategy::Verify;
 use retryscope_core::model::{SimDuration, Text};
 use serde_json::json;
@@ -48,7 +48,7 @@ impl Proposal {
         if let Some((keys, reason)) = key_requirement(task) {
             self.rename_contract();
             self.scenario.contract.keys = keys;
-            self.explain("contract.keys", plain(&json!(keys)), Certainty::Inferred, reason);
+            self.explain("contract.keys", unquoted_text(&json!(keys)), Certainty::Inferred, reason);
         } else if let Some(reuse) = by_key.iter().find_map(|deliveries| KeyReuse::find(deliveries)) {
             self.rename_contract();
             self.infer_from_key_reuse(&reuse);

@@ -4,7 +4,7 @@
 //! one field of the strategy, and explains how certain that value is. For example, two attempts that each timed out
 //! after 30 s give a `strategy.timeout` of 30 s, marked as observed. The log's times are nanoseconds.
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::number::{WholeNumber, counted};
 use retryscope_core::model::strategy::{
     Attempts, Backoff, Factor, KeyPolicy, OnExhausted, Reaction, RetryOn, Transport, Verify,
@@ -151,7 +151,7 @@ impl Proposal {
     fn infer_key(&mut self, task: &Task) {
         let (policy, certainty, reason) = key_policy(task);
         self.scenario.strategy.key = policy;
-        self.explain("strategy.key", plain(&json!(policy)), certainty, reason);
+        self.explain("strategy.key", unquoted_text(&json!(policy)), certainty, reason);
     }
 
     fn infer_verify(&mut self, task: &Task) {
@@ -164,7 +164,7 @@ impl Proposal {
             _ => (Verify::LookAlike, format!("{reads} followed a call")),
         };
         self.scenario.strategy.verify = verify;
-        self.explain("strategy.verify", plain(&json!(verify)), Certainty::Inferred, reason);
+        self.explain("strategy.verify", unquoted_text(&json!(verify)), Certainty::Inferred, reason);
     }
 
     /// Infers what the client does after a refusal, such as HTTP 409 or 429.
@@ -183,7 +183,12 @@ impl Proposal {
                 _ => Reaction::Fail,
             };
             *(setting.field)(&mut self.scenario.strategy) = reaction;
-            self.explain(setting.path, plain(&json!(reaction)), Certainty::Inferred, "the task ended with a refusal");
+            self.explain(
+                setting.path,
+                unquoted_text(&json!(reaction)),
+                Certainty::Inferred,
+                "the task ended with a refusal",
+            );
         }
     }
 
@@ -203,7 +208,7 @@ impl Proposal {
             _ => (OnExhausted::Failed, Certainty::Default, "the log does not show the client running out of attempts"),
         };
         self.scenario.strategy.on_exhausted = exhausted;
-        self.explain("strategy.onExhausted", plain(&json!(exhausted)), certainty, reason);
+        self.explain("strategy.onExhausted", unquoted_text(&json!(exhausted)), certainty, reason);
     }
 }
 

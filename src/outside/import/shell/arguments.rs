@@ -69,7 +69,7 @@ impl Identity {
     /// `--to ann a.txt b.txt` gives `to`, `operand` and `operand 2`.
     pub(super) fn add(&mut self, name: &str, value: Value) {
         if fields::is_key(name) {
-            self.key = Some(retryscope_core::model::json::plain(&value));
+            self.key = Some(retryscope_core::model::json::unquoted_text(&value));
             self.key_name = Some(name.to_owned());
         } else if self.fields.contains_key(name) {
             self.fields.insert(format!("{name} {}", self.fields.len()), value);

@@ -3,7 +3,7 @@
 //! A *block* is one item of content, such as `{"type": "text", "text": "ok"}`. An *envelope* is an object around the
 //! content, such as `{"content": [...], "isError": true}`. Both are *wrappers*, and may be nested.
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::{Value, json};
 
 use super::ToolResult;
@@ -14,7 +14,7 @@ use crate::import::{failure, shell};
 
 /// An id or name. Empty if absent.
 pub(super) fn identifier(value: &Value) -> String {
-    if value.is_null() { String::new() } else { plain(value) }
+    if value.is_null() { String::new() } else { unquoted_text(value) }
 }
 
 /// The text in a string or a list of content blocks, without the model's reasoning.
@@ -86,7 +86,7 @@ impl ToolResult {
             Value::Array(blocks) if blocks.iter().all(is_block) && !message_text(output).is_empty() => {
                 message_text(output)
             }
-            other => plain(other),
+            other => unquoted_text(other),
         };
         parsed.unwrap_or_else(|| output.clone())
     }

@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use hyper::Method;
 pub use hyper::Uri as Address;
-use retryscope_core::model::text::fits;
+use retryscope_core::model::text::matches_pattern;
 use retryscope_core::model::{Effect, Text};
 
 pub use crate::count::Count;
@@ -69,7 +69,7 @@ impl FromStr for Pattern {
 
 impl Pattern {
     pub fn matches_route(&self, method: &Method, path: &str) -> bool {
-        fits(&self.path, path) && self.method.as_ref().is_none_or(|expected| expected == method)
+        matches_pattern(&self.path, path) && self.method.as_ref().is_none_or(|expected| expected == method)
     }
 
     /// Whether it selects every request of its method, and so says nothing about any route.
@@ -79,6 +79,6 @@ impl Pattern {
 
     pub fn matches_body(&self, body: &[u8]) -> bool {
         // Most patterns have no text, and an upload is expensive to decode.
-        self.body == "**" || fits(&self.body, &String::from_utf8_lossy(body))
+        self.body == "**" || matches_pattern(&self.body, &String::from_utf8_lossy(body))
     }
 }

@@ -399,7 +399,7 @@ fn is_mock(live: &Live) -> bool {
 /// Describes calls by their number and arguments. `indices` count from 0.
 fn describe_calls(live: &Live, indices: &[usize]) -> Vec<String> {
     let describe = |call: usize| {
-        let arguments = live.trace().scenario().task.effect().shown(live.call_args(call)).join(" ");
+        let arguments = live.trace().scenario().task.effect().argument_texts(live.call_args(call)).join(" ");
         format!("request {call} ({})", fit(&Text::new(&arguments), ARGUMENTS_WIDTH_MAX, "..."))
     };
     indices.iter().map(|index| describe(index + 1)).collect()

@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 /// Adds `Mcp-Param-NAME` for each argument whose schema has `x-mcp-header`, at any depth of `properties`.
@@ -16,7 +16,7 @@ pub(super) fn add_parameters(headers: &mut HeaderMap, schema: &Value, arguments:
             Value::Null | Value::Array(_) => {}
             Value::Bool(_) | Value::Number(_) | Value::String(_) => {
                 if let Some(name) = header_name(property_schema) {
-                    _ = headers.try_insert(name, encode(&plain(argument)));
+                    _ = headers.try_insert(name, encode(&unquoted_text(argument)));
                 }
             }
         }

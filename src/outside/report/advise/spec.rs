@@ -17,7 +17,7 @@ use crate::report::fix::ClientFix;
 use crate::report::json::pretty;
 use crate::report::markdown::cell;
 use crate::report::outline::{Length, Outline};
-use crate::report::{assumptions, build_string, contract_label, excerpt, fix, shown, story};
+use crate::report::{assumptions, build_string, contract_label, excerpt, fix, story, truncated_name};
 
 /// Introduces the recipe's pseudocode, which leaves out too much to be copied.
 const RECIPE_INTRODUCTION: &str = "The recipe in outline, which is not complete code:";
@@ -162,7 +162,7 @@ fn write_scenario_and_ci(out: &mut impl Write, advice: &SpecAdvice, file: &str) 
 }
 
 fn tool_and_contract(advice: &SpecAdvice) -> String {
-    let tool = shown(&advice.spec().settings().task.tool);
+    let tool = truncated_name(&advice.spec().settings().task.tool);
     format!("{tool} against {}", contract_label(&advice.spec().settings().contract.name))
 }
 
@@ -171,7 +171,7 @@ fn answers(run: &RunSpec) -> Vec<(String, String)> {
     let scenario = run.settings();
     let effect = scenario.task.effect();
     let relevant = all_questions().into_iter().filter(|question| is_relevant(question, scenario));
-    relevant.map(|question| (effect.reword(&question.ask), answer_text_in(&question, run))).collect()
+    relevant.map(|question| (effect.substitute_nouns(&question.ask), answer_text_in(&question, run))).collect()
 }
 
 /// The advice as JSON. `assumed` means that the user gave no answers.

@@ -6,7 +6,7 @@
 
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::{caveat, steps};
-use retryscope_core::model::text::{capital, shown};
+use retryscope_core::model::text::{capital, truncated_name};
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::{Event, EventKind, Message, OutcomeKind, Payload, Report};
 
@@ -158,7 +158,7 @@ impl<'a> History<'a> {
             return None;
         }
 
-        let id = shown(&self.trace.task_of(agent).id);
+        let id = truncated_name(&self.trace.task_of(agent).id);
         let clause = format!("the harness resent the key and arguments from its record of {id}");
         Some(Cause::of_sender(request, &clause))
     }
@@ -187,7 +187,9 @@ impl<'a> History<'a> {
             OutcomeKind::Right => format!("There is one {noun}, as the agent reports."),
             OutcomeKind::HonestUnknown => format!("{name} cannot know the outcome, so it asks a person."),
             OutcomeKind::HonestFailure => format!("{name} reports \"failed\", and there is no {noun}{of_task}."),
-            OutcomeKind::FalseFailure => format!("{name} reports \"failed\", but there is {}{of_task}.", effect.one()),
+            OutcomeKind::FalseFailure => {
+                format!("{name} reports \"failed\", but there is {}{of_task}.", effect.noun_with_article())
+            }
             OutcomeKind::FalseSuccess => format!("{name} reports \"completed\", but there is no {noun}{of_task}."),
             OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate => "A task took effect more than once.".to_owned(),
         }

@@ -80,7 +80,7 @@ pub(crate) struct Ending {
 
 impl Ending {
     pub(crate) fn new(scenario: &Scenario, tally: &Tally, kind: OutcomeKind, caveat: Option<Caveat>) -> Self {
-        let reports = tally.said(scenario);
+        let reports = tally.reports_per_agent(scenario);
         let others = reports.iter().filter(|report| **report != Some(Report::Completed));
         Self {
             counts: tally.charged_each(scenario),

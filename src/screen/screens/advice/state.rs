@@ -355,7 +355,7 @@ impl AdviceState {
         let mut refused = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
             let Ok(changed) = answered_spec(&self.answered, &[answer]) else {
-                let answer_text = self.scenario().task.effect().reword(&answer.say);
+                let answer_text = self.scenario().task.effect().substitute_nouns(&answer.say);
                 refused.get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
                 continue;
             };

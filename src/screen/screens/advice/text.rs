@@ -17,8 +17,9 @@ pub(crate) fn clipboard_text(advising: &AdviceState) -> Option<String> {
     let mut checklist = vec!["Checklist:".to_owned()];
     checklist.extend(advice.precautions().iter().map(|item| format!("[ ] {item}")));
     let answers = advising.questions.iter().map(|question| {
-        // The questions are written about a charge. `reword` puts in the effect of the user's task, such as an email.
-        let question_text = spec.base_scenario().task.effect().reword(&question.ask);
+        // The questions are written about a charge. `substitute_nouns` puts in the effect of the user's task, such as
+        // an email.
+        let question_text = spec.base_scenario().task.effect().substitute_nouns(&question.ask);
         format!("{question_text}\n  {}", answer_text_in(question, spec))
     });
 

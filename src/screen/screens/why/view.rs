@@ -166,9 +166,11 @@ fn question(scene: &Scene<'_>, why: &Why) -> String {
         (Some(_), _) if why.charges.len() == 2 => format!("Why are there {}?", effect.counted(2)),
         (Some(duplicate), _) => format!("Why is {} a duplicate?", trace.effect_id(duplicate.id)),
         (None, OutcomeKind::HonestUnknown) => "Why does a person have to decide?".to_owned(),
-        (None, OutcomeKind::FalseFailure) => format!("Why does the agent report \"failed\" after {}?", effect.one()),
+        (None, OutcomeKind::FalseFailure) => {
+            format!("Why does the agent report \"failed\" after {}?", effect.noun_with_article())
+        }
         (None, OutcomeKind::FalseSuccess) => {
-            format!("Why does the agent report \"completed\" without {}?", effect.one())
+            format!("Why does the agent report \"completed\" without {}?", effect.noun_with_article())
         }
         (None, OutcomeKind::HonestFailure) => format!("Why is there no {noun}?"),
         (None, _) => format!("Why is there no second {noun}?"),

@@ -24,7 +24,7 @@ impl Stage<'_> {
     /// Adds `model wants a charge`, or `model asks again` for a repeat. The call's arguments are not shown.
     pub(super) fn asking_label(&self, label: Label, agent: AgentId, is_repeat: bool) -> Label {
         let id = self.fitted_operation_id(agent);
-        let effect = self.scene.trace.task_of(agent).effect().one();
+        let effect = self.scene.trace.task_of(agent).effect().noun_with_article();
         let forms = if is_repeat {
             vec![format!("asks again for {id}"), "asks again".to_owned(), "asks".to_owned()]
         } else {

@@ -70,7 +70,10 @@ fn the_start_of_an_argument_is_that_of_its_whole_text() {
             let text = piece.repeat(count);
             for value in [json!(text), json!([text, null])] {
                 let args: Args = serde_json::from_value(json!({ "body": value })).expect("arguments");
-                assert_eq!(Effect::default_for(&args).shown(&args), [fit(&Effect::whole("body", &value), 60, "...")]);
+                assert_eq!(
+                    Effect::default_for(&args).argument_texts(&args),
+                    [fit(&Effect::whole("body", &value), 60, "...")]
+                );
             }
         }
     }

@@ -112,7 +112,7 @@ fn the_hashed_key_loses_a_second_purchase() {
     assert_eq!(charges(&app), [2]);
     press(&mut app, "5");
     assert_eq!(app.trace().spec().key(), &KeySource::Hashed);
-    assert_eq!(app.trace().charged(), "2/0");
+    assert_eq!(app.trace().charge_counts_text(), "2/0");
 }
 
 #[test]

@@ -29,7 +29,8 @@ fn options_that_change_the_outcome_come_first_and_their_absence_is_stated() {
             let is_same: Vec<bool> = options
                 .iter()
                 .map(|option| {
-                    option.tally.charges == own.charges && option.tally.said(&scenario) == own.said(&scenario)
+                    option.tally.charges == own.charges
+                        && option.tally.reports_per_agent(&scenario) == own.reports_per_agent(&scenario)
                 })
                 .collect();
             let shown = screen(&app);

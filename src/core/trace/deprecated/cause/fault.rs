@@ -59,7 +59,7 @@ impl<'a> Chain<'a> {
         }
         let processing = match self.trace.scenario().contract.processing {
             SimDuration::ZERO => String::new(),
-            duration => format!(", {} takes {}", self.effect().one(), duration.human()),
+            duration => format!(", {} takes {}", self.effect().noun_with_article(), duration.human()),
         };
         let latency = self.trace.scenario().network.latency.human();
         let wait = until.since(request.sent_at).human();

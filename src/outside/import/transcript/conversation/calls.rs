@@ -14,7 +14,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
 use super::{Conversation, Read, WaitingCall, Write};
@@ -184,7 +184,7 @@ impl Conversation {
         if self.running_commands.is_empty() || input.contains_key("command") || input.contains_key("cmd") {
             return None;
         }
-        HANDLE_FIELDS.iter().find_map(|name| self.running_commands.get(&plain(input.get(*name)?))).cloned()
+        HANDLE_FIELDS.iter().find_map(|name| self.running_commands.get(&unquoted_text(input.get(*name)?))).cloned()
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! | First result | Alone, it counts as | If the repeat | It becomes |
 //! |---|---|---|---|
-//! | "Error: something went wrong" | `Failed`, with no effect | comes with no change in between, such as an edit | `AmbiguousError` |
+//! | "Error: something went wrong" | `Failed`, with no effect | follows no edit or other change | `AmbiguousError` |
 //! | "Error: template not found" | `Declined`, with no effect | succeeds with no change in between | `AmbiguousError` |
 //! | The work is still running | a success | succeeds in the same turn | `TimedOut` |
 //! | `{}` from `create_ticket` | a success | succeeds in the same turn | `Unconfirmed` |

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use retryscope_core::model::Text;
-use retryscope_core::model::text::shown;
+use retryscope_core::model::text::truncated_name;
 
 use super::{FoundKey, Placement};
 use crate::lab::engine::Engine;
@@ -44,7 +44,7 @@ impl KeyPlace {
             Self::Field(name) => (name, "field of the body"),
             Self::Query(name) => (name, "query parameter"),
         };
-        format!("the {} {kind}", shown(&Text::new(name)))
+        format!("the {} {kind}", truncated_name(&Text::new(name)))
     }
 }
 

@@ -4,7 +4,7 @@
 //! depth of `{"meta": {"token": "k1"}}` gives the field `meta.token` and the value `k1`.
 
 use hyper::header::HeaderMap;
-use retryscope_core::model::json::plain;
+use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::text::capital;
 use serde_json::Value;
 
@@ -106,7 +106,7 @@ fn read_field(tree: &Value, name: &str, matching: Matching) -> Option<(String, S
 }
 
 fn non_empty_text(value: &Value) -> Option<String> {
-    if value.is_null() || value == "" { None } else { Some(plain(value)) }
+    if value.is_null() || value == "" { None } else { Some(unquoted_text(value)) }
 }
 
 /// Follows one step of a path. A path may leave out the index of a list: `items.id` is the first `id` in any item.
@@ -125,7 +125,9 @@ fn child<'a>(value: &'a Value, step: &str) -> Option<&'a Value> {
 fn path_to(value: &Value, is_named: &dyn Fn(&str) -> bool, key: &str) -> Option<String> {
     match value {
         Value::Object(members) => {
-            if let Some((name, _)) = members.iter().find(|(name, member)| is_named(name) && plain(member) == key) {
+            if let Some((name, _)) =
+                members.iter().find(|(name, member)| is_named(name) && unquoted_text(member) == key)
+            {
                 return Some(name.clone());
             }
             members.iter().find_map(|(name, member)| Some(format!("{name}.{}", path_to(member, is_named, key)?)))

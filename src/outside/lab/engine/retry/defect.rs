@@ -3,7 +3,7 @@
 
 use retryscope_core::model::Text;
 use retryscope_core::model::number::{counted, thousands};
-use retryscope_core::model::text::shown;
+use retryscope_core::model::text::truncated_name;
 
 use super::difference::{DefectiveField, Differences, FieldDefect, NAMES_MAX, WHOLE_BODY};
 use crate::evidence::secrets;
@@ -191,5 +191,5 @@ pub(super) fn changed_names(body: &Differences, query: &Differences) -> Vec<Stri
 
 /// The client's own text, without its secrets and in a form that a report can show.
 fn masked(text: &str) -> String {
-    shown(&Text::new(&secrets::mask_text(text)))
+    truncated_name(&Text::new(&secrets::mask_text(text)))
 }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use hyper::header::HeaderMap;
 use parking_lot::Mutex;
-use retryscope_core::model::text::fits;
+use retryscope_core::model::text::matches_pattern;
 use serde_json::Value;
 use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::sync::watch;
@@ -146,7 +146,7 @@ impl StdioProxy {
         if self.patterns.is_empty() {
             return !self.interceptor.is_read_only(tool);
         }
-        self.patterns.iter().any(|pattern| fits(pattern, tool))
+        self.patterns.iter().any(|pattern| matches_pattern(pattern, tool))
     }
 
     async fn intercept(self: Arc<Self>, request: Arc<Message>) {

@@ -35,7 +35,7 @@ fn table(live: &Live) -> String {
     let mut table = "Executions, by tool and arguments:\n".to_owned();
     for (task, first) in &first_by_task {
         let times = live.charged_each()[*task];
-        let call = live.charge(*first).map(|charge| effect.shown(&charge.args).join(" ")).unwrap_or_default();
+        let call = live.charge(*first).map(|charge| effect.argument_texts(&charge.args).join(" ")).unwrap_or_default();
         _ = writeln!(table, "{} {times:>3}  {call}", if times > 1 { "!" } else { " " });
     }
 

@@ -23,7 +23,7 @@ use retryscope_core::internal::names::{RATE_LIMITED, REFUSED, RESET};
 use retryscope_core::internal::spec::{Pin, RunSpec};
 use retryscope_core::internal::steps::patience;
 use retryscope_core::model::strategy::Reaction;
-use retryscope_core::model::text::{fit, shown};
+use retryscope_core::model::text::{fit, truncated_name};
 
 use super::{
     LOOKUP_FAILED, Step, after_failed_lookup, after_last_attempt, any_of, code_for, exit_line, results_leading_to,
@@ -128,7 +128,7 @@ fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
     let changed = material.iter().find(|name| retry_args.iter().flatten().any(|args| args.contains_key(*name)));
 
     let name = changed.or_else(|| material.get(AMOUNT)).or_else(|| material.first())?;
-    Some(if name == AMOUNT { "amount".to_owned() } else { fit(&shown(name), NAME_COLUMNS, "…") })
+    Some(if name == AMOUNT { "amount".to_owned() } else { fit(&truncated_name(name), NAME_COLUMNS, "…") })
 }
 
 /// Whether a line is among the first to be hidden if the listing is too long for its area.

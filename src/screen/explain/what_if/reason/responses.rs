@@ -48,7 +48,7 @@ pub(super) fn error_after_effect(after: Facts<'_>) -> Option<String> {
     if after.trace.ledger().iter().all(|effect| effect.request.is_none()) {
         return Some(format!(
             "No request takes effect in this run, so no 500 follows {}.",
-            after.trace.scenario().task.effect().one()
+            after.trace.scenario().task.effect().noun_with_article()
         ));
     }
     if !has_received_error {

@@ -99,7 +99,7 @@ fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advisi
 
 /// Adapts a text about a charge to the effect of the user's task, such as an email.
 fn in_words_of_task(advising: &AdviceState, text: &str) -> String {
-    advising.scenario().task.effect().reword(text)
+    advising.scenario().task.effect().substitute_nouns(text)
 }
 
 /// Makes the choices at the top of `area` clickable, except for the extra one that takes a typed time.

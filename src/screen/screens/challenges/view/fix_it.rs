@@ -162,7 +162,7 @@ fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole
 fn explanation(input: &ChallengeInput<'_>) -> String {
     let run = input.edit.spec();
     let value = input.challenges.fix_it_setting().value_in(input.challenges.chosen_spec(), run);
-    run.base_scenario().task.effect().reword(value.explanation())
+    run.base_scenario().task.effect().substitute_nouns(value.explanation())
 }
 
 /// Names the run. A fix that survives this run may fail others, so the heading also says how to test it, if that fits.

@@ -221,7 +221,7 @@ fn long_result(run: &Trace) -> String {
     }
     let counts = counts.join(", ");
 
-    let reports = tally.said(run.scenario());
+    let reports = tally.reports_per_agent(run.scenario());
     if reports.len() > 1 {
         let reports = reports.iter().map(|report| report.map_or("nothing".to_owned(), |report| report.to_string()));
         return format!("{counts}; the agents report {}.", join_values(reports));

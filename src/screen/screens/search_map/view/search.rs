@@ -57,9 +57,10 @@ struct SearchStatus {
 /// Draws the tab. Returns the unused area below it.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &ViewInput<'_>) -> Rect {
     let appearance = input.appearance;
-    // The label says "charge", which `reword` replaces if the scenario is about something else, such as an email.
+    // The label says "charge", which `substitute_nouns` replaces if the scenario is about something else, such as an
+    // email.
     let (label, _outcomes) = search.forbids();
-    let forbidden_label = input.trace().scenario().task.effect().reword(label);
+    let forbidden_label = input.trace().scenario().task.effect().substitute_nouns(label);
 
     let settings_area = if area.height >= TOP_MARGIN_FROM { skip_rows(area, 1) } else { area };
     let settings = Setting::ALL.map(|setting| setting_row(appearance, search, setting, &forbidden_label));

@@ -135,7 +135,7 @@ fn draw_large_number(frame: &mut Frame<'_>, cell: Rect, appearance: Appearance, 
 
 /// The reports of a run's agents, longest form first.
 fn report_labels(run: &Trace, tally: &Tally) -> [String; 3] {
-    let reports = tally.said(run.scenario());
+    let reports = tally.reports_per_agent(run.scenario());
     let short = join_values(reports.iter().map(|report| report.map_or("nothing", names::of_report).to_owned()));
     let full = join_values(reports.iter().map(|report| match report {
         Some(report) => report.to_string(),

@@ -68,7 +68,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
         let rows = if screen_rows < LONG_DESCRIPTION_FROM { 4 } else { 8 };
         text.add(Priority::Required, service_description(input, columns, rows));
         if !input.view.is_lesson_page() {
-            let reuse = grid.base.task.effect().reword(&key_reuse(&grid.base.contract));
+            let reuse = grid.base.task.effect().substitute_nouns(&key_reuse(&grid.base.contract));
             text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, &reuse, columns));
         }
     }
@@ -155,7 +155,7 @@ fn service_description(input: &PageInput<'_>, columns: usize, rows: usize) -> Ve
         grid.contract_index() + 1,
         grid.contracts().len(),
         truncate(appearance, &wording::service(contract), CONTRACT_NAME_MAX),
-        grid.base.task.effect().reword(&contract.brief()),
+        grid.base.task.effect().substitute_nouns(&contract.brief()),
     );
 
     let (source, assumptions) = sources(contract);

@@ -93,7 +93,7 @@ fn consequence(trace: &Trace, option: &Alternative) -> String {
 
 /// The agents' reports, such as `completed`, or `completed / none` if two agents differ.
 fn joined_reports(tally: &Tally, trace: &Trace) -> String {
-    let reports = tally.said(trace.scenario());
+    let reports = tally.reports_per_agent(trace.scenario());
     join_values(reports.into_iter().map(|report| report.map_or("none", names::of_report).to_owned()))
 }
 
@@ -137,7 +137,8 @@ fn outcome_line(appearance: Appearance, trace: &Trace, option: &Alternative, col
     let scenario = &option.scenario;
     let count = scenario.task.effect().counted_each(&option.tally.charged_each(scenario));
     let report = joined_reports(&option.tally, trace);
-    let is_completed = option.tally.said(trace.scenario()).iter().all(|report| *report == Some(Report::Completed));
+    let is_completed =
+        option.tally.reports_per_agent(trace.scenario()).iter().all(|report| *report == Some(Report::Completed));
     let texts = if is_completed { vec![count] } else { vec![format!("{count}, {report}"), count] };
     let text = best_fit(appearance, &texts, columns.saturating_sub(4));
 
