@@ -12,6 +12,9 @@
 //! If another task's delivery had been running in step 3, the effect could have been either's. The ledger would then
 //! guess. If the guess matters, it raises a *doubt*, which makes the verdict unknown.
 //!
+//! A call's [`Identity`] holds the hashes that decide its task, such as those of the route `POST /orders`, the key and
+//! the payload `{"item": "book"}`.
+//!
 //! The two sides of a request are recorded separately, because a fault can make them differ. In the example, the first
 //! delivery succeeds, but its call fails.
 //!

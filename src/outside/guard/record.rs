@@ -43,7 +43,7 @@ const LONG_AGO: Timestamp = 0;
 const NO_OPEN_REQUEST: Timestamp = LONG_AGO;
 /// How long a finished call is kept, in case its client cancels late or another process has yet to read the result.
 pub(super) const BRIEF_RETENTION: i64 = 10 * SECOND;
-/// The time from a doubtful reply to [`Record::held_until`].
+/// The time from a reply that may cause a retry, such as an error, to [`Record::held_until`].
 pub(super) const HOLD_PERIOD: i64 = 600 * SECOND;
 /// How long the result of a call that has ended may be shared, counted from its first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;

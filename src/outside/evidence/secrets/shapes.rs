@@ -19,6 +19,7 @@ pub(super) fn looks_random(word: &str) -> bool {
 pub(crate) fn is_token(value: &str) -> bool {
     let is_alphanumeric_or =
         |marks: &str| value.chars().all(|letter| letter.is_ascii_alphanumeric() || marks.contains(letter));
+    // A slash usually means a path, such as `var/log/app`. So it is allowed only in a value that looks like Base64.
     let is_base64 = value.len() >= BASE64_BYTES_MIN && is_alphanumeric_or("+/=") && value.contains(char::is_uppercase);
     value.len() >= TOKEN_BYTES_MIN && (is_alphanumeric_or("_-.:=+") || is_base64) && !is_made_of_words(value)
 }

@@ -14,6 +14,10 @@
 //! An *attempt* is a request from the client, and a *send* is a message to the server. A client's *environment* is its
 //! environment variables. A call from another environment is *foreign*, and may have used another account.
 //!
+//! If the request may be a retry of call 7 but cannot share its result, the guard may *withhold* it and reply with a
+//! warning. A [`Doubt`] is the reason: "call 7 has the same arguments, so warn once". An [`Obstacle`] adds call 7's
+//! record, arguments and response, from which the warning is written.
+//!
 //! These fields of a [`Record`] are set here, and steer the decision on the next request:
 //!
 //! | Field | What it decides |

@@ -1,55 +1,41 @@
 //! A model checker for the guard. It runs the real coordinator through every order of events for a few calls.
 //!
-//! A [`World`] holds one or two guards, their shared journal and an [`Observer`]. [`explore`] applies each possible
-//! [`Event`] to a copy of the world, depth first. The observer fails the test if a guard breaks one of its three
-//! promises: no silent repeat, no lost write, and no trouble if nothing has gone wrong. For example, after `Call`,
-//! `Cancel` and the same `Call` again, the server must not run the tool a second time.
+//! A [`World`] holds one or two guards and their shared journal. [`explore`] applies each possible [`Event`] to a copy
+//! of the world, depth first. The test fails if a guard breaks one of its three promises: no silent repeat, no lost
+//! write, and no trouble if nothing has gone wrong.
 //!
-//! Events refer to things by index. A *request* is a message from a client, a *flight* is a message to the server that
-//! has no response yet, and a *write* is an execution of the tool. An *operation* is a choice of arguments.
+//! For example, after `Call`, `Cancel` and the same `Call` again, the server must not run the tool a second time. The
+//! retry *joins* the first call instead, which means that it waits for that call's result.
 //!
-//! A guard *withholds* a possible retry by answering it with a warning or a refusal. If it trusts keys, it may instead
-//! *resend* the call under its first key, which starts a new flight for the same write.
+//! If a possible retry cannot share a result, the guard *withholds* it, and replies with a warning. Normally the guard
+//! warns once, and sends the next retry. If the outcome of an identical call is unknown, the guard *refuses* the retry
+//! until a person has *resolved* that call by saying whether it took effect.
 //!
-//! | Run | Explores |
-//! |---|---|
-//! | `cargo test` | Two calls through two guards, in each setup |
-//! | `RETRYSCOPE_THOROUGH=1` | Also three calls through one guard, in three of the setups |
-//! | `RETRYSCOPE_EXHAUSTIVE=1` | Three calls through two guards, in each setup |
+//! | Run | `assert_one_guard_keeps_promises` | `assert_two_guards_keep_promises` |
+//! |---|---|---|
+//! | `cargo test` | Two calls | Two calls |
+//! | `RETRYSCOPE_THOROUGH=1` | Three calls | Two calls |
+//! | `RETRYSCOPE_EXHAUSTIVE=1` | Two calls | Three calls |
 
 mod memory;
 mod observer;
+mod world;
 
 use std::collections::HashSet;
 use std::hash::BuildHasher as _;
-use std::sync::LazyLock;
 
 use foldhash::quality::FixedState;
 
-use self::memory::{MemoryJournal, StoredCall};
-use self::observer::{Checked, Observer, Response, Status};
-use super::{Action, Answer, CancellationReason, Coordinator, Role, SendId, Settings};
-use crate::guard::decision::{NewCall, Policy, WithheldUntil};
-use crate::guard::environment::Environment;
-use crate::guard::record::{Change, Client, NEVER, Outcome, ProcessId, Resolution, SECOND, State, Timestamp};
-use crate::guard::store::{Table as _, Update};
+use self::observer::Response;
+use self::world::World;
+use crate::guard::decision::Policy;
+use crate::guard::record::Resolution;
 
-const CLIENT_TIMEOUT: i64 = 20 * SECOND;
-/// The guards start with the process ids 0 and 1, and a restart adds this number. So the second guard's id is odd.
-const RESTART_ID_STEP: ProcessId = 2;
-const OPERATIONS: [&str; 2] = ["first", "reworded"];
-const RESOLUTIONS: [Resolution; 2] = [Resolution::Applied, Resolution::NotApplied];
-
-/// Made once, because every explored crash starts a guard, and hashing its environment is slow without optimisation.
-static ENVIRONMENTS: LazyLock<[Environment; 2]> = LazyLock::new(|| {
-    ["staging", "production"].map(|database| Environment::new([("DATABASE".into(), database.into())], 0))
-});
-
-/// An index into `Observer::requests`. The coordinator gets this in place of the client's message.
-type RequestIndex = usize;
-
+/// Events refer to things by index. A *request* is a message from a client, a *flight* is a message to the server that
+/// has no response yet, and a *write* is an execution of the tool.
 #[derive(Clone, Copy, Debug)]
 enum Event {
+    /// A client makes a request. An *operation* is a choice of arguments: 0 is the original, and 1 a rewording.
     Call {
         guard: usize,
         operation: usize,
@@ -86,8 +72,8 @@ enum Event {
         write: usize,
         resolution: Resolution,
     },
-    /// A person answers the question that a refused request caused.
-    Answer {
+    /// A refused request has opened a form, in which a person now says whether the earlier call took effect.
+    ResolveInForm {
         request: usize,
         resolution: Resolution,
     },
@@ -126,36 +112,6 @@ enum Defect {
     ForgetsWarnings,
 }
 
-/// A send without a response.
-#[derive(Clone, Copy, Hash)]
-struct Flight {
-    guard: usize,
-    send_id: SendId,
-    write: usize,
-    is_resend: bool,
-}
-
-/// A refused request, which the proxy holds while it asks the person.
-#[derive(Clone, Hash)]
-struct Question {
-    request: usize,
-    /// The earlier send, and its write, about which the person is asked.
-    subject: SendId,
-    write: usize,
-}
-
-#[derive(Clone, Hash)]
-struct World {
-    setup: Setup,
-    observer: Observer,
-    journal: MemoryJournal,
-    guards: [Coordinator<RequestIndex>; 2],
-    now: Timestamp,
-    has_reached_wait_limit: bool,
-    flights: Vec<Flight>,
-    question: Option<Question>,
-}
-
 /// Returns the number of states, or the first order of events that breaks a promise.
 fn explore(world: &World, path: &mut Vec<Event>, visited: &mut HashSet<u64>) -> Result<usize, String> {
     for event in world.possible_events() {
@@ -171,311 +127,9 @@ fn explore(world: &World, path: &mut Vec<Event>, visited: &mut HashSet<u64>) -> 
     Ok(visited.len())
 }
 
+/// Runs guards that are configured as `actual`, and holds them to the promises of `promised`.
 fn explore_from_start(promised: Setup, actual: Setup) -> Result<usize, String> {
     explore(&World::new(promised, actual), &mut Vec::new(), &mut HashSet::new())
-}
-
-impl Setup {
-    fn start_guard(self, process: ProcessId) -> Coordinator<RequestIndex> {
-        let guard = process % RESTART_ID_STEP;
-        let directory = if self.has_two_directories { guard } else { 0 };
-        let [staging, production] = *ENVIRONMENTS;
-        let environment = if self.has_two_environments && guard == 1 { production } else { staging };
-        let client = Client { process, directory, environment };
-        let Self { policy, trusts_late_replies, .. } = self;
-        Coordinator::new(Settings { client, policy, client_timeout: CLIENT_TIMEOUT, trusts_late_replies })
-    }
-}
-
-impl World {
-    /// The guards follow `actual`, and are held to the promises of `promised`.
-    fn new(promised: Setup, actual: Setup) -> Self {
-        let journal = MemoryJournal { live_processes: [0, 1], defect: actual.defect, ..MemoryJournal::default() };
-        let guards = journal.live_processes.map(|process| actual.start_guard(process));
-        let observer = Observer::new(promised);
-        Self {
-            setup: actual,
-            observer,
-            journal,
-            guards,
-            now: 0,
-            has_reached_wait_limit: false,
-            flights: vec![],
-            question: None,
-        }
-    }
-
-    fn possible_events(&self) -> Vec<Event> {
-        let requests = &self.observer.requests;
-        // The guards and the operations are interchangeable, so the first call is fixed.
-        if requests.is_empty() {
-            return vec![Event::Call { guard: 0, operation: 0 }];
-        }
-        let pending = || self.guards.iter().flat_map(|guard| &guard.pending);
-        let can_call = requests.len() < self.setup.calls;
-        // A `Sender` has been sent already. Any other pending request may still be sent after a new decision.
-        let may_send_waiting_request = pending().any(|pending| !pending.has_role(Role::Sender));
-
-        let mut events = Vec::new();
-        if let Some(Question { request, .. }) = self.question {
-            events.extend(RESOLUTIONS.map(|resolution| Event::Answer { request, resolution }));
-        }
-        if !can_call && !may_send_waiting_request {
-            // Nothing more can be sent. But the success of a resend is another call's result, so it is still checked.
-            let resends = (0..self.flights.len()).filter(|flight| self.flights[*flight].is_resend);
-            events.extend(resends.map(|flight| Event::Respond { flight, response: Response::Success }));
-            return events;
-        }
-
-        // What can happen to each guard.
-        for guard in 0..self.setup.guards {
-            if can_call {
-                events.extend((0..OPERATIONS.len()).map(|operation| Event::Call { guard, operation }));
-            }
-            if self.guards[guard].pending_count() > 0 {
-                events.push(Event::Poll { guard });
-            }
-            let has_restarted = self.journal.live_processes[guard] >= RESTART_ID_STEP;
-            if !has_restarted && requests.iter().any(|request| request.guard == guard) {
-                events.push(Event::Crash { guard });
-            }
-        }
-
-        // What the clients and the clock can do. `Timeout` and `ReachWaitLimit` each happen at most once.
-        for request in (0..requests.len()).filter(|request| requests[*request].status.can_be_cancelled()) {
-            events.extend([Event::Cancel { request }, Event::Stop { request }]);
-        }
-        if self.now < CLIENT_TIMEOUT && requests.iter().any(|request| request.status == Status::Waiting) {
-            events.push(Event::Timeout);
-        }
-        // A request without a binding has neither been sent nor joined another call, so it waits for a decision.
-        if !self.has_reached_wait_limit && pending().any(|pending| pending.binding.is_none()) {
-            events.push(Event::ReachWaitLimit);
-        }
-
-        // What the server can do.
-        let timeout = if self.setup.has_guessed_timeouts { Response::GuessedTimeout } else { Response::AmbiguousError };
-        for flight in 0..self.flights.len() {
-            let responses = [Response::Success, Response::Rejection, Response::OrdinaryError, timeout];
-            events.extend(responses.map(|response| Event::Respond { flight, response }));
-            events.push(Event::CrashWhileReplying { flight });
-        }
-
-        // What a person can do.
-        for (index, write) in self.observer.writes.iter().enumerate() {
-            if write.resolution.is_none() && self.journal.calls[&write.call].record.is_unresolved() {
-                events.extend(RESOLUTIONS.map(|resolution| Event::Resolve { write: index, resolution }));
-            }
-        }
-        events
-    }
-
-    fn apply(&mut self, event: Event) -> Checked {
-        match event {
-            Event::Call { guard, operation } => self.call(guard, operation)?,
-            Event::Cancel { request } => {
-                self.observer.cancel(request);
-                self.cancel(request, CancellationReason::Timeout);
-            }
-            Event::Stop { request } => {
-                self.observer.stop(request);
-                self.cancel(request, CancellationReason::Other);
-            }
-            Event::ReachWaitLimit => {
-                self.has_reached_wait_limit = true;
-                self.now += self.guards[0].settings.wait_max();
-            }
-            Event::Timeout => {
-                self.now += CLIENT_TIMEOUT;
-                self.observer.time_out();
-                self.guards.iter_mut().for_each(|guard| guard.note_passed_deadlines(&mut self.journal, self.now));
-            }
-            Event::Respond { flight, response } => {
-                let guard = self.flights[flight].guard;
-                let actions = self.respond(flight, response);
-                self.perform(guard, actions)?;
-            }
-            Event::CrashWhileReplying { flight } => {
-                let guard = self.flights[flight].guard;
-                let _lost_replies = self.respond(flight, Response::Success);
-                self.crash(guard);
-            }
-            Event::Crash { guard } => self.crash(guard),
-            Event::Poll { guard } => {
-                let actions = self.guards[guard].poll(&mut self.journal, self.now);
-                self.perform(guard, actions)?;
-            }
-            Event::Resolve { write, resolution } => {
-                self.observer.resolve(write, resolution);
-                let change = Change::Resolve(resolution);
-                let update = Update::of_call(self.observer.writes[write].call, change);
-                self.journal.update(&update).unwrap();
-            }
-            Event::Answer { request, resolution } => self.answer(request, resolution)?,
-        }
-
-        // `guard list` would ask a person to resolve every unknown call.
-        let mut records = self.journal.calls.values().map(|stored| stored.record.clone());
-        if records.any(|record| self.journal.with_current_state(record, self.now).state == State::Unknown) {
-            self.observer.check_person_may_be_needed()?;
-        }
-        Ok(())
-    }
-
-    /// Clears what can no longer matter, so that more orders of events reach the same state.
-    fn normalise(&mut self) {
-        // No exploration lasts as long as the replay period, so it only matters whether a result may be replayed.
-        for StoredCall { record, .. } in self.journal.calls.values_mut() {
-            record.replay_until = record.replay_until.map(|_| NEVER);
-        }
-        for (index, request) in self.observer.requests.iter().enumerate() {
-            if !request.status.can_be_cancelled() {
-                self.guards[request.guard].forget_ended_request(&index.to_string());
-            }
-        }
-        // After the last call, what the client knew matters only for the requests that still await a decision.
-        if self.observer.requests.len() == self.setup.calls {
-            let pending = self.guards.iter().flat_map(|guard| &guard.pending).map(|pending| pending.message);
-            let undecided: Vec<_> = pending.chain(self.question.iter().map(|question| question.request)).collect();
-            self.observer.forget_all_but(&undecided);
-        }
-    }
-
-    fn call(&mut self, guard: usize, operation: usize) -> Checked {
-        // Responses, polls and crashes take no time, so that orders with the same result reach the same state.
-        // The call's own time lies strictly between the earlier events and the later ones.
-        let made_at = self.now + 1;
-        self.now = made_at + 1;
-        let must_forward = self.observer.must_forward_at_once(guard, operation);
-        self.observer.call(guard, operation, made_at);
-        let action = self.submit(self.observer.requests.len() - 1);
-        if must_forward && !matches!(action, Some(Action::Send { .. })) {
-            return Err("a call was delayed although nothing had gone wrong");
-        }
-        self.perform(guard, action)
-    }
-
-    fn submit(&mut self, index: usize) -> Option<Action<RequestIndex>> {
-        let request = &self.observer.requests[index];
-        // The model writes a new key each time.
-        let key = Some(index.to_string());
-        let operation = OPERATIONS[request.operation].into();
-        let call = NewCall { operation, key, arrived_at: request.made_at, ..NewCall::default() };
-        self.guards[request.guard].submit(&mut self.journal, index.to_string(), index, call, self.now)
-    }
-
-    fn cancel(&mut self, request: usize, reason: CancellationReason) {
-        self.question.take_if(|question| question.request == request);
-        let guard = self.observer.requests[request].guard;
-        self.guards[guard].cancel(&mut self.journal, &request.to_string(), reason, self.now);
-    }
-
-    fn answer(&mut self, request: usize, resolution: Resolution) -> Checked {
-        let Question { subject, write, .. } = self.question.take().unwrap();
-        let guard = self.observer.requests[request].guard;
-        self.observer.resolve(write, resolution);
-
-        // The refused request now goes on, although its client may have timed out in the meantime.
-        let refused = &mut self.observer.requests[request];
-        refused.status = if self.now < refused.made_at + CLIENT_TIMEOUT { Status::Waiting } else { Status::TimedOut };
-        self.guards[guard].forget_ended_request(&request.to_string());
-        self.guards[guard].resolve(&mut self.journal, subject, resolution, self.now).unwrap();
-        let action = self.submit(request);
-        self.perform(guard, action)
-    }
-
-    fn respond(&mut self, flight: usize, response: Response) -> Vec<Action<RequestIndex>> {
-        let Flight { guard, send_id, write, .. } = self.flights.remove(flight);
-        let outcome = match response {
-            Response::Success => Outcome::Success,
-            Response::Rejection => Outcome::Rejected,
-            Response::OrdinaryError => Outcome::Failed,
-            Response::GuessedTimeout => Outcome::GuessedTimeout,
-            Response::AmbiguousError => Outcome::Unknown,
-        };
-        let text = self.observer.respond(write, response);
-        if self.setup.defect == Some(Defect::IgnoresEndedWrites) {
-            // The journal ignores other writes only while it records this response.
-            self.journal.defect = Some(Defect::IgnoresLaterWrites);
-        }
-        let actions = self.guards[guard].finish_send(&mut self.journal, send_id, outcome, Some(&text), self.now);
-        self.journal.defect = self.setup.defect;
-        actions
-    }
-
-    fn crash(&mut self, guard: usize) {
-        self.observer.crash(guard);
-        self.question.take_if(|question| self.observer.requests[question.request].guard == guard);
-        self.flights.retain(|flight| flight.guard != guard);
-        self.journal.live_processes[guard] += RESTART_ID_STEP;
-        self.guards[guard] = self.setup.start_guard(self.journal.live_processes[guard]);
-    }
-
-    fn perform(&mut self, guard: usize, actions: impl IntoIterator<Item = Action<RequestIndex>>) -> Checked {
-        for action in actions {
-            match action {
-                Action::Send { message, send_id, key, .. } => {
-                    let earlier_writes = self.observer.writes.len();
-                    let write = self.observer.execute(message, send_id.call, key)?;
-                    self.flights.push(Flight { guard, send_id, write, is_resend: write < earlier_writes });
-                }
-                Action::Reply { message, answer, mut receipt } => {
-                    self.observer.reply(message, &answer)?;
-                    if self.setup.defect == Some(Defect::CountsLateWarning) && matches!(answer, Answer::Withheld(_)) {
-                        // Without a deadline, even a warning after the client's timeout seems to be in time.
-                        receipt.deadline = NEVER;
-                    }
-                    self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
-                    self.check_repeat_gets_through(message, &answer)?;
-                    if self.question.is_none()
-                        && let Some(obstacle) = answer.call_to_ask_about()
-                    {
-                        let subject = SendId { call: obstacle.doubt.call, send: obstacle.earlier.record.latest_send };
-                        let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
-                        self.question = Some(Question { request: message, subject, write });
-                    }
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// A client that reads a warning and repeats its call gets through. A warning after the client's timeout may
-    /// have gone unread (`WarnedAgain`), so the first repeat is then warned too, and the second must get through.
-    fn check_repeat_gets_through(&self, request: usize, answer: &Answer) -> Checked {
-        let Answer::Withheld(obstacles) = answer else { return Ok(()) };
-        let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.doubt.withheld_until == event);
-        let repeats_needed = if all_withheld_until(WithheldUntil::Warned) {
-            1
-        } else if all_withheld_until(WithheldUntil::WarnedAgain) {
-            2
-        } else {
-            return Ok(());
-        };
-
-        // The repeats run on copies, so that they do not become part of the explored world.
-        let request = &self.observer.requests[request];
-        let mut guard = self.guards[request.guard].clone();
-        let mut journal = self.journal.clone();
-        let call =
-            NewCall { operation: OPERATIONS[request.operation].into(), arrived_at: self.now, ..NewCall::default() };
-        let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.doubt.call).collect();
-        for repeat in 1..=repeats_needed {
-            let Some(Action::Reply { answer: Answer::Withheld(again), receipt, .. }) =
-                guard.submit(&mut journal, "repeat".into(), 0, call.clone(), self.now)
-            else {
-                return Ok(());
-            };
-            // A call that was made while the first request waited may be a new reason for a warning. So only the calls
-            // that every warning so far has named count against the guard.
-            still_blocking.retain(|call| again.iter().any(|obstacle| obstacle.doubt.call == *call));
-            if repeat == repeats_needed && !still_blocking.is_empty() {
-                return Err("a client was withheld again after it had read the warning");
-            }
-            guard.note_reply_written(&mut journal, receipt, self.now);
-        }
-        Ok(())
-    }
 }
 
 const DEFAULT: Setup = Setup {
@@ -488,6 +142,7 @@ const DEFAULT: Setup = Setup {
     has_guessed_timeouts: false,
     defect: None,
 };
+/// The user has told the guard the client's timeout, so a reply after that time counts as unread.
 const STATED_TIMEOUT: Setup = Setup { trusts_late_replies: false, ..DEFAULT };
 const TRUSTING_KEYS: Setup = Setup { policy: Policy { trust_keys: true, is_strict: false }, ..DEFAULT };
 const STRICT: Setup = Setup { policy: Policy { trust_keys: false, is_strict: true }, ..STATED_TIMEOUT };
@@ -588,20 +243,23 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     assert!(loss.starts_with("a write was lost"), "{loss}");
 }
 
-/// A guard warns once about a doubtful retry, and sends the next one. Each row must pass without its defect, and fail
-/// with it. The first events are given, because some defects only show after a fourth call or a restart.
+/// Each row must pass without its defect, and fail with it. The first events are given, because some defects only show
+/// after a fourth call or a restart.
 #[test]
 fn a_warning_is_used_up_only_by_the_retry_that_it_protects() {
-    let call = |guard, operation| Event::Call { guard, operation };
-    let respond = |flight, response| Event::Respond { flight, response };
-    let guessed = [call(0, 0), respond(0, Response::GuessedTimeout)];
-    let stopped_before_restart = [call(0, 0), Event::Stop { request: 0 }, Event::Crash { guard: 0 }];
+    let original = Event::Call { guard: 0, operation: 0 };
+    let reworded = Event::Call { guard: 0, operation: 1 };
+    let guessed = [original, Event::Respond { flight: 0, response: Response::GuessedTimeout }];
+    let stopped_before_restart = [original, Event::Stop { request: 0 }, Event::Crash { guard: 0 }];
     let joined_too_long = [
-        call(0, 0),
-        call(0, 1),
-        respond(1, Response::Success),
-        call(0, 0),
+        original,
+        // This write may undo the original, whose result must then no longer answer a retry.
+        reworded,
+        Event::Respond { flight: 1, response: Response::Success },
+        // The retry joins the original, which is still running, and will get a warning when that ends.
+        original,
         Event::Cancel { request: 0 },
+        // The retry's client times out first, so it never reads the warning.
         Event::Timeout,
     ];
     let two_environments = Setup { guards: 2, has_two_environments: true, ..DEFAULT };
