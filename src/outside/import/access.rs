@@ -5,7 +5,7 @@
 //!
 //! Each list is a string of words with spaces between them. A word in a `*_NOUNS` list may be such an object.
 
-use serde_json::Value;
+mod request;
 
 use crate::evidence::words;
 
@@ -123,52 +123,6 @@ impl Access {
             return None;
         }
         Some(if also_changes_something(words) { Self::MayWrite } else { Self::Read })
-    }
-
-    /// Classifies an HTTP method.
-    pub(super) fn of_method(method: &str) -> Self {
-        match method.to_ascii_uppercase().as_str() {
-            "GET" | "HEAD" | "OPTIONS" | "TRACE" | "CONNECT" | "QUERY" => Self::Read,
-            "PUT" | "DELETE" => Self::Idempotent,
-            _ => Self::MayWrite,
-        }
-    }
-
-    /// Classifies an HTTP request. Searches, logins and telemetry count as reads, even if they use `POST`.
-    pub(super) fn of_request(method: &str, path: &str) -> Self {
-        const READ_ENDPOINTS: &str = "search msearch query lookup list get find count validate preview";
-        let access = Self::of_method(method);
-        if access != Self::MayWrite {
-            return access;
-        }
-        let is_telemetry = ["/v1/traces", "/v1/metrics", "/v1/logs"].contains(&path);
-        if is_telemetry {
-            return Self::Read;
-        }
-
-        // The action comes last, as in `/orders/search`, `/orders:search` or `/orders.search`.
-        let last_segment = path.trim_end_matches('/').rsplit(['/', ':', '.']).next().unwrap_or_default();
-        let words = words::split(last_segment);
-        let is_read = words.first().is_some_and(|verb| words::list_contains(READ_ENDPOINTS, verb))
-            && !Self::name_writes(last_segment);
-        let is_login = (words == ["token"] && path.contains("auth"))
-            || words.last().is_some_and(|last| words::list_contains("login signin logout", last))
-            || words == ["sign", "in"];
-        if is_read || is_login { Self::Read } else { Self::MayWrite }
-    }
-
-    /// Classifies a GraphQL or JSON-RPC payload. `None` if it is neither.
-    pub(super) fn of_payload(payload: &Value) -> Option<Self> {
-        if let Some(query) = payload["query"].as_str().filter(|query| query.contains('{')) {
-            let mut names = query.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-            let is_query = ["{", "query", "fragment", "#"].iter().any(|start| query.trim_start().starts_with(start));
-            return Some(if is_query && !names.any(|name| name == "mutation") { Self::Read } else { Self::MayWrite });
-        }
-
-        // In JSON-RPC, MCP's `tools/call` has the tool's name in its parameters. Otherwise the method is the name.
-        payload.get("jsonrpc")?;
-        let name = payload["params"]["name"].as_str().or(payload["method"].as_str())?;
-        Self::of_name(name)
     }
 }
 

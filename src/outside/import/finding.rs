@@ -274,6 +274,7 @@ fn effect_evidence(kind: FindingKind, task: &Task) -> String {
     }
 }
 
+/// The sentence that says why the calls are one task.
 const fn identity_evidence(link: Option<Link>) -> &'static str {
     match link {
         None => "",

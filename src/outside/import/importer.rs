@@ -52,7 +52,7 @@ pub struct Importer {
     usage: Usage,
 }
 
-/// The spans of files that are analysed together.
+/// The spans of files that are analysed together, such as a client's and a service's log of the same traces.
 #[derive(Default)]
 struct Recording {
     spans: Vec<Span>,

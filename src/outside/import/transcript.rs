@@ -18,6 +18,7 @@ pub(super) mod content;
 mod conversation;
 mod copies;
 mod copilot;
+mod entry;
 mod messages;
 mod orphans;
 mod responses;
@@ -32,12 +33,11 @@ use serde_json::{Map, Value};
 use self::conversation::Conversation;
 use self::copies::ConversationId;
 pub(super) use self::copies::Owners;
+use self::entry::{Entry, LoggedAs, ParsedRecord, RANDOM_ID_BYTES_MIN, Stamp, ToolCall, ToolResult};
 pub(super) use self::orphans::CallIndex;
 use self::runs::Runs;
 pub(super) use self::sessions::join_retries;
 use self::unread::UnreadCalls;
-use super::failure::command::Output;
-use super::format::Format;
 use super::input::time;
 use super::input::walk::Place;
 use super::limit::LimitHit;
@@ -45,109 +45,6 @@ use super::memory::Usage;
 use super::options::TrackedOptions;
 use super::task::Task;
 use crate::evidence::Fingerprint;
-
-/// A call id of at least this length is taken to be random, and so unique. A counter such as `call_1` is shorter.
-const RANDOM_ID_BYTES_MIN: usize = 20;
-
-/// One step of a conversation.
-#[derive(Debug)]
-enum Entry {
-    /// The user speaks, which starts a new turn.
-    UserMessage,
-    AssistantMessage(String),
-    Call(ToolCall),
-    Result(ToolResult),
-}
-
-#[derive(Debug)]
-struct ToolCall {
-    id: String,
-    name: String,
-    input: Value,
-    logged_as: LoggedAs,
-}
-
-/// The kind of record that logs a call. It decides whether a second record with the same id is a new call. For example,
-/// a `Request` and then a `HarnessEvent` are one call. The *harness* is the program that runs the model's tools.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum LoggedAs {
-    /// The model's request.
-    Request,
-    /// The model's request, in a format that logs a message again whenever it changes.
-    RepeatableRequest,
-    /// The harness's report of a call that the model or one of its scripts made.
-    HarnessEvent,
-}
-
-#[derive(Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
-struct ToolResult {
-    id: String,
-    text: String,
-    is_error: bool,
-    /// Whether the user did not allow the call to run.
-    was_denied_by_user: bool,
-    exit_code: Option<i64>,
-    /// Whether it has no id, and answers the call just before it.
-    is_for_latest_call: bool,
-    /// How long the tool ran, in nanoseconds.
-    duration: Option<u64>,
-    /// Whether it has too many nested wrappers, such as `{"content": ...}`, to remove them all from `text`.
-    is_too_deep: bool,
-}
-
-impl ToolCall {
-    /// What identifies the call in a copy of its session. `None` if another call could look the same.
-    fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
-        // A random id is unique by itself. A counter such as `call_1` also needs the id of its line. So does any id in
-        // a log without a session, because benchmarks reuse even long ids.
-        let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
-        let line_id = if is_id_unique { None } else { Some(stamp.uuid?) };
-        Some(Fingerprint::of((line_id, &self.id, &self.name, &self.input)))
-    }
-}
-
-impl ToolResult {
-    fn as_command_output(&self) -> Output<'_> {
-        Output { text: &self.text, is_error: self.is_error, exit_code: self.exit_code, is_whole: true }
-    }
-}
-
-impl Entry {
-    fn call(id: &Value, name: &Value, input: &Value) -> Self {
-        Self::Call(ToolCall {
-            id: content::identifier(id),
-            name: content::identifier(name),
-            input: input.clone(),
-            logged_as: LoggedAs::Request,
-        })
-    }
-
-    fn result(id: &Value, output: &Value, is_error: bool) -> Self {
-        let result = ToolResult::from_output(id, output);
-        Self::Result(ToolResult { is_error: is_error || result.is_error, ..result })
-    }
-}
-
-/// The entries in one record.
-struct ParsedRecord {
-    /// `None` if the record fits several formats.
-    format: Option<Format>,
-    entries: Vec<Entry>,
-}
-
-/// Where and when an entry was logged.
-#[derive(Clone, Copy, Debug, Default)]
-struct Stamp {
-    line: usize,
-    time: Option<u64>,
-    /// A hash of the line's `uuid` field and its time.
-    uuid: Option<Fingerprint>,
-    /// Whether the log names a session. A benchmark's trajectories do not, and they reuse call ids.
-    has_session_id: bool,
-    /// Whether a summary has replaced earlier messages, with no call since. That explains a result without a call.
-    follows_summary: bool,
-}
 
 /// The conversations in one file.
 #[derive(Debug, Default)]

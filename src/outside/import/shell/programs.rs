@@ -8,7 +8,13 @@
 //! | Service client | Its subcommand | `gh issue create` | `gh issue list` |
 //! | Script, or its *runner* | The script's name | `python send_mail.py` | `npm run build` |
 //! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
+//!
+//! A write's [`Identity`] holds the arguments by which its retry is recognised. For `chat send --to ann --timeout 5`,
+//! that is `{"to": "ann"}`.
 
+mod service;
+
+use self::service::service_write;
 use super::arguments::{Identity, is_verbosity_option};
 use super::syntax::{Command, Input};
 use super::wrappers::skip_options;
@@ -38,14 +44,6 @@ const FILTERS: &str = "findstr select-string sls jq yq tr fzf read sort uniq les
 /// Clients of a service, and how many words their subcommands have at most.
 const SERVICE_CLIENTS: [(&str, usize); 3] =
     [("kubectl oc heroku", 1), ("gh glab aws stripe jira temporal", 2), ("gcloud az doctl twilio", 4)];
-/// The options that such clients take before a subcommand. Each has a value.
-const CONTEXT_OPTIONS: &str = "-n -R --namespace --context --kubeconfig --profile --region --project --repo \
-    --endpoint-url --cli-read-timeout --cli-connect-timeout --request-timeout --output --api-key";
-/// Subcommands that only read, only change the local machine, or set a state that a repeat leaves as it is.
-const REPEATABLE: &str = "status checks logs tail top events explain ps resources version help whoami info listen forward proxy exec \
-    attach auth login logout config configure completion extension alias components checkout clone cp sync delete remove \
-    rm set unset update edit close reopen ready lock unlock merge apply patch label annotate scale rollout cancel stop \
-    enable disable";
 const DRY_RUN_OPTIONS: [&str; 3] = ["--help", "--dry-run", "--dryrun"];
 
 /// A write as one program makes it, without regard to the rest of the shell line.
@@ -212,42 +210,6 @@ fn runner_write(arguments: &[String]) -> Option<ProgramWrite> {
     }
     // `yarn add` and `npm create` only change the workspace, and a registry refuses a second `publish` of one version.
     if words::list_contains("add create make publish", operand) { None } else { script_write(operand, after_operand) }
-}
-
-/// In `gh -R shop issue create --title a`, the *context* is `-R shop`, and the subcommand is `issue create`.
-fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
-    let after_context = skip_options(arguments, |option| words::list_contains(CONTEXT_OPTIONS, option));
-    let context = &arguments[..arguments.len() - after_context.len()];
-    let length = after_context.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();
-    let (subcommand, options) = after_context.split_at(length);
-
-    let access = subcommand_access(subcommand)?;
-    let identity = Identity::of_arguments(&[options, context].concat());
-    Some(ProgramWrite { subcommand: subcommand.join(" "), ..ProgramWrite::new(program, access, identity) })
-}
-
-fn may_be_subcommand(word: &str) -> bool {
-    word.starts_with(char::is_alphabetic)
-        && word.chars().all(|letter| letter.is_alphanumeric() || "-_:".contains(letter))
-}
-
-/// Any subcommand may write. `None` if it is known to be safe to repeat.
-fn subcommand_access(subcommand: &[String]) -> Option<Access> {
-    // The first verb decides, as in `get-send-quota` and `label create`.
-    let by_verb = subcommand.iter().flat_map(|word| words::split(word)).find_map(|word| access::of_verb(&word));
-    match by_verb {
-        Some(Access::Read) => return None,
-        Some(Access::Create) => return Some(Access::Create),
-        _ => {}
-    }
-
-    let last = subcommand.last()?;
-    let is_repeatable = last.split(['-', '_', ':']).any(|word| words::list_contains(REPEATABLE, word));
-    let manages_client = words::list_contains("auth config configure extension alias components help", &subcommand[0]);
-    if is_repeatable || manages_client {
-        return None;
-    }
-    Some(if Access::of_name(last) == Some(Access::Create) { Access::Create } else { Access::MayWrite })
 }
 
 /// The statement may be any argument, or the standard input.

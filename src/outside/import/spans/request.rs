@@ -4,12 +4,14 @@
 //! and how it ended. Its *route* identifies what was called, so a retry has the route of its first attempt.
 
 mod attributes;
+mod form;
 
 use std::sync::Arc;
 
 use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 
+pub(in crate::import) use self::form::{payload_from_form, payload_from_pairs};
 use super::record::{SpanKind, SpanRecord};
 use super::span::Interner;
 use crate::evidence::arguments::{Arguments, is_retry_setting};
@@ -329,25 +331,4 @@ fn query_parameters(record: &SpanRecord) -> Map<String, Value> {
         !CACHE_BUSTERS.contains(&name.as_str()) && !fields::is_credential(name) && !is_retry_setting(name)
     });
     parameters
-}
-
-/// Parses `a=1&b=2`. A repeated name gives a list. A form with too many fields is kept as one text, named `body`.
-pub(in crate::import) fn payload_from_form(form: &str) -> Map<String, Value> {
-    if memchr::memchr_iter(b'&', form.as_bytes()).count() >= evidence::json_size::VALUES_MAX {
-        return Map::from_iter([("body".to_owned(), form.into())]);
-    }
-    payload_from_pairs(form_urlencoded::parse(form.as_bytes()).map(|(name, value)| (name.into_owned(), value.into())))
-}
-
-/// Collects fields into an object. A repeated name gives a list.
-pub(in crate::import) fn payload_from_pairs(pairs: impl Iterator<Item = (String, Value)>) -> Map<String, Value> {
-    let mut fields = Map::new();
-    for (name, value) in pairs {
-        match fields.get_mut(&name) {
-            Some(Value::Array(values)) => values.push(value),
-            Some(first) => *first = Value::Array(vec![first.take(), value]),
-            None => _ = fields.insert(name, value),
-        }
-    }
-    fields
 }

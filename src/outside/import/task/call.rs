@@ -185,7 +185,7 @@ impl Call {
         self.arguments.as_ref().map(|arguments| arguments.to_map()).unwrap_or_default()
     }
 
-    /// Identifies the payload, apart from its key and volatile fields.
+    /// Identifies the payload, apart from its key and fields that change by themselves, such as a timestamp.
     pub(in crate::import) fn stable_payload(&self) -> Option<Fingerprint> {
         Some(self.arguments.as_ref()?.payload?.stable)
     }

@@ -1,0 +1,55 @@
+//! Decides from its subcommand whether a service's client, such as `gh` or `aws`, makes a write that is unsafe to
+//! repeat.
+//!
+//! For example, `gh issue create` does. `gh issue list` only reads, and repeating `gh issue close` changes nothing.
+
+use super::ProgramWrite;
+use crate::evidence::words;
+use crate::import::access::{self, Access};
+use crate::import::shell::arguments::Identity;
+use crate::import::shell::wrappers::skip_options;
+
+/// The options that such clients take before a subcommand. Each has a value.
+const CONTEXT_OPTIONS: &str = "-n -R --namespace --context --kubeconfig --profile --region --project --repo \
+    --endpoint-url --cli-read-timeout --cli-connect-timeout --request-timeout --output --api-key";
+/// Subcommands that only read, only change the local machine, or set a state that a repeat leaves as it is.
+const REPEATABLE: &str = "status checks logs tail top events explain ps resources version help whoami info listen forward proxy exec \
+    attach auth login logout config configure completion extension alias components checkout clone cp sync delete remove \
+    rm set unset update edit close reopen ready lock unlock merge apply patch label annotate scale rollout cancel stop \
+    enable disable";
+
+/// In `gh -R shop issue create --title a`, the *context* is `-R shop`, and the subcommand is `issue create`.
+pub(super) fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
+    let after_context = skip_options(arguments, |option| words::list_contains(CONTEXT_OPTIONS, option));
+    let context = &arguments[..arguments.len() - after_context.len()];
+    let length = after_context.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();
+    let (subcommand, options) = after_context.split_at(length);
+
+    let access = subcommand_access(subcommand)?;
+    let identity = Identity::of_arguments(&[options, context].concat());
+    Some(ProgramWrite { subcommand: subcommand.join(" "), ..ProgramWrite::new(program, access, identity) })
+}
+
+fn may_be_subcommand(word: &str) -> bool {
+    word.starts_with(char::is_alphabetic)
+        && word.chars().all(|letter| letter.is_alphanumeric() || "-_:".contains(letter))
+}
+
+/// Any subcommand may write. `None` if it is known to be safe to repeat.
+fn subcommand_access(subcommand: &[String]) -> Option<Access> {
+    // The first verb decides, as in `get-send-quota` and `label create`.
+    let by_verb = subcommand.iter().flat_map(|word| words::split(word)).find_map(|word| access::of_verb(&word));
+    match by_verb {
+        Some(Access::Read) => return None,
+        Some(Access::Create) => return Some(Access::Create),
+        _ => {}
+    }
+
+    let last = subcommand.last()?;
+    let is_repeatable = last.split(['-', '_', ':']).any(|word| words::list_contains(REPEATABLE, word));
+    let manages_client = words::list_contains("auth config configure extension alias components help", &subcommand[0]);
+    if is_repeatable || manages_client {
+        return None;
+    }
+    Some(if Access::of_name(last) == Some(Access::Create) { Access::Create } else { Access::MayWrite })
+}

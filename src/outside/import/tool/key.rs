@@ -1,0 +1,91 @@
+//! Separates a call's idempotency key from its other arguments, so that a retry with a new key is still recognised.
+//!
+//! For example, `{"amount": 5, "idempotency_key": "k1"}` has the key `k1` and the arguments `{"amount": 5}`. A key with
+//! a usual name is found automatically. The user can give another name with `--key-attribute`, which is stored in
+//! `options.given.selection.key`.
+//!
+//! The import warns about options that match nothing, so an option that finds its field is added to `options.matched`.
+
+use std::sync::Arc;
+
+use serde_json::{Map, Value};
+
+use crate::evidence::arguments::Arguments;
+use crate::evidence::{Fingerprint, fields, payload, spelling};
+use crate::import::options::TrackedOptions;
+use crate::import::shell;
+use crate::import::task::Key;
+use crate::import::unmatched::OptionValue;
+
+/// A tool's arguments or a request's body, split into its idempotency key and the rest.
+#[derive(Debug, Default)]
+pub(in crate::import) struct Payload {
+    pub key: Key,
+    pub arguments: Option<Arc<Arguments>>,
+    /// A hash of the argument that `--task-field` names, such as an order id.
+    pub task_name: Option<Fingerprint>,
+}
+
+impl Payload {
+    pub(in crate::import) fn new(operation: &str, fields: Map<String, Value>, options: &TrackedOptions) -> Self {
+        if fields.is_empty() {
+            return Self::default();
+        }
+
+        let value = Value::Object(fields);
+        let key = match &options.given.selection.key {
+            Some(name) => payload::find_field(&value, name),
+            None => payload::find_key(&value),
+        };
+        if key.is_some() && options.has_key_option() {
+            options.matched.add(OptionValue::KeyAttribute);
+        }
+        let task_name = options.given.task_field.as_ref().and_then(|name| payload::find_field(&value, name));
+        if task_name.is_some() {
+            options.matched.add(OptionValue::TaskField);
+        }
+
+        let Value::Object(mut fields) = value else { unreachable!("it was made from an object") };
+        if let Some(name) = &options.given.selection.key {
+            remove_field(&mut fields, name);
+        }
+        fields.retain(|name, _| !fields::is_key(name));
+        Self {
+            key: key.map_or(Key::Absent, |key| Key::new(&key)),
+            arguments: (!fields.is_empty()).then(|| Arc::new(Arguments::from_payload_of_tool(operation, fields))),
+            task_name: task_name.map(|name| Fingerprint::of(spelling::unified(&name))),
+        }
+    }
+}
+
+/// Takes the idempotency key out of a command.
+///
+/// For `curl -H 'Idempotency-Key: k1' -d ref=r7 URL`, the shell parser has filled in `write` like this:
+///
+/// - `key` is `k1`, and `key_name` is `idempotency-key`.
+/// - `identity`, the arguments by which a retry is recognised, is `{"url": "URL", "body": {"ref": "r7"}}`.
+///
+/// | `--key-attribute` | Result |
+/// |---|---|
+/// | Not given, or `Idempotency-Key` | `k1` |
+/// | `ref` | `r7`, and `ref` is removed from `identity` |
+/// | A name that the command lacks | `None` |
+pub(super) fn take_key(write: &mut shell::Write, options: &TrackedOptions) -> Option<String> {
+    let Some(name) = &options.given.selection.key else { return write.key.take() };
+    let names_usual_key = write.key_name.as_ref().is_some_and(|usual| usual.eq_ignore_ascii_case(name));
+    let key = if names_usual_key { write.key.take()? } else { payload::find_field(&write.identity, name)? };
+    options.matched.add(OptionValue::KeyAttribute);
+
+    // If the key stayed among the compared arguments, a retry with a new key would look like another write.
+    if let Value::Object(fields) = &mut write.identity {
+        remove_field(fields, name);
+    }
+    Some(key)
+}
+
+/// Removes a field at any depth. `name` may be a dotted path.
+fn remove_field(fields: &mut Map<String, Value>, name: &str) {
+    let last = name.rsplit('.').next().unwrap_or(name);
+    fields.retain(|field, _| !field.eq_ignore_ascii_case(name) && !field.eq_ignore_ascii_case(last));
+    fields.values_mut().filter_map(Value::as_object_mut).for_each(|inner| remove_field(inner, name));
+}

@@ -1,0 +1,115 @@
+//! The steps of a conversation, in a form that is the same for every transcript format.
+//!
+//! A *record* is one message or log line, and may hold several entries. For example, a message in which the model says
+//! "Paying now" and calls `pay` gives an `Entry::AssistantMessage` and an `Entry::Call`.
+
+use serde_json::Value;
+
+use super::content;
+use crate::evidence::Fingerprint;
+use crate::import::failure::command::Output;
+use crate::import::format::Format;
+
+/// A call id of at least this length is taken to be random, and so unique. A counter such as `call_1` is shorter.
+pub(super) const RANDOM_ID_BYTES_MIN: usize = 20;
+
+/// One step of a conversation.
+#[derive(Debug)]
+pub(super) enum Entry {
+    /// The user speaks, which starts a new turn.
+    UserMessage,
+    AssistantMessage(String),
+    Call(ToolCall),
+    Result(ToolResult),
+}
+
+#[derive(Debug)]
+pub(super) struct ToolCall {
+    pub id: String,
+    pub name: String,
+    pub input: Value,
+    pub logged_as: LoggedAs,
+}
+
+/// The kind of record that logs a call. It decides whether a second record with the same id is a new call. For example,
+/// a `Request` and then a `HarnessEvent` are one call. The *harness* is the program that runs the model's tools.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LoggedAs {
+    /// The model's request.
+    Request,
+    /// The model's request, in a format that logs a message again whenever it changes.
+    RepeatableRequest,
+    /// The harness's report of a call that the model or one of its scripts made.
+    HarnessEvent,
+}
+
+#[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
+pub(super) struct ToolResult {
+    pub id: String,
+    pub text: String,
+    pub is_error: bool,
+    /// Whether the user did not allow the call to run.
+    pub was_denied_by_user: bool,
+    pub exit_code: Option<i64>,
+    /// Whether it has no id, and answers the call just before it.
+    pub is_for_latest_call: bool,
+    /// How long the tool ran, in nanoseconds.
+    pub duration: Option<u64>,
+    /// Whether it has too many nested wrappers, such as `{"content": ...}`, to remove them all from `text`.
+    pub is_too_deep: bool,
+}
+
+impl ToolCall {
+    /// A hash by which the call is recognised if a resumed session logs it again.
+    /// `None` if another call could look the same.
+    pub(super) fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
+        // A random id is unique by itself. A counter such as `call_1` also needs the id of its line. So does any id in
+        // a log without a session, because benchmarks reuse even long ids.
+        let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
+        let line_id = if is_id_unique { None } else { Some(stamp.uuid?) };
+        Some(Fingerprint::of((line_id, &self.id, &self.name, &self.input)))
+    }
+}
+
+impl ToolResult {
+    pub(super) fn as_command_output(&self) -> Output<'_> {
+        Output { text: &self.text, is_error: self.is_error, exit_code: self.exit_code, is_whole: true }
+    }
+}
+
+impl Entry {
+    pub(super) fn call(id: &Value, name: &Value, input: &Value) -> Self {
+        Self::Call(ToolCall {
+            id: content::identifier(id),
+            name: content::identifier(name),
+            input: input.clone(),
+            logged_as: LoggedAs::Request,
+        })
+    }
+
+    pub(super) fn result(id: &Value, output: &Value, is_error: bool) -> Self {
+        let result = ToolResult::from_output(id, output);
+        Self::Result(ToolResult { is_error: is_error || result.is_error, ..result })
+    }
+}
+
+/// The entries in one record.
+pub(super) struct ParsedRecord {
+    /// `None` if the record fits several formats.
+    pub format: Option<Format>,
+    pub entries: Vec<Entry>,
+}
+
+/// Where and when an entry was logged.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Stamp {
+    pub line: usize,
+    pub time: Option<u64>,
+    /// A hash of the line's `uuid` field and its time.
+    pub uuid: Option<Fingerprint>,
+    /// Whether the log names a session. A benchmark's trajectories do not, and they reuse call ids.
+    pub has_session_id: bool,
+    /// Whether a summary has replaced earlier messages, with no call since. That explains a result without a call.
+    pub follows_summary: bool,
+}
