@@ -43,6 +43,7 @@ const TERMINALS: [Terminal; 4] = [
         text: 0xffffff,
         named: [0xaa0000, 0x00aa00, 0x00aaaa, 0xff5555, 0xffff55, 0x55ffff, 0xffffff],
     },
+    // On a light background, no theme uses the named colours, so these zeros are never read.
     Terminal { name: "black on white", background: 0xffffff, text: 0x000000, named: [0; 7] },
 ];
 
@@ -81,12 +82,14 @@ fn styles(appearance: Appearance) -> Vec<(String, Style)> {
     let mut styles = vec![
         ("the selection".to_owned(), appearance.selection()),
         ("code".to_owned(), appearance.code()),
+        // A chip is the coloured label of an idempotency key. Successive keys alternate between two styles.
         ("the first chip".to_owned(), appearance.key_chip(0)),
         ("the second chip".to_owned(), appearance.key_chip(1)),
     ];
     for role in StyleRole::iter() {
         styles.push((format!("{role:?}"), appearance.style(role)));
         styles.push((format!("filled {role:?}"), appearance.filled(role)));
+        // The band is the grey row that marks the current time.
         if appearance.theme.band().is_some() {
             styles.push((format!("{role:?} on the band"), appearance.on_band(appearance.style(role))));
         }
@@ -109,6 +112,7 @@ fn illegible(theme: Theme, terminals: &[Terminal]) -> Vec<String> {
     failures
 }
 
+/// A painted theme sets its own background.
 #[test]
 fn every_style_of_the_painted_themes_is_legible_in_any_terminal() {
     for theme in [Theme::Light, Theme::Dark, Theme::HighContrast] {

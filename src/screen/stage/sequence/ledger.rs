@@ -11,6 +11,12 @@
 //!
 //! An entry shows its time at the right if the time axis shows another. For example, a request leaves at 00:31, and
 //! the service handles it in the same row at 00:33.
+//!
+//! Two things can draw attention to an entry:
+//!
+//! - If the stage focuses on some rows, those rows are *lit*: they keep their colours, and all others fade to grey.
+//! - The Why screen numbers the causes of an outcome. If an entry is the second cause, its words end with the *cause
+//!   number* `2`.
 
 mod words;
 
@@ -27,8 +33,8 @@ use super::numbers::CAUSE_NUMBER_COLUMNS;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, put, replacing_modifiers, write};
 
-/// A narrower column shows fractions of a second only if the axis does.
-const FRACTIONS_FROM: u16 = 36;
+/// The narrowest Ledger column that has room for exact times, such as `00:01.250`.
+const EXACT_TIME_WIDTH_MIN: u16 = 36;
 /// The width of `25D8 seen before` with the padding around the key.
 const SEEN_BEFORE_COLUMNS: u16 = 18;
 
@@ -56,20 +62,24 @@ impl Stage<'_> {
             self.draw_first_line(frame, index, first, time_beside);
 
             let below = self.line_of(self.ledger_text_area(index), index + 1);
-            let second = self.faded_unless_lit(second.unwrap_or_else(|| self.empty_label()), index);
-            self.draw_second_line(frame, below, second, time_below);
+            // A second line without words may still hold the time.
+            let second = second.unwrap_or_else(|| self.empty_label());
+            self.draw_second_line(frame, below, self.faded_unless_lit(second, index), time_below);
         }
     }
 
     /// The text of a row. `None` if the row has no entry, or the entry is still in the future.
     fn ledger_entry(&self, index: usize) -> Option<EntryText> {
         let row = self.diagram.rows.get(index)?;
-        let Some(cell) = row.ledger else { return self.unobserved_label(row).map(EntryText::one_line) };
+        let Some(cell) = row.ledger else {
+            // A run that was imported from a log may not record what a request did. The row then says so.
+            return self.unobserved_label(row).map(EntryText::one_line);
+        };
         if cell.at > self.scene.revealed_until() {
             return None;
         }
 
-        // A cause of the outcome has its number after the words. The number and the time each follow a space.
+        // The words share their line with the cause number and the time. Each `+ 1` is the space before one of those.
         let number_columns =
             if self.cause_number_in(index, Pane::Ledger).is_some() { CAUSE_NUMBER_COLUMNS + 1 } else { 0 };
         let columns = self.ledger_text_area(index).width.saturating_sub(number_columns);
@@ -146,7 +156,8 @@ impl Stage<'_> {
         (x - line.x).saturating_sub(1)
     }
 
-    /// Shortens a time with hours to its seconds, as in `…:00.003`, and on a phone any time. The axis shows the rest.
+    /// Drops the hours and minutes, which the axis shows too: `24:00:00.003` becomes `…:00.003`. A time without hours
+    /// is shortened only in the layout for phones, where `00:33` becomes `:33`.
     fn only_seconds(&self, time: String) -> String {
         match time.split(':').collect::<Vec<_>>()[..] {
             [_hours, _minutes, seconds] => format!("{}:{seconds}", self.scene.appearance.glyph(Glyph::Ellipsis)),
@@ -166,8 +177,9 @@ impl Stage<'_> {
             return None;
         }
 
-        // The time is never less precise than the axis, or an effect could seem to precede its request.
-        Some(if self.columns.ledger.width >= FRACTIONS_FROM { at.to_string() } else { self.time_text(at) })
+        // A narrow column uses the format of the axis, and never a less precise one. If a request left at `00:01.250`,
+        // an effect at `00:01` would seem to precede it.
+        Some(if self.columns.ledger.width >= EXACT_TIME_WIDTH_MIN { at.to_string() } else { self.time_text(at) })
     }
 
     pub(super) fn is_duplicate(&self, row: &Row) -> bool {

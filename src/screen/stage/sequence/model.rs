@@ -12,11 +12,15 @@
 //! A call's *words* are the arguments that the model can change, here the description. They come from the run, unless
 //! a lesson page has a *script*: one text for each attempt, such as `memo: "May"` or `pay(acme, memo: "May")`.
 //!
-//! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn.
+//! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn. For example,
+//! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`Rank`] are dropped.
 
 mod arguments;
+mod call_text;
 
 use arguments::ChangeableArgument;
+pub(super) use call_text::split_call;
+use call_text::{ArgumentText, tool_of};
 use ratatui::style::Modifier;
 use retryscope_core::internal::spec::{HasSpec as _, changes_only_prose};
 use retryscope_core::model::{AgentId, Text};
@@ -26,7 +30,7 @@ use super::Stage;
 use super::calls::{FIELDS_MAX, forms_showing_difference};
 use super::diagram::ModelCall;
 use super::label::{Label, Rank, padded_forms};
-use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::first_fitting;
 
 /// The error that the model reads after a timeout, longest first.
@@ -144,8 +148,8 @@ impl Stage<'_> {
         self.with_words(label, words_role(is_reworded), words.into_iter().collect())
     }
 
-    /// A reworded call that the harness replaces with its record: `model writes "Bill for March" ignored`. The words
-    /// are struck out too, but not every terminal draws that.
+    /// The row `model writes "Bill for March" ignored`, if the harness resends the call that it stored instead. The
+    /// words are struck out too, but not every terminal draws that.
     pub(super) fn ignored_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
         // A phone has no room for `ignored`, without which the new words would seem to be sent. So they are left out.
@@ -266,43 +270,4 @@ impl Stage<'_> {
 
 const fn words_role(is_reworded: bool) -> StyleRole {
     if is_reworded { REWORDED_ROLE } else { ORIGINAL_ROLE }
-}
-
-/// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.
-fn tool_of(text: &str) -> Option<&str> {
-    text.split_once('(').map(|(tool, _)| tool).filter(|tool| !tool.contains([' ', '"']))
-}
-
-/// The two rows of a scripted call with a named argument: `pay(acme, memo: "May")` gives `pay(acme` and `memo: "May"`.
-pub(super) fn split_call(text: &str) -> Option<(&str, &str)> {
-    tool_of(text)?;
-    let call = text.strip_suffix(')')?;
-    let mut splits = call.match_indices(", ").map(|(index, comma)| (&call[..index], &call[index + comma.len()..]));
-    splits.find(|(before, after)| {
-        let is_comma_outside_quotes = before.matches('"').count().is_multiple_of(2);
-        is_comma_outside_quotes && ArgumentText::parse(after).name.is_some()
-    })
-}
-
-/// The two parts of `description: "March invoice"`.
-struct ArgumentText<'a> {
-    name: Option<&'a str>,
-    value: &'a str,
-}
-
-impl<'a> ArgumentText<'a> {
-    /// Splits a scripted text. If it does not start with a name and a colon, all of it is the value.
-    fn parse(text: &'a str) -> Self {
-        match text.split_once(": ") {
-            Some((name, value)) if !name.contains([' ', '"']) => Self { name: Some(name), value },
-            _ => Self { name: None, value: text },
-        }
-    }
-
-    /// The name is dropped first. The value is then shortened so that it still shows how it differs from `other_value`.
-    fn forms(&self, appearance: Appearance, other_value: Option<&str>) -> Vec<String> {
-        let values = forms_showing_difference(appearance, self.value, other_value);
-        let named = self.name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
-        named.into_iter().chain(values).collect()
-    }
 }

@@ -11,10 +11,11 @@
 //!
 //! Either every key on a page has a card, or none has. Without cards, a key is part of its arrow's label.
 
+mod comparison;
+
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::{Modifier, Style};
-use retryscope_core::internal::names;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::Message;
 
@@ -22,57 +23,33 @@ use super::KeyRow;
 use crate::explain::wording::key_name;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::columns::LARGE_KEY_IN_FLIGHT_WIDTH;
-use crate::stage::sequence::diagram::{CARD_MARGIN, SIGN_ROWS};
+use crate::stage::sequence::diagram::CARD_MARGIN;
 use crate::stage::sequence::messages::is_network_copy;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
-use crate::widgets::geometry::{centered_columns, middle, split_at_column};
-use crate::widgets::key_font::{self, NOT_EQUAL};
-use crate::widgets::lines::{best_fit, capped_u16, first_fitting, put, replacing_modifiers, skip_rows, write_centered};
+use crate::widgets::geometry::{centered_columns, split_at_column};
+use crate::widgets::key_font;
+use crate::widgets::lines::{best_fit, capped_u16, put, replacing_modifiers, skip_rows, write_centered};
 use crate::widgets::pane::{Border, fill};
 
 /// The width of a card: four large characters and their padding.
 const CARD_COLUMNS: u16 = 27;
 /// A caption leaves a corner and a space free on each side.
 const CAPTION_COLUMNS: u16 = CARD_COLUMNS - 4;
-/// The columns between a large `=` or `≠` and its words.
-const SIGN_GAP: u16 = 2;
 const WITHHELD_NOTE: &str = "just leaving";
-
-/// The ways to state the result of a comparison.
-struct Comparison {
-    role: StyleRole,
-    large_sign: char,
-    beside_large_sign: &'static str,
-    /// Alternative texts for a single row, longest first.
-    one_line: &'static [&'static str],
-}
-
-const SAME: Comparison = Comparison {
-    role: StyleRole::Other,
-    large_sign: '=',
-    beside_large_sign: "the same key",
-    one_line: &["= the same key", "= same key", "same key"],
-};
-const DIFFERENT: Comparison = Comparison {
-    role: StyleRole::Title,
-    large_sign: NOT_EQUAL,
-    beside_large_sign: "a different key",
-    // In normal type, `≠ a different key` would read as "not a different key".
-    one_line: &["a different key", "different key", "other key"],
-};
 
 impl Stage<'_> {
     pub(in crate::stage::sequence) fn draw_keys(&self, frame: &mut Frame<'_>) {
+        let has_cards = self.has_large_keys();
         let mut previous: Option<KeyRow<'_>> = None;
         for row in self.key_rows().filter(|row| self.diagram.rows[row.index].at <= self.scene.revealed_until()) {
             let is_withheld = self.is_key_withheld(row.message);
-            if self.has_large_keys() && is_withheld {
-                self.draw_withheld_card(frame, row);
-            } else if self.has_large_keys() {
-                self.draw_card(frame, row);
-            } else if is_withheld {
-                self.draw_withheld_key(frame, row.index);
+            match (has_cards, is_withheld) {
+                (true, false) => self.draw_card(frame, row),
+                (true, true) => self.draw_withheld_card(frame, row),
+                (false, true) => self.draw_withheld_key(frame, row.index),
+                // The arrow's label shows the key.
+                (false, false) => {}
             }
 
             // A slow request has one row where it leaves and one where it lands. Only the first is compared.
@@ -100,9 +77,14 @@ impl Stage<'_> {
     fn rows_with_cards(&self) -> Option<usize> {
         let end = self.scene.page_end.unwrap_or(self.scene.until);
         let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
-        // A lane is the vertical line of a slow message.
+        let has_keys_to_compare = rows.len() >= 2;
+        // A slow message runs down a vertical line, its *lane*, in the column that the cards would cover.
         let would_hide_lane = !self.diagram.lanes.is_empty();
-        if rows.len() < 2 || would_hide_lane || rows.iter().any(|row| is_network_copy(row.message)) {
+        if !has_keys_to_compare || would_hide_lane {
+            return None;
+        }
+        let network_duplicates_a_request = rows.iter().any(|row| is_network_copy(row.message));
+        if network_duplicates_a_request {
             return None;
         }
 
@@ -173,52 +155,9 @@ impl Stage<'_> {
         fill(frame, stub, appearance.line_symbol(Stroke::Dashed, LEFT | RIGHT), style);
         put(frame, (line.x - 1, line.y), appearance.tee(Stroke::Dashed, RIGHT), 1, style);
     }
-
-    /// Says whether two requests have the same key, in the middle of the free rows between them.
-    fn draw_key_comparison(&self, frame: &mut Frame<'_>, first: KeyRow<'_>, second: KeyRow<'_>) {
-        let trace = self.scene.trace;
-        let comparison = if trace.key_text(first.key) == trace.key_text(second.key) { &SAME } else { &DIFFERENT };
-        let style = self.scene.appearance.line_style(comparison.role).add_modifier(Modifier::BOLD);
-
-        let margin = if self.has_large_keys() { CARD_MARGIN } else { 0 };
-        let between = first.index + margin + 1..second.index - margin;
-        let free_lines: Vec<Rect> = between.filter_map(|index| self.free_in_flight_line(index)).collect();
-        if self.has_large_keys()
-            && let Some([top, ..]) = middle(free_lines.windows(SIGN_ROWS).filter(|lines| are_adjacent(lines)))
-        {
-            return self.draw_large_comparison(frame, top.y, comparison, style);
-        }
-
-        let Some(line) = middle(free_lines.iter().copied()) else { return };
-        // If the network copies a request, the copy's arrow branches off about an eighth of the way across. An indent
-        // of a sixth keeps the words clear of that branch. A resend by the SDK is a repeat too, with the same indent.
-        let indent = if names::is_repeat(trace, second.message.id) { line.width / 6 + 1 } else { 0 };
-        let [_, line] = split_at_column(line, indent);
-        let clear_of_border = Rect { width: line.width.saturating_sub(1), ..line };
-        if let Some(text) = first_fitting(comparison.one_line, clear_of_border.width.into()) {
-            write_centered(frame, clear_of_border, text, style);
-        }
-    }
-
-    /// Draws the sign in large type from row `y` of the screen, in line with the cards, and the words beside it.
-    fn draw_large_comparison(&self, frame: &mut Frame<'_>, y: u16, comparison: &Comparison, style: Style) {
-        // A stage with cards does not scroll, so its first row is in view.
-        let first_line = self.line_of(self.columns.in_flight_rows(), 0);
-        let area = Rect { x: card_x(first_line), y, width: first_line.width, height: key_font::ROWS };
-        let sign = comparison.large_sign.to_string();
-        let [sign_area, words_area] = split_at_column(area, key_font::columns(&sign) + SIGN_GAP);
-
-        key_font::draw(frame, sign_area, self.scene.appearance, &sign, style);
-        let columns = usize::from(self.columns.in_flight.right() - words_area.x);
-        put(frame, (words_area.x, words_area.y + 1), comparison.beside_large_sign, columns, style);
-    }
 }
 
 /// The left edge of a card that is centred in `line`.
 const fn card_x(line: Rect) -> u16 {
     line.x + line.width.saturating_sub(CARD_COLUMNS) / 2
-}
-
-fn are_adjacent(lines: &[Rect]) -> bool {
-    lines.iter().zip(lines.iter().skip(1)).all(|(above, below)| below.y == above.y + 1)
 }

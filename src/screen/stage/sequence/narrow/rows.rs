@@ -8,7 +8,8 @@
 //! ```
 //!
 //! A *lane* is the vertical path of a message in flight. Its [`VisibleLane`] is the part that is drawn so far, with its
-//! `x`. An *outbound* message goes from the agent to the service.
+//! `x`. An *outbound* message goes from the agent to the service. A *copy* is a request that the network
+//! duplicated. If the stage focuses on some rows, those rows are *lit*, and all others fade to grey.
 
 use std::ops::Range;
 
@@ -61,7 +62,7 @@ impl Stage<'_> {
         let inside = self.columns.rows();
         let now = self.scene.revealed_until();
         let visible_lanes = self.visible_lanes(|lane| self.narrow_track_x(lane));
-        // The bar of the effects goes into the right padding.
+        // The bar `▌`, which shows that the ledger has an effect, goes into the right padding.
         if padding(inside) > 0 {
             self.draw_effect_bars(frame, Rect { x: inside.right() - 1, width: 1, ..inside });
         }

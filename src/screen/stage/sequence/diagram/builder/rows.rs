@@ -1,4 +1,4 @@
-//! The growing list of the events' rows. It routes messages, and notes what the agents do meanwhile.
+//! Builds the rows of a sequence diagram, event by event, and decides in which rows each message leaves and arrives.
 //!
 //! A quick message crosses in one row. A slow one leaves in one row, runs down a vertical *lane*, and lands in a later
 //! row. A *track* is the horizontal position of a lane, and is reused once its message has landed.
@@ -37,7 +37,7 @@ pub(super) struct Rows<'a> {
     latest_time: Time,
     /// What the agents are doing now. Each new row gets a copy, which describes the time just above that row.
     activities: AgentActivities,
-    /// The message that is crossing in the last row. Another row before it arrives sends it down a lane.
+    /// The message that is crossing in the last row. If a row is added before it arrives, it gets a lane.
     crossing_last_row: Option<MessageId>,
     /// Quick messages that the agent did not send. They get their row when they arrive.
     awaiting_row: BTreeSet<MessageId>,
@@ -212,7 +212,7 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// Takes over a message that was sent before the first row.
+    /// Opens a lane for a message that was sent before the first row, unless the message is lost.
     pub(super) fn resume(&mut self, message: &Message) {
         if message.arrives_at().is_some() {
             self.open_lane(message, None);

@@ -1,0 +1,98 @@
+//! Says whether two successive requests have the same idempotency key, in the rows between their arrows.
+//!
+//! ```text
+//! ├─── req 1  6E9C ────▶│
+//! │   a different key   │
+//! ├─── req 2  5180 ────▶│
+//! ```
+//!
+//! A page with enough room draws each key in large type, on a *card* that covers its arrow. The comparison then starts
+//! with a large `=` or `≠`, if that fits between the cards.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::style::{Modifier, Style};
+use retryscope_core::internal::names;
+
+use super::{KeyRow, card_x};
+use crate::stage::sequence::Stage;
+use crate::stage::sequence::diagram::{CARD_MARGIN, SIGN_ROWS};
+use crate::theme::StyleRole;
+use crate::widgets::geometry::{middle, split_at_column};
+use crate::widgets::key_font::{self, NOT_EQUAL};
+use crate::widgets::lines::{first_fitting, put, write_centered};
+
+/// The columns between a large `=` or `≠` and its words.
+const SIGN_GAP: u16 = 2;
+
+/// The ways to state the result of a comparison.
+struct Comparison {
+    role: StyleRole,
+    large_sign: char,
+    beside_large_sign: &'static str,
+    /// Alternative texts for a single row, longest first.
+    one_line: &'static [&'static str],
+}
+
+const SAME: Comparison = Comparison {
+    role: StyleRole::Other,
+    large_sign: '=',
+    beside_large_sign: "the same key",
+    one_line: &["= the same key", "= same key", "same key"],
+};
+const DIFFERENT: Comparison = Comparison {
+    role: StyleRole::Title,
+    large_sign: NOT_EQUAL,
+    beside_large_sign: "a different key",
+    // In normal type, `≠ a different key` would read as "not a different key".
+    one_line: &["a different key", "different key", "other key"],
+};
+
+impl Stage<'_> {
+    /// Says whether two requests have the same key, in the middle of the free rows between them.
+    pub(super) fn draw_key_comparison(&self, frame: &mut Frame<'_>, first: KeyRow<'_>, second: KeyRow<'_>) {
+        let trace = self.scene.trace;
+        let comparison = if trace.key_text(first.key) == trace.key_text(second.key) { &SAME } else { &DIFFERENT };
+        let style = self.scene.appearance.line_style(comparison.role).add_modifier(Modifier::BOLD);
+
+        let margin = if self.has_large_keys() { CARD_MARGIN } else { 0 };
+        let between = first.index + margin + 1..second.index - margin;
+        let free_lines: Vec<Rect> = between.filter_map(|index| self.free_in_flight_line(index)).collect();
+
+        if self.has_large_keys() {
+            // A large sign needs `SIGN_ROWS` free lines with no arrow between them.
+            let places_for_sign = free_lines.windows(SIGN_ROWS).filter(|lines| are_adjacent(lines));
+            if let Some([top_line, ..]) = middle(places_for_sign) {
+                return self.draw_large_comparison(frame, top_line.y, comparison, style);
+            }
+        }
+
+        let Some(line) = middle(free_lines.iter().copied()) else { return };
+        // If the network duplicates a request, the copy's arrow branches off about an eighth of the way across. An
+        // indent of a sixth keeps the words clear of that branch. A request that the SDK resends gets the same indent.
+        let is_copy_or_resend = names::is_repeat(trace, second.message.id);
+        let indent = if is_copy_or_resend { line.width / 6 + 1 } else { 0 };
+        let [_, line] = split_at_column(line, indent);
+        let clear_of_border = Rect { width: line.width.saturating_sub(1), ..line };
+        if let Some(text) = first_fitting(comparison.one_line, clear_of_border.width.into()) {
+            write_centered(frame, clear_of_border, text, style);
+        }
+    }
+
+    /// Draws the sign in large type from row `y` of the screen, in line with the cards, and the words beside it.
+    fn draw_large_comparison(&self, frame: &mut Frame<'_>, y: u16, comparison: &Comparison, style: Style) {
+        // A stage with cards does not scroll, so its first row is in view.
+        let first_line = self.line_of(self.columns.in_flight_rows(), 0);
+        let area = Rect { x: card_x(first_line), y, width: first_line.width, height: key_font::ROWS };
+        let sign = comparison.large_sign.to_string();
+        let [sign_area, words_area] = split_at_column(area, key_font::columns(&sign) + SIGN_GAP);
+
+        key_font::draw(frame, sign_area, self.scene.appearance, &sign, style);
+        let columns = usize::from(self.columns.in_flight.right() - words_area.x);
+        put(frame, (words_area.x, words_area.y + 1), comparison.beside_large_sign, columns, style);
+    }
+}
+
+fn are_adjacent(lines: &[Rect]) -> bool {
+    lines.iter().zip(lines.iter().skip(1)).all(|(above, below)| below.y == above.y + 1)
+}

@@ -1,0 +1,48 @@
+//! Splits and shortens the text of a model's tool call.
+//!
+//! A lesson page can *script* what the model writes. A scripted text is either a whole call, such as
+//! `pay(acme, memo: "May")`, or one argument, such as `memo: "May"`.
+//!
+//! The *forms* of an argument are its alternative texts, longest first: `memo: "May"`, and then `"May"`.
+
+use crate::stage::sequence::calls::forms_showing_difference;
+use crate::theme::Appearance;
+
+/// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.
+pub(super) fn tool_of(text: &str) -> Option<&str> {
+    text.split_once('(').map(|(tool, _)| tool).filter(|tool| !tool.contains([' ', '"']))
+}
+
+/// The two rows of a scripted call with a named argument: `pay(acme, memo: "May")` gives `pay(acme` and `memo: "May"`.
+pub(in crate::stage::sequence) fn split_call(text: &str) -> Option<(&str, &str)> {
+    tool_of(text)?;
+    let call = text.strip_suffix(')')?;
+    let mut splits = call.match_indices(", ").map(|(index, comma)| (&call[..index], &call[index + comma.len()..]));
+    splits.find(|(before, after)| {
+        let is_comma_outside_quotes = before.matches('"').count().is_multiple_of(2);
+        is_comma_outside_quotes && ArgumentText::parse(after).name.is_some()
+    })
+}
+
+/// The two parts of `description: "March invoice"`.
+pub(super) struct ArgumentText<'a> {
+    pub(super) name: Option<&'a str>,
+    pub(super) value: &'a str,
+}
+
+impl<'a> ArgumentText<'a> {
+    /// Splits a scripted text. If it does not start with a name and a colon, all of it is the value.
+    pub(super) fn parse(text: &'a str) -> Self {
+        match text.split_once(": ") {
+            Some((name, value)) if !name.contains([' ', '"']) => Self { name: Some(name), value },
+            _ => Self { name: None, value: text },
+        }
+    }
+
+    /// The name is dropped first. The value is then shortened so that it still shows how it differs from `other_value`.
+    pub(super) fn forms(&self, appearance: Appearance, other_value: Option<&str>) -> Vec<String> {
+        let values = forms_showing_difference(appearance, self.value, other_value);
+        let named = self.name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
+        named.into_iter().chain(values).collect()
+    }
+}

@@ -1,0 +1,155 @@
+//! The event loop: draws a frame, waits for input or the next animation step, and passes it to the [`Program`].
+//!
+//! For example, the user presses a key that quits. The [`Inbox`] delivers a `Message::Key`, the program answers
+//! `ControlFlow::Quit(0)`, and the loop returns the exit status 0.
+//!
+//! The inbox also delivers signals, and the terminal's replies to the *start-up queries*, such as whether its
+//! background is light. [`Extensions`] holds further methods of the program, as function pointers.
+
+use std::time::{Duration, Instant};
+
+use crossterm::event::KeyCode;
+use ratatui::layout::Position;
+use retryscope_platform::input::InputEvent;
+use retryscope_platform::{Signal, signals};
+
+use super::input::{Inbox, Message};
+use super::output::{self, Screen};
+use super::{
+    CANNOT_SET_UP, CANNOT_START, CANNOT_WRITE, Error, Extensions, Program, ThemeChoice, context, exit_status_for_signal,
+};
+use crate::keys::ControlFlow;
+use crate::theme::Theme;
+
+/// The minimum time between animation frames.
+const WAKE_MIN: Duration = Duration::from_millis(10);
+
+/// The most that a late frame catches up, so that an animation does not jump after a suspend or a stall.
+const LATE_MAX: Duration = Duration::from_millis(500);
+
+/// Draws, waits and dispatches messages until the program exits.
+pub(super) fn event_loop<P: Program>(
+    program: &mut P,
+    screen: &mut Screen,
+    inbox: &Inbox,
+    theme_choice: ThemeChoice,
+    extensions: &Extensions<P>,
+) -> Result<u8, Error> {
+    // The time of the last `advance`, while an animation is running.
+    let mut last_advance: Option<Instant> = None;
+    let mut last_size = None;
+    let mut last_page = None;
+    loop {
+        let size = output::size().map_err(context(CANNOT_WRITE))?;
+        if last_size != Some(size) {
+            last_size = Some(size);
+            program.resized(size);
+        }
+        let page = (extensions.page)(program);
+        if last_page != page {
+            last_page = page;
+            screen.overwrite_on_next_frame();
+        }
+        screen.capture_mouse(program.wants_mouse()).map_err(context(CANNOT_WRITE))?;
+        screen.draw(size, |frame| (extensions.draw)(program, frame)).map_err(context(CANNOT_WRITE))?;
+
+        let messages = if let Some(wake) = program.wake() {
+            let wake = wake.max(WAKE_MIN);
+            let start = last_advance.unwrap_or_else(Instant::now);
+            // Drawing has used up part of the time until the next frame.
+            let messages = inbox.wait(Some(wake.saturating_sub(start.elapsed()).max(WAKE_MIN)));
+
+            let now = Instant::now();
+            program.advance((now - start).min(wake + LATE_MAX));
+            last_advance = Some(now);
+            messages
+        } else {
+            last_advance = None;
+            inbox.wait(None)
+        };
+
+        for message in messages {
+            if let Some(status) = handle(message, program, screen, theme_choice, extensions)? {
+                return Ok(status);
+            }
+        }
+    }
+}
+
+/// Handles one message. Returns the exit status if the program should exit.
+fn handle<P: Program>(
+    message: Message,
+    program: &mut P,
+    screen: &mut Screen,
+    theme_choice: ThemeChoice,
+    extensions: &Extensions<P>,
+) -> Result<Option<u8>, Error> {
+    match message {
+        Message::Key { key, repeated_after } => {
+            if key.code == KeyCode::Char('!') {
+                inject_test_fault();
+            }
+            return apply_control_flow((extensions.key)(program, key, repeated_after));
+        }
+        Message::Input(InputEvent::Click { column, row }) => {
+            return apply_control_flow(program.click(Position::new(column, row)));
+        }
+        Message::Input(InputEvent::Pasted(text)) => program.paste(&text),
+
+        // The replies to the start-up queries.
+        Message::Input(InputEvent::LightBackground) => {
+            let appearance = program.look();
+            appearance.on_light = true;
+            if theme_choice == ThemeChoice::Automatic && appearance.theme == Theme::Dark {
+                appearance.theme = Theme::Light;
+            }
+        }
+        Message::Input(InputEvent::AsciiOnly) => {
+            program.look().ascii = true;
+            // The terminal may have read the previous frame's UTF-8 as control characters.
+            screen.activate().map_err(context(CANNOT_SET_UP))?;
+        }
+        Message::Input(InputEvent::DoubleSizeLines) => (extensions.enable_double_lines)(program),
+
+        Message::Input(InputEvent::Resized) | Message::Signal(Signal::Resize) => screen.erase_on_next_frame(),
+        Message::Signal(Signal::Suspend) if signals::has_job_control() => {
+            output::restore();
+            signals::suspend().map_err(context(CANNOT_START))?;
+        }
+        Message::Signal(Signal::Resume) => screen.activate().map_err(context(CANNOT_SET_UP))?,
+        Message::Signal(Signal::Terminate(signal)) => return Ok(Some(exit_status_for_signal(signal))),
+        Message::Unreadable(cause) => return Err(Error("Cannot read from the terminal", cause)),
+        Message::Input(_) | Message::Signal(_) => {}
+    }
+    Ok(None)
+}
+
+/// Carries out the program's request. Returns the exit status if it asked to quit.
+fn apply_control_flow(flow: ControlFlow) -> Result<Option<u8>, Error> {
+    match flow {
+        ControlFlow::Quit(status) => return Ok(Some(status)),
+        ControlFlow::Suspend if signals::has_job_control() => {
+            // Restore first: the shell takes over the terminal as soon as its child stops.
+            output::restore();
+            signals::request_suspend().map_err(context(CANNOT_START))?;
+        }
+        ControlFlow::Continue | ControlFlow::Suspend => {}
+    }
+    Ok(None)
+}
+
+/// With debug assertions, panics or hangs if `RETRYSCOPE_FAULT` says so. It is called for the key `!`, so that tests
+/// can check that the terminal is still restored, and that a contained panic leaves it alone.
+fn inject_test_fault() {
+    if !cfg!(debug_assertions) {
+        return;
+    }
+    match std::env::var("RETRYSCOPE_FAULT").as_deref() {
+        Ok("panic") => panic!("RETRYSCOPE_FAULT asks for a panic"),
+        Ok("contained") => _ = output::contain_panic(|| panic!("RETRYSCOPE_FAULT asks for a panic")),
+        Ok("hang") => loop {
+            std::hint::spin_loop();
+        },
+        _ => {}
+    }
+}

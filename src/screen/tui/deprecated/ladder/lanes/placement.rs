@@ -1,0 +1,63 @@
+//! Places the marks of a *lane*, one row of a horizontal timeline, so that their words do not overlap.
+//!
+//! A [`Mark`] labels an instant with a glyph, a word or both. For example, a timeout (`t`) and attempt 2 may both
+//! belong in column 12. The timeout stays there, and the `2` moves to column 13:
+//!
+//! ```text
+//! 1===========t2======
+//! ```
+
+use super::{Axis, Mark};
+use crate::theme::Glyph;
+
+/// How far a mark may move right: the width of a charge's id and a gap.
+const SHIFT_MAX: u16 = 5;
+/// A longer word, such as `ch_1`, is followed by a blank column. An attempt's number, such as `12`, is not.
+const UNSPACED_WORD_MAX: usize = 2;
+
+/// Gives each mark its column. A mark that would overlap the previous mark moves right, by at most [`SHIFT_MAX`].
+pub(super) fn place_marks(axis: &Axis, mut marks: Vec<Mark>) -> Vec<Mark> {
+    // A timeout comes before any other mark of the same instant, such as the number of the retry that it causes.
+    marks.sort_by_key(|mark| (mark.at, mark.glyph != Some(Glyph::TimedOut)));
+
+    let mut first_free = 0;
+    for mark in &mut marks {
+        let rightmost_start = axis.columns.saturating_sub(mark.columns());
+        let wanted = axis.column(mark.at).min(rightmost_start);
+        let overlaps = wanted < first_free;
+        let shifts = overlaps && first_free <= rightmost_start.min(wanted + SHIFT_MAX);
+        mark.column = if shifts { first_free } else { wanted };
+        first_free = if mark.word.len() > UNSPACED_WORD_MAX { mark.end() + 1 } else { mark.end() };
+    }
+    drop_overlapping_words(marks)
+}
+
+/// Removes each word that runs into a later mark, working from right to left. The mark's glyph stays, if it has one.
+///
+/// Once a word is removed, the lane is *crowded*, and each word further left also needs a blank column after it.
+fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
+    let Some(first) = marks.first().cloned() else { return marks };
+
+    let mut kept = Vec::new();
+    let mut leftmost_taken = u16::MAX;
+    let mut is_crowded = false;
+    for mut mark in marks.into_iter().rev() {
+        let gap = u16::from(is_crowded);
+        if !mark.word.is_empty() && mark.end() + gap > leftmost_taken {
+            is_crowded = true;
+            mark.word.clear();
+        }
+        if mark.columns() > 0 {
+            leftmost_taken = leftmost_taken.min(mark.column);
+            kept.push(mark);
+        }
+    }
+    kept.reverse();
+
+    // The first mark, such as attempt 1, always stays whole. A glyph may touch it, but a word may not.
+    if is_crowded {
+        kept.retain(|mark| if mark.word.is_empty() { mark.column >= first.end() } else { mark.column > first.end() });
+        kept.insert(0, first);
+    }
+    kept
+}
