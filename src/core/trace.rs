@@ -31,6 +31,7 @@ mod state;
 pub(crate) mod steps;
 pub mod story;
 pub mod timeline;
+mod updates;
 mod warnings;
 pub mod world;
 
@@ -55,7 +56,7 @@ use crate::model::fault::RequestDelivery;
 use crate::model::participants::NamedArgs;
 use crate::model::spec::{HasSpec, KeySource, RunSpec};
 use crate::model::task::Args;
-use crate::model::{AgentId, ArgsId, Effect, Fault, Scenario, SimDuration, Strategy, Task, TaskId, Text, Time};
+use crate::model::{AgentId, ArgsId, Effect, Scenario, SimDuration, Strategy, Task, TaskId, Text, Time};
 pub use log::work;
 use log::{Log, count_work};
 use steps::HarnessStep;
@@ -252,8 +253,8 @@ impl Trace {
 
     /// Whether any request of an agent carries a key.
     pub fn has_keys(&self, agent: AgentId) -> bool {
-        // `with_more` is a running count of the actions that show a key, so the last action has the total.
-        self.agent_actions(agent, self.end()).last().is_some_and(|last| last.with_more > 0)
+        // An agent's action needs an extra line only to show a key.
+        self.agent_actions(agent, self.end()).last().is_some_and(|last| last.extra_lines_so_far() > 0)
     }
 
     /// The service's actions up to and including `until`.
@@ -261,7 +262,8 @@ impl Trace {
         timeline::up_to(&self.timeline().service_actions, until, |action| action.at)
     }
 
-    /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`.
+    /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`. A *belief* is what the agent
+    /// can conclude from what it has seen, such as `Unknown` after a timeout.
     pub fn beliefs(&self, agent: AgentId, until: Time) -> &[(Time, (Belief, bool))] {
         timeline::up_to(&self.timeline().beliefs[agent.index()], until, |(since, _)| *since)
     }
@@ -458,53 +460,6 @@ impl Trace {
     /// Whether only one end of a message was observed.
     pub fn is_unseen(&self, id: MessageId) -> bool {
         self.observed().is_some_and(|observed| observed.unseen.binary_search(&id).is_ok())
-    }
-
-    // ── Updating a live or imported run ──────────────────────────────────────────────────────────
-
-    /// Replaces the scenario's fault without changing any event.
-    pub fn set_fault(&mut self, fault: Fault) {
-        self.spec.change_scenario(|scenario| scenario.fault = fault);
-    }
-
-    /// Replaces the scenario's strategy, for example with one inferred from observations.
-    pub fn set_strategy(&mut self, strategy: Strategy) {
-        self.spec.change_scenario(|scenario| scenario.strategy = strategy);
-    }
-
-    /// Registers a real client's arguments under the next id.
-    pub fn learn_args(&mut self, args: Args) -> ArgsId {
-        let id = ArgsId(self.args_known());
-        let task_and_tool = (self.scenario().task.id.clone(), self.scenario().task.tool.clone());
-        // The tables always exist here, because `args_known` has just built them.
-        if let Some(tables) = self.id_tables.get_mut() {
-            tables.args.push(NamedArgs::new(args, task_and_tool));
-        }
-        id
-    }
-
-    /// Registers a real client's idempotency key under the next id.
-    pub fn learn_key(&mut self, key: Text) -> KeyId {
-        self.given_keys.push(key);
-        KeyId(u32::try_from(self.given_keys.len() - 1).unwrap_or(u32::MAX))
-    }
-
-    /// Appends everything new in `other`, which must be a later state of the same run.
-    pub fn catch_up(&mut self, other: &Self) {
-        if self.observed != other.observed {
-            self.observed.clone_from(&other.observed);
-            self.timeline = OnceLock::new();
-        }
-        self.given_keys.extend_from_slice(&other.given_keys[self.given_keys.len()..]);
-        for named in &other.id_tables().args[self.args_known() as usize..] {
-            self.learn_args(named.args.clone());
-        }
-        for event in &other.log.events[self.log.events.len()..] {
-            self.record(*event);
-        }
-        if self.scenario().fault != other.scenario().fault {
-            self.set_fault(other.scenario().fault.clone());
-        }
     }
 }
 

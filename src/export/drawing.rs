@@ -21,8 +21,16 @@ use crate::tui::theme::rgb::Rgb;
 /// The width of a cell, in the units of a drawing. It is the advance of a typical monospace font of size 20.
 pub(super) const CELL_WIDTH: i32 = 12;
 
-/// The CSS classes of the shapes. Text is bold (`b`), underlined (`u`) or centred (`m`), and the other letters stand
-/// for the pens in `Shape::style_classes`. Colours come from a [`Palette`].
+/// The CSS classes of the shapes. Colours come from a [`Palette`].
+///
+/// | Class | Used for |
+/// |---|---|
+/// | `b`, `u`, `m` | Bold, underlined and centred text |
+/// | `g` | A background with round corners |
+/// | `k` | A fill with crisp edges: `█`, or a background that touches another |
+/// | `f` | A fill with smooth edges: `▶` |
+/// | `s` | A translucent fill: `▒` |
+/// | `l`, `h`, `d` | Light, heavy and dashed lines: `─`, `━`, `┊` |
 pub(super) const STYLE: &str = "\
 text{fill:currentColor;font-family:ui-monospace,Menlo,'DejaVu Sans Mono','Cascadia Mono',Consolas,monospace;white-space:pre}
 .b{font-weight:700}.u{text-decoration:underline}.m{text-anchor:middle}

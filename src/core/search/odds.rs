@@ -17,13 +17,16 @@
 //! Only one delay of a branch is split into ranges, so a run with several is inexact. So is a branch less likely than
 //! `cut`, which is *pruned*: it counts as a leaf. [`Odds::error`] is the total weight of both.
 
+mod delay;
+
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use self::delay::{DelaySource, RandomDelay};
 use super::bounds::FaultKind;
 use super::chances::{Chances, Lateness};
 use super::instants::{Sweep, TimeRange, add_end_of_pause};
 use super::walk::Target;
-use crate::model::fault::{Call, FaultPlan, Pause};
+use crate::model::fault::FaultPlan;
 use crate::model::spec::RunSpec;
 use crate::model::{Participants, Scenario, SimDuration, Time};
 use crate::sim::{JitteredPause, Simulator, TooManyEvents};
@@ -200,6 +203,7 @@ struct Tree<'a> {
     chances: &'a Chances,
     cut: f64,
     simulator: Simulator,
+    /// Finds the lengths of a delay at which the order of events changes, such as 60 s in the example above.
     sweep: Sweep,
     sums: Odds<Sum>,
     /// The last run.
@@ -365,91 +369,6 @@ impl Tree<'_> {
 /// Faults hit only the first `chances.calls` calls and lookups, and only if some fault of theirs has a chance.
 fn can_have_fault(target: Target, chances: &Chances) -> bool {
     target.number() <= chances.calls && chances.likely(target.is_lookup()).next().is_some()
-}
-
-/// A random delay, narrowed to a range.
-#[derive(Clone, Copy)]
-struct RandomDelay {
-    source: DelaySource,
-    /// The shortest and the longest length. They are stored as times since zero, because [`Sweep`] splits times.
-    range: TimeRange,
-}
-
-#[derive(Clone, Copy)]
-enum DelaySource {
-    /// The length has a log-uniform distribution.
-    LateMessage(Target, FaultKind),
-    /// The length has a uniform distribution.
-    FirstPause { pause: JitteredPause, starts_at: Time },
-}
-
-impl DelaySource {
-    fn set_length(self, plan: &mut FaultPlan, length: SimDuration) {
-        match self {
-            Self::LateMessage(target, kind) => target.set_fault(plan, kind, length),
-            Self::FirstPause { .. } => plan.pauses = vec![Pause { pause: Call::new(1), lasts: length }],
-        }
-    }
-}
-
-impl RandomDelay {
-    fn new(source: DelaySource, shortest: SimDuration, longest: SimDuration) -> Self {
-        Self { source, range: TimeRange { first: Time::ZERO + shortest, last: Time::ZERO + longest } }
-    }
-
-    /// The probability that the delay is in its range.
-    #[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
-    fn probability(self, lateness: &Lateness) -> f64 {
-        let TimeRange { first, last } = self.range;
-        match (self.source, lateness) {
-            (DelaySource::FirstPause { pause, .. }, _) => {
-                let lengths_in_range = last.as_ms() - first.as_ms() + 1;
-                let possible_lengths = pause.longest.as_ms() - pause.shortest.as_ms() + 1;
-                lengths_in_range as f64 / possible_lengths as f64
-            }
-            (DelaySource::LateMessage(..), Lateness::Tail { from, to }) => {
-                // Delays are rounded down, so `last` includes everything below `last` + 1.
-                let up_to_last = log_uniform_cdf(*from, *to, last.as_ms() + 1);
-                (up_to_last - log_uniform_cdf(*from, *to, first.as_ms())).max(0.0)
-            }
-            // This does not occur, because each listed delay gets its own branch.
-            (DelaySource::LateMessage(..), Lateness::Listed(_)) => 1.0,
-        }
-    }
-
-    /// Fixes the delay at its mean, which keeps the mean time to report correct.
-    #[expect(
-        clippy::cast_precision_loss,
-        clippy::cast_possible_truncation,
-        clippy::cast_sign_loss,
-        reason = "spans are below 2^53 ms, and the mean lies between them"
-    )]
-    fn fix_at_mean(self, plan: &mut FaultPlan) {
-        let first = self.range.first.as_ms();
-        let last = self.range.last.as_ms();
-        let mean = match self.source {
-            DelaySource::FirstPause { .. } => first.midpoint(last),
-            // The mean of a log-uniform distribution from a to b is (b - a) / ln(b / a).
-            DelaySource::LateMessage(..) => {
-                ((last + 1 - first) as f64 / libm::log((last + 1) as f64 / first as f64)) as u64
-            }
-        };
-        self.source.set_length(plan, SimDuration::ms(mean.clamp(first, last)));
-    }
-}
-
-/// P(delay < `limit_ms`) for a delay that is log-uniform between `from` and `to`.
-#[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
-fn log_uniform_cdf(from: SimDuration, to: SimDuration, limit_ms: u64) -> f64 {
-    let low = from.as_ms().max(1);
-    let high = to.as_ms();
-    if limit_ms <= low {
-        0.0
-    } else if limit_ms >= high {
-        1.0
-    } else {
-        libm::log(limit_ms as f64 / low as f64) / libm::log(high as f64 / low as f64)
-    }
 }
 
 /// A sum that keeps its rounding error, so that tiny weights are not lost (Neumaier 1974).

@@ -180,8 +180,8 @@ impl ExtraRuns {
         Self { assumptions: assumption::of(spec), ..Self::default() }
     }
 
-    /// Only the crashes and the runs in which every attempt fails. A level of the game tries nothing else beyond its
-    /// rules.
+    /// Only the crashes and the runs in which every attempt fails. A level of the game adds only these runs to
+    /// the faults that it allows.
     pub(crate) fn for_challenge(spec: &RunSpec, bounds: &Bounds) -> Self {
         if bounds.has_extra_runs() { Self::crashes_and_exhaustion(spec, bounds) } else { Self::default() }
     }

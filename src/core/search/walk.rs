@@ -11,6 +11,8 @@
 //!    └─ and arrives after the retry
 //! ```
 //!
+//! Here, a *call* is one request with its response, and an *outage* is a period in which the service is down.
+//!
 //! | Decision | Is made when | Children |
 //! |---|---|---|
 //! | The fault of a *target*, such as call 2 or lookup 1 | the client sends it | one per request or response fault |

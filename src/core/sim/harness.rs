@@ -23,6 +23,8 @@
 //! `self.rules` is set only if the run has a circumstance, or a pinned or hashed key. Those branches lead to `rules.rs`
 //! and `pinning.rs`, and a first reading can skip them.
 
+mod transport;
+
 use super::agent::{Agent, Phase};
 use super::queue::{LookupQuery, LookupResult, SentCall};
 use super::{JitteredPause, Run};
@@ -342,37 +344,6 @@ impl<R: Recorder> Run<'_, R> {
         if self.rules.is_some() && report == Report::UnknownEscalate {
             self.ask_person();
         }
-    }
-
-    // ── Resends by the transport: an SDK or HTTP client that retries within one attempt ──────────
-
-    #[inline]
-    fn may_resend(&self, after: RetryTrigger) -> bool {
-        let Some(transport) = &self.spec.strategy.transport else { return false };
-        self.agent.resend_count < transport.retries.get() && transport.retry_on.has(after)
-    }
-
-    /// Abandons a call and schedules its resend.
-    #[cold]
-    fn schedule_resend(&mut self, call: u32, at_least: SimDuration) {
-        let Some(transport) = &self.spec.strategy.transport else { return };
-        let resend_count = self.agent.resend_count;
-        let draw = |shortest, longest| self.draw_pause(Stream::Resend, u64::from(call), shortest, longest);
-        let pause = transport.backoff.pause(resend_count, draw);
-        let until = self.now + pause.max(at_least);
-        let ends_at = self.attempt_ends_at();
-
-        self.agent.resend_count += 1;
-        self.agent.resends_at = until;
-        self.agent.wait(Phase::Resending, until.min(ends_at));
-        self.log_event(self.agent_id, EventKind::Resending { attempt: self.agent.attempt, until });
-    }
-
-    #[cold]
-    fn send_again(&mut self) {
-        let repeats_key = self.spec.strategy.transport.as_ref().is_some_and(|transport| transport.repeats_key);
-        let key = if repeats_key { self.agent.key } else { None };
-        self.start_call(key, self.attempt_ends_at());
     }
 
     // ── The success cache, jitter and crashes ────────────────────────────────────────────────────

@@ -60,7 +60,7 @@ pub const LIST_MAX: usize = 100;
 
 const WARNINGS_MAX: usize = 20;
 
-/// The call number of a step that handles a lookup. Calls are numbered from 1.
+/// Stands in for the call number while a lookup is handled. Calls are numbered from 1.
 const NO_CALL: u32 = 0;
 
 /// The run has reached a limit, or has ended.
@@ -171,7 +171,7 @@ pub struct Live {
     state: Simulator,
     /// Gives keys and arguments the numbers by which the simulator knows them.
     interner: Interner,
-    /// Receives every event. It keeps the trace, counts the charges, and notes what the latest step has lost.
+    /// Receives every event. It keeps the trace, counts the charges, and notes any message that was just lost.
     journal: Journal,
     /// How many requests each agent has sent.
     attempts: [u32; Scenario::AGENTS_MAX],

@@ -64,6 +64,16 @@ pub struct Action {
     pub with_more: usize,
 }
 
+impl Action {
+    const fn major_actions_so_far(self) -> usize {
+        self.told
+    }
+
+    pub(super) const fn extra_lines_so_far(self) -> usize {
+        self.with_more
+    }
+}
+
 /// A reference to the subject of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActionSubject {
@@ -323,7 +333,8 @@ impl Timeline {
 }
 
 fn push_action(actions: &mut Vec<Action>, at: Time, subject: ActionSubject, prominence: Prominence) {
-    let (majors_before, extra_lines_before) = actions.last().map_or((0, 0), |last| (last.told, last.with_more));
+    let (majors_before, extra_lines_before) =
+        actions.last().map_or((0, 0), |last| (last.major_actions_so_far(), last.extra_lines_so_far()));
     let (majors, extra_lines) = match prominence {
         Prominence::Minor => (majors_before, extra_lines_before),
         Prominence::Major => (majors_before + 1, extra_lines_before),

@@ -1,0 +1,130 @@
+//! Lists the times of a run's events and deadlines, at which a late message can change the order of events.
+//!
+//! For example, a charge commits at 2 s, and the service's reads lag by 10 s. No event happens at 12 s, but a lookup
+//! finds the charge only from then on. So both 2 s and 12 s are listed.
+
+use crate::model::fault::{FaultPlan, LookupOutcome, RequestDelivery};
+use crate::model::{AgentId, Participants, Scenario, SimDuration, Time};
+use crate::sim::record::{SENDING_MARGIN, patience};
+use crate::trace::event::any_event;
+use crate::trace::{Event, EventKind, Payload};
+
+/// Collects every time that the simulator compares with another, in milliseconds.
+///
+/// That includes deadlines that never become events: a lookup sent at 2 s with a timeout of 5 s adds 2 s and 7 s, even
+/// if it is answered in time. Runs with the same order of events give lists that correspond by index.
+///
+/// A needless time only costs a few more runs. A missing time can make the search skip an order of events.
+pub(super) fn collect_times(
+    participants: &Participants<'_>,
+    plan: &FaultPlan,
+    events: &[Event],
+    times_ms: &mut Vec<u64>,
+) {
+    let scenario = participants.scenario;
+    let contract = &scenario.contract;
+    let key_and_lock_lifetimes = [contract.retention.limit(), contract.lock.limit()];
+    // `Backoff::pause` asks this function to choose from the range that jitter allows.
+    let shortest_jitter = |shortest: SimDuration, _longest| shortest;
+    // The length of a backoff depends on the attempts so far, or for an SDK on its resends in the current attempt.
+    let mut attempts_by_agent = [0_u32; Scenario::AGENTS_MAX];
+    let mut resends_by_agent = [0; Scenario::AGENTS_MAX];
+
+    times_ms.clear();
+    for event in events {
+        let strategy = participants.spec(event.agent).strategy;
+        let at = event.at;
+        let attempts = &mut attempts_by_agent[event.agent.index()];
+        let resends = &mut resends_by_agent[event.agent.index()];
+        let mut add_time = |time: Time| times_ms.push(time.as_ms());
+
+        add_time(at);
+        if let Some(until) = event.what.until() {
+            add_time(until);
+        }
+        if matches!(event.what, any_event!(AttemptStarted | HarnessResumed)) {
+            pinned_key_deadlines(participants, event.agent, at).for_each(&mut add_time);
+        }
+
+        match event.what {
+            EventKind::AttemptStarted { .. } => {
+                *attempts += 1;
+                *resends = 0;
+                // The earliest time for a lookup about this attempt, without and with the service's read lag.
+                add_time(at + strategy.verify_after);
+                add_time(at + strategy.verify_after + contract.reads.lag);
+            }
+            EventKind::Sent(message) => match message.payload {
+                Payload::Request { call, .. } => {
+                    // A queue delivers the request again when its lease expires.
+                    if let Some(fault) = plan.call(call)
+                        && let RequestDelivery::Leased { lease, .. } = fault.request
+                        && let Some(arrival) = message.arrives_at()
+                    {
+                        add_time(arrival + lease);
+                    }
+                    if let Some(transport) = &strategy.transport {
+                        add_time(at + transport.timeout);
+                    }
+                }
+                Payload::Lookup { .. } => add_time(at + strategy.timeout),
+                _ => {}
+            },
+            EventKind::Began { .. } => key_and_lock_lifetimes.iter().flatten().for_each(|span| add_time(at + *span)),
+            EventKind::Committed { .. } | EventKind::Failed { .. } | EventKind::ServiceCrashed { .. } => {
+                key_and_lock_lifetimes.iter().flatten().for_each(|span| add_time(at + *span));
+                // A lookup sees a change only after the read lag.
+                add_time(at + contract.reads.lag);
+                for fault in &plan.lookups {
+                    if let LookupOutcome::Lag(lag) = fault.service {
+                        add_time(at + lag);
+                    }
+                }
+            }
+            // The end of the backoff itself. The event ends later if `verify_after` extends the wait.
+            EventKind::Paused { .. } => {
+                add_time(at + strategy.backoff.pause(attempts.saturating_sub(1), shortest_jitter));
+            }
+            EventKind::Resending { .. } => {
+                if let Some(transport) = &strategy.transport {
+                    add_time(at + transport.backoff.pause(*resends, shortest_jitter));
+                }
+                *resends += 1;
+            }
+            EventKind::HarnessResumed { progress_kept: false, .. } => *attempts = 0,
+            // After the last report, the run awaits late messages only until the horizon.
+            EventKind::Reported(_) => add_time(at + scenario.horizon),
+            // These events imply no further deadlines.
+            any_event!(Stood | Arrived | ArrivedToNobody | Replayed | Refused | Held | Unheard | Read | ReadFailed)
+            | any_event!(NothingToRead | Remembered | HarnessCrashed | HarnessResumed)
+            | any_event!(TimedOut | LookupTimedOut | Ended) => {}
+        }
+    }
+
+    add_scheduled_times(participants, plan, times_ms);
+}
+
+/// Adds the times that are known before the run: a repeated turn, each agent's start and crashes, and the outages.
+fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_ms: &mut Vec<u64>) {
+    times_ms.extend(participants.rules().and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
+    for (spec, agent) in participants.agents().zip((0..).map(AgentId)) {
+        times_ms.push(spec.starts_at.as_ms());
+        times_ms.extend(pinned_key_deadlines(participants, agent, spec.starts_at).map(Time::as_ms));
+        times_ms.extend(spec.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
+        let circumstance_crash = participants.rules().and_then(|rules| rules.for_agent(agent).circumstance_crash);
+        times_ms.extend(circumstance_crash.map(|crash| crash.at.as_ms()));
+    }
+    times_ms.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
+}
+
+/// The deadlines in a pinned key's record, for a call or an attempt that starts at `at`. Other keys have none.
+fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, at: Time) -> impl Iterator<Item = Time> {
+    let timeout = participants.spec(agent).strategy.timeout;
+    let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key.pin());
+    pin.into_iter().flat_map(move |pin| {
+        // A tool call that finds an earlier attempt in flight waits for its result until `end_of_wait`. It does so only
+        // if the key is still valid `SENDING_MARGIN` later, so the simulator compares that time too.
+        let end_of_wait = at + patience(timeout);
+        [end_of_wait, end_of_wait + SENDING_MARGIN, at + pin.key_lifetime]
+    })
+}
