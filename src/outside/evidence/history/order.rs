@@ -14,7 +14,8 @@
 //! | `Possible` | May be another task: it goes to another host, say | No |
 //!
 //! Links sort in that order, so `min` gives the stronger of two, and `max` the weaker. Calls are numbered in sending
-//! order. A call's *labels* are its logged attributes, such as `order.id`.
+//! order. A call's *labels* are its logged attributes, such as `order.id`. A call is *anonymous* if the log has no
+//! key, payload, labels or server for it, only something like "`POST /orders` timed out".
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};

@@ -8,7 +8,8 @@
 //! *total*. That total is a *count* if the service reported its effects, and is otherwise inferred from responses.
 //!
 //! The [`Assessment`] arrives with a verdict that was inferred from the requests, where `None` means unknown. Its
-//! *doubts* are reasons why the evidence allows several verdicts, and its *remarks* only explain a verdict.
+//! *doubts* are reasons why the evidence allows several verdicts, such as queued work that may still take effect
+//! (`Unsettled`). Its *remarks* only explain a verdict.
 //!
 //! The ledger credits each effect to one task's *account*. The effect is *guessed* if it could have been another
 //! task's, as when the count rises while requests for a book and a lamp are both in progress.

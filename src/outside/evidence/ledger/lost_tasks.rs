@@ -10,6 +10,9 @@
 //! Tasks are numbered in order. A task's *name* is the value that `--key` selects, such as an order number, and its
 //! *deliveries* are its arrivals at the service. A *rerun* is the same request with, say, a new key or timestamp.
 //!
+//! The ledger credits each effect to one task's *account*. The effect is *guessed* if it could have been another
+//! task's, as when the count rises while the requests for the book and the lamp are both in progress.
+//!
 //! If some task may have taken effect twice, each write without an effect goes through three steps:
 //!
 //! | Step | Sign that the write is only another attempt | With that sign, the write |
