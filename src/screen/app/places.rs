@@ -7,21 +7,18 @@
 //!
 //! Only [`App::push`], [`App::pop`], [`App::replace_top`] and [`App::unwind_to`] change the stack.
 //!
-//! A program that uses the library may read and write the `pub` fields of `App`, which has two consequences:
-//!
-//! - Some state of the top place is in those fields, such as `analysis.why`. `push` saves it, and `pop` restores it.
-//! - The field `screen` mirrors the top place as a [`Screen`], a coarser form of `View`. If the program writes another
-//!   value, drawing follows that value at once, and the stack follows at the next input.
+//! Some state of the top place is in public fields of `App`, such as `analysis.why`. `push` saves that state, and `pop`
+//! restores it. The public field `screen` mirrors the top place, which is the job of [`released`].
+
+mod released;
 
 use std::mem;
 
-use retryscope_core::challenge::Kind;
-use retryscope_core::lesson::View as PageScreen;
 use retryscope_core::model::Time;
 
+use super::App;
 use super::lesson::Progress;
 use super::player::Playhead;
-use super::{App, Screen};
 use crate::lesson::state::LessonState;
 use crate::runs::grid::Grid;
 use crate::runs::message_faults::WhatIf;
@@ -134,6 +131,11 @@ impl Place {
     pub(super) const fn view(&self) -> View {
         self.view
     }
+
+    /// Shares the run that was recorded from a real client, if `other` has one. Every place can show that run.
+    fn inherit_recorded_run(&mut self, other: &Grid) {
+        self.grid.seen.clone_from(&other.seen);
+    }
 }
 
 /// The places below the top one, root first.
@@ -148,14 +150,16 @@ pub(super) struct Stack(Vec<CoveredPlace>);
 /// | `analysis.why` | The state of Why | `None` |
 /// | `analysis.what_if` | The faults of one message, if What if lists them | The same value |
 /// | `analysis.compare` | The state of Compare | The same value |
-/// | `analysis.edit`, only by a challenge | The player's unfinished edit | `None` over a challenge, else the same |
+/// | `analysis.edit` | The state of the editor | The same value, or `None` if it covers a challenge |
 #[derive(Debug)]
 struct CoveredPlace {
     place: Place,
-    shows_future: bool,
+    future_setting: bool,
     why: Option<Why>,
     what_if: Option<WhatIf>,
     compare: Option<Compare>,
+    /// The player's unfinished edit, if this place is a challenge. No other place saves `analysis.edit`. In the stack
+    /// `Levels, Fix, Why`, the entry for `Fix` holds the edit until Why closes.
     challenge_edit: Option<Edit>,
 }
 
@@ -188,16 +192,17 @@ impl App {
     /// Opens a place over the top one. [`CoveredPlace`] lists the state that the new place inherits.
     pub(super) fn push(&mut self, mut place: Place) {
         let covers_challenge = matches!(self.place.view, View::Game | View::Fix);
-        let covered_shows_future = self.future;
+        // `self.future` is the user's setting. A lesson page ignores it, and decides for itself in `shows_future()`.
+        // A screen that is opened from a page inherits that decision, so it cannot give away the answer to a question.
+        let future_setting = self.future;
         if self.place.view == View::Page {
-            // If the page hides the future events of its run, so does a screen that is opened from it.
             self.future = self.shows_future();
         }
-        // `seen` is the run recorded from a real client, if there is one. Every place can show it.
-        place.grid.seen.clone_from(&self.place.grid.seen);
+
+        place.inherit_recorded_run(&self.place.grid);
         self.stack.0.push(CoveredPlace {
             place: mem::replace(&mut self.place, place),
-            shows_future: covered_shows_future,
+            future_setting,
             why: self.analysis.why.take(),
             what_if: self.analysis.what_if.clone(),
             compare: self.analysis.compare.clone(),
@@ -205,7 +210,7 @@ impl App {
         });
 
         if self.depth() > DEPTH_MAX {
-            // Drop the oldest place that is not the root, a page or a part of the game.
+            // Drop the oldest place that is not the root, a page, a challenge or the list of challenges.
             let oldest = (1..=self.depth()).find(|depth| {
                 !matches!(self.place_at(*depth).view, View::Page | View::Levels | View::Game | View::Fix)
             });
@@ -218,19 +223,20 @@ impl App {
 
     /// Closes the top place, unless it is the root.
     pub(super) fn pop(&mut self) {
-        let Some(CoveredPlace { place, shows_future, why, what_if, compare, challenge_edit }) = self.stack.0.pop()
+        let Some(CoveredPlace { place, future_setting, why, what_if, compare, challenge_edit }) = self.stack.0.pop()
         else {
             return;
         };
         self.replace_top(place);
-        self.future = shows_future;
+        self.future = future_setting;
         self.analysis.why = why;
         self.analysis.what_if = what_if;
         self.analysis.compare = compare;
         if challenge_edit.is_some() {
             self.analysis.edit = challenge_edit;
         } else if self.place.view == View::Editor {
-            // The editor's state was not saved, and may now be missing or about another run. If so, rebuild it.
+            // An editor shares `analysis.edit` with the places above it. In the stack `Editor, Levels, Fix`, the
+            // challenge has overwritten it. Rebuild the state if it is missing or about another run.
             self.prepare_editor();
         }
     }
@@ -239,7 +245,7 @@ impl App {
     pub(super) fn replace_top(&mut self, place: Place) {
         let closed = mem::replace(&mut self.place, place);
         // Only the top place gets the new events of a recorded run, so hand that run on.
-        self.place.grid.seen = closed.grid.seen;
+        self.place.inherit_recorded_run(&closed.grid);
         match closed.origin {
             Origin::PreparedAnswer { return_page } => self.lesson_or_quiz.open_page(return_page),
             Origin::Quiz { suspended_lesson } => {
@@ -268,91 +274,8 @@ impl App {
 
     fn on_top_place_changed(&mut self) {
         self.player.pause();
-        // End the short time after a page turn in which the speaker can skim on to the next page.
+        // End the short time after a page turn in which another forward press skips the page's run.
         self.talk.skim_time_left = None;
         self.update_public_screen_field();
-    }
-
-    /// Writes the `pub` field `screen`. Nothing else in this crate does.
-    pub(super) fn update_public_screen_field(&mut self) {
-        self.screen = self.screen_of_place();
-    }
-
-    fn screen_of_place(&self) -> Screen {
-        match self.place.view {
-            View::Page => match self.lesson_or_quiz.beat().screen {
-                PageScreen::Run => Screen::Run,
-                PageScreen::Summary => Screen::Summary,
-                PageScreen::CompareStrategies | PageScreen::CompareFaults => Screen::Compare,
-            },
-            View::Run => Screen::Run,
-            View::Summary => Screen::Summary,
-            View::Incidents => Screen::Cases,
-            View::Why => Screen::Why,
-            View::WhatIf => Screen::WhatIf,
-            View::Compare => Screen::Compare,
-            View::Search => Screen::Evidence,
-            View::Editor | View::Game | View::Fix => Screen::Edit,
-            View::Levels => Screen::Challenges,
-            View::Advice => Screen::Advice,
-        }
-    }
-
-    /// The view that gets the keys. It differs from `place.view` or from [`Self::drawn_view`] in two cases:
-    ///
-    /// | Case | `place.view` | `view()` | `drawn_view()` |
-    /// |---|---|---|---|
-    /// | A lesson page shows a run | `Page` | `Page` | `Run` |
-    /// | On a run, a program has just set `screen` to `Why` | `Run` | `Why` | `Why` |
-    pub(super) fn view(&self) -> View {
-        if self.place.view == View::Page { View::Page } else { self.drawn_view() }
-    }
-
-    /// The view that is drawn. A page is drawn as a run, a summary or a comparison. If a program has written another
-    /// value to `screen`, this follows it.
-    pub(super) fn drawn_view(&self) -> View {
-        if self.place.view != View::Page && self.screen == self.screen_of_place() {
-            return self.place.view;
-        }
-        match self.screen {
-            Screen::Run => View::Run,
-            Screen::Summary => View::Summary,
-            Screen::Cases => View::Incidents,
-            Screen::Why => View::Why,
-            Screen::WhatIf => View::WhatIf,
-            Screen::Compare => View::Compare,
-            Screen::Evidence => View::Search,
-            Screen::Edit if self.challenges().open.is_some() => self.view_of_challenge(),
-            Screen::Edit => View::Editor,
-            Screen::Challenges => View::Levels,
-            Screen::Advice => View::Advice,
-        }
-    }
-
-    pub(super) fn view_of_challenge(&self) -> View {
-        if self.challenges().selected_challenge().kind == Kind::Mend { View::Fix } else { View::Game }
-    }
-
-    /// If a program has written another value to `screen`, makes that screen the top place, keeping runs and clock.
-    pub(super) fn follow_public_screen_field(&mut self) {
-        let view = self.view();
-        if view == self.place.view {
-            return;
-        }
-        let place = Place::new(view, self.place.grid.clone(), self.place.at);
-        // Changing the stack replaces `why` and pauses the player, but the program may have set both for this screen.
-        let why_from_program = self.analysis.why.take();
-        let player_from_program = self.player;
-        match self.depth_of(view) {
-            // The places of the game stay as they are. Replacing that of a challenge would close the challenge.
-            Some(depth) if matches!(view, View::Levels | View::Game | View::Fix) => self.unwind_to(depth),
-            Some(depth) => {
-                self.unwind_to(depth);
-                self.replace_top(place);
-            }
-            None => self.push(place),
-        }
-        self.analysis.why = why_from_program.or(self.analysis.why.take());
-        self.player = player_from_program;
     }
 }

@@ -20,18 +20,18 @@
 mod circumstances;
 mod columns;
 mod specs;
+mod summary;
 
 use std::sync::{Arc, OnceLock};
 
 use circumstances::Circumstances;
 use columns::{Column, ColumnKey};
-use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time, number};
 use retryscope_core::sim::Simulator;
-use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
+use retryscope_core::trace::{OutcomeKind, Tally, Trace};
 
 use super::clock;
 
@@ -102,22 +102,12 @@ pub struct Grid {
 
 impl Grid {
     /// The standard grid around `own`, which is selected.
-    pub fn new(own: Scenario) -> Self {
-        Self::around_spec(&RunSpec::from_scenario(own))
-    }
-
-    /// Like [`Self::new`], for a spec.
     pub(crate) fn around_spec(own: &RunSpec) -> Self {
         Self::build(own, Sets::default(), [own.clone(), own.clone()], Circumstances::of(own))
     }
 
-    /// The standard grid around an edited scenario.
-    pub fn edited(&self, edited: Scenario) -> Self {
-        self.around_edited_spec(&RunSpec::from_scenario(edited))
-    }
-
-    /// Like [`Self::edited`], for a spec. For a fair comparison, the preset strategies share the timeout of the edited
-    /// one, and its crash or rewording.
+    /// The standard grid around an edited run. For a fair comparison, the preset strategies share the timeout of the
+    /// edited strategy, and its crash or rewording.
     pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
         // In a challenge, an edited strategy or fault keeps its name. It then replaces the original, because the user
         // could not tell two columns or rows with the same name apart.
@@ -303,42 +293,6 @@ impl Grid {
         cell.fault * self.strategies.len() + cell.strategy
     }
 
-    /// The settings of a cell's run. A `Scenario` cannot hold every key and circumstance, so simulating it can give a
-    /// different run. Use [`Self::run`] for the cell's trace.
-    pub fn scenario(&self, cell: Cell) -> Scenario {
-        Scenario::clone(self.spec(cell).settings())
-    }
-
-    /// The outcomes of a hashed and of a pinned key, if a response is lost and the model rewords its retry.
-    pub(crate) fn hashed_and_pinned_outcomes(&self) -> Option<&[(Tally, OutcomeKind); 2]> {
-        self.hashed_and_pinned_outcomes.get_or_init(|| self.simulate_reworded_retry()).as_ref()
-    }
-
-    fn simulate_reworded_retry(&self) -> Option<[(Tally, OutcomeKind); 2]> {
-        let lost_response = self.spec_without_circumstances(self.chosen).with_fault(Fault::preset("lost-ack")?);
-        let reworded = lost_response
-            .with(|parts| parts.add(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
-        let hashed = reworded.with(|parts| parts.set_policy(Policy::hashed()));
-        let pinned_key_strategy = &Policy::recipe().strategy;
-        let pinned = reworded.with_summary_strategy(pinned_key_strategy);
-
-        let [hashed, pinned] = [hashed, pinned].map(|run| run.outcome_with(&mut Simulator::default()).ok());
-        Some([hashed?, pinned?])
-    }
-
-    /// The status that the agent reports in every run, such as "completed" in the 16 runs. `None` if the reports
-    /// differ, if one is missing, or if there are several agents.
-    pub(crate) fn common_report(&self) -> Option<Report> {
-        let mut reports = self.outcomes.iter().map(|outcome| {
-            let (tally, _) = outcome.as_ref()?;
-            let [first_agents_report, ..] = tally.reports;
-            first_agents_report
-        });
-        let first = reports.next().flatten()?;
-        let has_one_agent = self.current_run().agents().len() == 1;
-        (has_one_agent && reports.all(|report| report == Some(first))).then_some(first)
-    }
-
     /// Whether `Self::around_spec(run)` would have the same runs as this grid. This compares only the inputs, because
     /// building that grid would simulate every cell.
     pub(crate) fn has_runs_around(&self, run: &RunSpec) -> bool {
@@ -386,6 +340,25 @@ impl Grid {
     /// The index of the current contract in [`Self::contracts`].
     pub fn contract_index(&self) -> usize {
         self.contracts().iter().position(|contract| *contract == self.base.contract).unwrap_or(0)
+    }
+}
+
+// Released methods that take or return a `Scenario` in place of a `RunSpec`.
+impl Grid {
+    /// The standard grid around `own`, which is selected.
+    pub fn new(own: Scenario) -> Self {
+        Self::around_spec(&RunSpec::from_scenario(own))
+    }
+
+    /// The standard grid around an edited scenario.
+    pub fn edited(&self, edited: Scenario) -> Self {
+        self.around_edited_spec(&RunSpec::from_scenario(edited))
+    }
+
+    /// The settings of a cell's run. A `Scenario` cannot hold every key and circumstance, so simulating it can give a
+    /// different run. Use [`Self::run`] for the cell's trace.
+    pub fn scenario(&self, cell: Cell) -> Scenario {
+        Scenario::clone(self.spec(cell).settings())
     }
 }
 

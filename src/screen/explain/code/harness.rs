@@ -1,6 +1,7 @@
 //! A strategy as pseudocode, generated from its data.
 //!
-//! With a pinned key, the code also shows what the record does. This is the recipe for a lone agent:
+//! With a pinned key, the code also shows the *record*, `op`, in which the harness saves the key and the arguments
+//! before the first attempt. This is the code for a single agent with a pinned key:
 //!
 //! ```text
 //! op = pin("task-42", args)

@@ -5,16 +5,25 @@
 //! 3. When the user asks for the advice, the search also looks for a *fix*: the changes that make the client safe.
 //! 4. The user can apply that fix to the answers as a *preview*, or save it as a checklist.
 //!
-//! The public types `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key. So some methods have
-//! a twin for `RunSpec` and `SpecAdvice`, which can.
+//! The state holds two runs. Suppose that the user opens Advice on `naive-retry` under `lost-ack`, and answers that
+//! their client sends a key:
+//!
+//! | Field | Value | Purpose |
+//! |---|---|---|
+//! | `source_run` | `naive-retry`, without a fault | Reopening Advice on this run keeps the answers. |
+//! | `answered` | The client with a key, under `lost-ack` | It stores the answers, and is the input of the search. |
+
+mod released;
+mod search;
+mod typing;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 
 use retryscope_core::advise::{self, Advice, Answer, Question};
 use retryscope_core::internal::advise::{
     RETENTION, SpecAdvice, all_questions, answer_index_in, answered_spec, faultless, is_relevant, is_same_spec,
-    retention_answer, usual_task,
+    usual_task,
 };
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::RunSpec;
@@ -25,9 +34,7 @@ use retryscope_core::trace::Trace;
 
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::named_contracts;
-use crate::runs::task::{Spawner, Task};
-
-const TYPED_RETENTION_BYTES_MAX: usize = 12;
+use crate::runs::task::Task as BackgroundTask;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Page {
@@ -61,18 +68,18 @@ pub struct AdviceState {
     starting_contract: Contract,
     /// The client and the service that the answers describe, under the open run's fault.
     answered: RunSpec,
-    /// `answered` without its fault, as the type that the public [`Self::scenario`] returns.
+    /// A copy of `answered` without its fault, kept because the public [`Self::scenario`] returns a reference.
     scenario: Scenario,
     /// The retention that the user is typing.
     typed_retention: Option<String>,
     /// The background search. It looks for a fix only on request, because that is slower.
-    pub told: Task<Assessment>,
+    pub told: BackgroundTask<Assessment>, // Accessed as `search()`.
     /// The number of runs that the background search has simulated.
     simulated_runs: Arc<AtomicU64>,
     /// Whether the user asked for a fix.
-    pub mended: bool,
+    pub mended: bool, // Accessed as `is_fix_requested()`.
     /// Whether to save the advice as soon as the search ends.
-    pub saves: bool,
+    pub saves: bool, // Accessed as `is_save_requested_mut()`.
     /// The message that says why an answer was not accepted.
     pub refused: Option<String>,
     /// The advice whose fix was just applied to the answers.
@@ -93,18 +100,7 @@ pub struct Assessment {
     pub shown: Option<Trace>,
 }
 
-impl Assessment {
-    fn of(advice: SpecAdvice) -> Self {
-        let shown = advice.example_run().simulate().ok();
-        Self { advice: advice.into_advice(), shown }
-    }
-}
-
 impl AdviceState {
-    pub fn new(scenario: Scenario) -> Self {
-        Self::of(&RunSpec::from_scenario(scenario))
-    }
-
     /// Prefills the answers from a run.
     pub(crate) fn of(run: &RunSpec) -> Self {
         Self {
@@ -118,7 +114,7 @@ impl AdviceState {
             answered: run.with(|parts| parts.base_scenario.expect = None),
             scenario: advise::without_fault(&run.to_scenario()),
             typed_retention: None,
-            told: Task::default(),
+            told: BackgroundTask::default(),
             simulated_runs: Arc::default(),
             mended: false,
             saves: false,
@@ -130,84 +126,12 @@ impl AdviceState {
         }
     }
 
-    /// Starts the search if one is due.
-    pub(crate) fn start_search_with(&mut self, spawner: &Spawner) {
-        if !self.search().is_due() {
-            return;
-        }
-        let needs_fix = self.is_fix_requested();
-        self.simulated_runs = Arc::default();
-        let progress = Arc::clone(&self.simulated_runs);
-        let answered = self.answered.clone();
-
-        // Changing an answer discards the result. So an earlier result is about these same answers, and can be reused.
-        let earlier = self.search_mut().latest.take();
-        let earlier_verdict = earlier.as_ref().map(|assessment| self.spec_advice_from(&assessment.advice));
-
-        self.search_mut().start_with(spawner, earlier, move |publisher| {
-            // A search that would take too long ends without a result, which the screen shows as "Not checked".
-            if !SpecAdvice::is_affordable(&answered) {
-                return;
-            }
-            let stop = &publisher.stop;
-            let verdict =
-                earlier_verdict.unwrap_or_else(|| SpecAdvice::judge_with_progress(&answered, stop, &progress));
-            let advice = if needs_fix { verdict.with_fix(stop, &progress) } else { verdict };
-            let assessment = Assessment::of(advice);
-            if !publisher.is_stopped() {
-                let done_and_total = (1, 1);
-                publisher.publish(assessment, done_and_total);
-            }
-        });
-    }
-
-    /// Zero until the background search has started.
-    pub(crate) fn simulated_runs(&self) -> u64 {
-        self.simulated_runs.load(Ordering::Relaxed)
-    }
-
-    /// The background search. The field is public, so it keeps its older name.
-    pub(crate) const fn search(&self) -> &Task<Assessment> {
-        &self.told
-    }
-
-    pub(crate) const fn search_mut(&mut self) -> &mut Task<Assessment> {
-        &mut self.told
-    }
-
-    /// Whether the user asked for a fix. The field is public, so it keeps its older name.
-    pub(crate) const fn is_fix_requested(&self) -> bool {
-        self.mended
-    }
-
-    pub const fn scenario(&self) -> &Scenario {
-        &self.scenario
-    }
-
     /// The client and the service that the answers describe.
     pub(crate) const fn spec(&self) -> &RunSpec {
         &self.answered
     }
 
-    /// Joins results of the background search to the answers that they are about.
-    pub(crate) fn spec_advice_from(&self, results: &Advice) -> SpecAdvice {
-        SpecAdvice::new(self.answered.clone(), results.clone())
-    }
-
-    /// The advice including its fix, once the search has ended.
-    pub fn completed_advice(&self) -> Option<&Advice> {
-        if !self.is_fix_requested() || !self.search().has_worker_finished() {
-            return None;
-        }
-        self.search().latest.as_ref().map(|assessment| &assessment.advice)
-    }
-
     /// The advice for the checklist. Applying a fix only previews it, so the checklist still lists it as work to do.
-    pub fn advice_to_save(&self) -> Option<&Advice> {
-        self.previewed_advice.as_ref().map(SpecAdvice::results).or_else(|| self.completed_advice())
-    }
-
-    /// [`Self::advice_to_save`], with the pinned key and the circumstances that an `Advice` cannot hold.
     pub(crate) fn spec_advice_to_save(&self) -> Option<SpecAdvice> {
         self.previewed_advice.clone().or_else(|| self.completed_advice().map(|results| self.spec_advice_from(results)))
     }
@@ -223,25 +147,16 @@ impl AdviceState {
 
     /// Returns `true` once, when a requested save is ready.
     pub fn take_save(&mut self) -> bool {
-        self.advice_to_save().is_some() && std::mem::take(&mut self.saves)
+        self.advice_to_save().is_some() && std::mem::take(self.is_save_requested_mut())
     }
 
     /// Whether this questionnaire belongs to `run`, whatever its fault.
-    pub fn is_about(&self, run: &Scenario) -> bool {
-        self.is_about_run(&RunSpec::from_scenario(run.clone()))
-    }
-
     pub(crate) fn is_about_run(&self, run: &RunSpec) -> bool {
         is_same_spec(&self.source_run, &faultless(run))
     }
 
-    /// The run to play: the counterexample if there is one.
-    pub fn open(&mut self) -> Scenario {
-        self.open_run().to_scenario()
-    }
-
-    /// [`Self::open`] as a `RunSpec`. The questionnaire then belongs to this run, so the app keeps the answers when the
-    /// user comes back from watching it.
+    /// Returns the run to play, which is the counterexample if there is one, and makes it the new `source_run`. The
+    /// app therefore keeps the answers when the user comes back from watching that run.
     pub(crate) fn open_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
             Some(assessment) => self.spec_advice_from(&assessment.advice).example_run(),
@@ -373,14 +288,16 @@ impl AdviceState {
         let next_index = current.map_or(0, |index| wrapping_step(index, presets.len(), way));
         let next = &presets[next_index];
 
-        // Not every service takes payments, so each has a usual task, which changes with it. A custom task stays,
-        // and so does the task of a run that is more than a scenario.
-        let has_usual_task = self.answered.is_scenario_only()
+        // The agent's task must suit the service: it is a charge, unless the preset takes no payments. So the task
+        // changes with the contract, unless it is custom, or the run has a circumstance or a pinned or hashed key.
+        let replaces_agent_task = self.answered.is_scenario_only()
             && self.answered.base_scenario().task == usual_task(&self.starting_contract);
-        // `flattened` turns circumstances such as `key-expires` into settings, which the new contract then replaces.
+
+        // A circumstance can override the contract: `key-expires` sets a retention of 20 s. `flattened` moves such
+        // values into the old contract, so that they are replaced with it.
         let answered = self.answered.flattened().with(|parts| {
             parts.base_scenario.contract.clone_from(next);
-            if has_usual_task {
+            if replaces_agent_task {
                 parts.base_scenario.task = usual_task(next);
             }
         });
@@ -390,55 +307,6 @@ impl AdviceState {
         self.retention = RetentionAnswer::Assumed;
     }
 
-    /// The retention that the user is typing.
-    pub(crate) fn typed_retention(&self) -> Option<&str> {
-        self.typed_retention.as_deref()
-    }
-
-    /// Opens the question on key retention, to type any time as its answer.
-    pub(crate) fn start_typing(&mut self) {
-        self.show_questions();
-        match self.retention_question_index() {
-            Some(index) => {
-                self.cursor = index;
-                self.typed_retention = Some(String::new());
-            }
-            None => self.refused = Some("This service takes no keys, so it has no retention to enter.".to_owned()),
-        }
-    }
-
-    pub(crate) fn type_character(&mut self, character: char) {
-        if let Some(typed) = &mut self.typed_retention
-            && typed.len() < TYPED_RETENTION_BYTES_MAX
-        {
-            typed.push(character);
-        }
-        self.refused = None;
-    }
-
-    pub(crate) fn delete_character(&mut self) {
-        if let Some(typed) = &mut self.typed_retention {
-            typed.pop();
-        }
-        self.refused = None;
-    }
-
-    pub(crate) fn cancel_typing(&mut self) {
-        self.typed_retention = None;
-        self.refused = None;
-    }
-
-    /// Takes the typed time as the answer. Invalid text stays for correction.
-    pub(crate) fn apply_typed(&mut self) {
-        let answer = self.typed_retention().and_then(|typed| retention_answer(typed).ok());
-        match answer.and_then(|answer| answered_spec(&self.answered, &[&answer]).ok()) {
-            Some(changed) => self.set_answers(&changed),
-            None => {
-                self.refused = Some("Type a whole number and a unit, such as 90s, 5m or 7d, up to 366d.".to_owned());
-            }
-        }
-    }
-
     pub fn request_fix(&mut self) {
         self.knows_client = true;
         if self.page == Page::Questions {
@@ -446,7 +314,7 @@ impl AdviceState {
         }
         // Only the first request restarts the search, which then looks for a fix too.
         if !self.is_fix_requested() {
-            self.mended = true;
+            self.mark_fix_requested();
             self.search_mut().mark_for_restart();
         }
     }
@@ -456,7 +324,7 @@ impl AdviceState {
         if !self.is_preview() {
             self.request_fix();
         }
-        self.saves = true;
+        *self.is_save_requested_mut() = true;
     }
 
     /// Applies the recommended policy to the answers.
