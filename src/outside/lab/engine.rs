@@ -24,6 +24,7 @@ mod reach;
 mod repeats;
 mod retry;
 mod state;
+mod streaming;
 pub(super) mod suite;
 mod upstream;
 
@@ -48,11 +49,11 @@ pub(super) use self::puts::UrlWrite;
 pub(super) use self::reach::{Baseline, Shortfall};
 pub(super) use self::repeats::RepeatedEffect;
 pub(super) use self::retry::{DefectKind, RetryBody, RetryDefect};
-use self::state::{State, Streaming};
+use self::state::State;
 use self::suite::Suite;
 pub(crate) use self::upstream::IN_FLIGHT_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
-use super::config::faults::{LostResponseSubstitute, substitute};
+use super::config::faults::substitute;
 use super::config::options::Options;
 use super::config::scale;
 pub use super::config::setup::{LossMode, Setup};
@@ -220,7 +221,7 @@ impl Engine {
         self.update_run(run, |state| state.live.resend_response(call));
     }
 
-    /// Records that the client gave up on a call. This undoes nothing.
+    /// Records that the client gave up on a call. The call may still take effect.
     pub fn cancel(&self, Ticket { run, call }: Ticket) {
         self.update_run(run, |state| {
             state.record_if_abandoned_within_latency(call);
@@ -229,7 +230,7 @@ impl Engine {
         });
     }
 
-    /// A charge of the mock payment API, with the secrets that the trace lacks.
+    /// A charge of the mock payment API, as its client sees it. The trace has the same charge with secrets masked.
     pub(crate) fn find_charge(&self, select: impl FnOnce(&Live) -> Option<ChargeId>) -> Option<Charge> {
         let state = self.lock();
         state.charge(select(&state.live)?)
@@ -259,7 +260,7 @@ impl Engine {
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
         // The user has chosen the call, so the lab stops choosing which call gets the fault.
         state.current.aim.is_manual = true;
-        // A fault such as `gateway-502` gives the client a substitute for the lost response.
+        // A fault such as `gateway-502` loses the response, and sends the client a substitute: here, a 502.
         state.armed_substitute = substitute(&fault);
         state.live.arm(fault);
     }
@@ -286,31 +287,6 @@ impl Engine {
         setup.when = FaultSchedule::AsPlanned;
         self.disarm();
         self.reset(Some(setup));
-    }
-
-    /// Whether the mock has answered an MCP tool call with an event stream, in any run.
-    pub(crate) fn has_streamed_call(&self) -> bool {
-        self.lock().streaming == Streaming::Used
-    }
-
-    /// Makes the mock answer MCP tool calls with JSON from now on, so that a connection reset comes before any
-    /// part of the response.
-    pub(crate) fn stop_streaming(&self) {
-        self.lock().streaming = Streaming::Stopped;
-    }
-
-    /// Records that the mock answers a tool call with an event stream. Returns false if it must use JSON instead.
-    pub(crate) fn begin_stream(&self) -> bool {
-        let mut state = self.lock();
-        // `broken-response` should break a JSON body, because a connection reset already tests a broken stream.
-        if state.next_substitute() == Some(LostResponseSubstitute::BrokenResponse) {
-            return false;
-        }
-        if state.streaming == Streaming::Stopped {
-            return false;
-        }
-        state.streaming = Streaming::Used;
-        true
     }
 
     /// Records that the lab has started the client's command for the current run.

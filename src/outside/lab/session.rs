@@ -9,12 +9,12 @@
 
 pub(super) mod child;
 pub(super) mod stdio;
+mod stopping;
 mod watch;
 pub(super) mod watched;
 
 use std::ffi::OsString;
-use std::io::{self, Read, Write};
-use std::net::TcpStream;
+use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread::{self, JoinHandle};
@@ -26,10 +26,10 @@ use retryscope_core::model::{SimDuration, Text};
 use retryscope_platform::signals;
 
 use self::child::{Child, Output};
+use self::stopping::{ClientEnd, drain_requests, stop_client};
 pub use super::deprecated::session::*;
 use super::engine::Engine;
 use super::engine::suite::Suite;
-use super::mock::REPORT_PATH;
 use super::report::result::LabResult;
 use super::report::save::RecordFile;
 use super::server::Lab;
@@ -51,11 +51,6 @@ pub struct SessionOptions {
     #[arg(last = true, value_name = "COMMAND")]
     pub client: Vec<OsString>,
 }
-
-/// The time limit for draining a client's requests. A lab without free file descriptors would never finish.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
-
-const CUT_OFF: &str = "The lab stopped the client before it finished, so it might still have retried.";
 
 /// One run, from the start of its client to its end.
 #[derive(Debug)]
@@ -222,60 +217,6 @@ impl Session {
 
 fn has_reported(engine: &Engine) -> bool {
     engine.inspect(|live, _| live.report_so_far().is_some())
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum ClientEnd {
-    /// The client had exited or reported before the lab stopped it.
-    Finished,
-    CutOff,
-}
-
-/// Stops a client and records its report.
-fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now: &AtomicBool) -> ClientEnd {
-    let exit_status = child.process.exit_status();
-    engine.suite().command_succeeded = Some(exit_status.is_some_and(|status| status.success()));
-    // The client may have sent its report just before exiting.
-    drain_requests(url);
-    let has_sent_report = has_reported(engine);
-    if let Some(error) = exit_status.and_then(|status| child::start_error(status.code()?)) {
-        engine.record_start_error(error);
-    }
-
-    let client_end = if has_sent_report {
-        ClientEnd::Finished
-    } else if let Some(exit_status) = exit_status {
-        engine.report(child.report(exit_status));
-        ClientEnd::Finished
-    } else {
-        // The client is still running. If it has sent a write, it might yet repeat it, so the verdict is unknown.
-        let has_sent_write = engine.inspect(|live, _| live.calls()) > 0;
-        if has_sent_write {
-            engine.warn_unknown(CUT_OFF);
-        } else {
-            engine.warn(CUT_OFF);
-        }
-        ClientEnd::CutOff
-    };
-
-    child.end(kill_now);
-    drain_requests(url);
-    client_end
-}
-
-/// Waits until the lab has handled everything that an exited client sent.
-///
-/// The lab serves connections in order, so this sends a HEAD request and waits for the response. A client's request
-/// with a body takes an extra turn of the event loop, so the first HEAD may overtake it. That is why there are two.
-fn drain_requests(url: &str) {
-    let round_trip = || {
-        let mut lab = TcpStream::connect(url.trim_start_matches("http://"))?;
-        lab.set_read_timeout(Some(DRAIN_TIMEOUT))?;
-        write!(lab, "HEAD {REPORT_PATH} HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n\r\n")?;
-        lab.read_to_end(&mut Vec::new())
-    };
-    // If the lab is unreachable, there is nothing to wait for.
-    _ = round_trip().and_then(|_| round_trip());
 }
 
 /// Runs a session until it ends, its client `is_gone` or a signal arrives. Calls `on_poll` periodically.

@@ -87,7 +87,7 @@ enum Gap {
     RunsTooLong {
         plans: u64,
     },
-    /// A circumstance was not simulated, because it needs more agents than a run can have.
+    /// A circumstance, such as `second-worker`, was not simulated, because it needs more agents than a run can have.
     CircumstanceLeftOut,
 }
 

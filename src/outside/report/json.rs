@@ -3,6 +3,7 @@
 //! A run is simulated, or *observed*, which means recorded from a real client. An observed run may lack its ledger or
 //! the agent's report, and the fields that depend on them are then null. Agents and messages are numbered from 1.
 
+mod event_fields;
 mod steps;
 mod writer;
 
@@ -12,13 +13,9 @@ use std::io::{self, Write};
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::sim::KeyReuse;
-use retryscope_core::trace::event::{agent_event, service_event, wire_event};
 use retryscope_core::trace::judgement::{AgentResult, TaskResult};
-use retryscope_core::trace::story::Actor;
 use retryscope_core::trace::world::{Charge, LookupEnd};
-use retryscope_core::trace::{
-    Delivery, Event, EventKind, Key, Message, MessageId, Notice, OutcomeKind, Payload, Response, Snapshot, Trace,
-};
+use retryscope_core::trace::{Event, EventKind, Key, OutcomeKind, Response, Snapshot, Trace};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -27,7 +24,6 @@ use self::writer::Layout;
 #[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::EventForm;
 use super::duplicates;
-use super::gateway::narration;
 
 /// One run, with all its events: `retryscope run --format json`.
 pub fn run(run: &Trace) -> String {
@@ -312,69 +308,6 @@ pub struct EventJson {
     /// The fields that only some kinds of event have.
     #[serde(flatten)]
     details: Value,
-}
-
-impl EventJson {
-    fn of(trace: &Trace, event: &Event) -> Self {
-        let (who, text) = narration(trace, event);
-        // `World` is the actor of events that belong to no agent, such as the end of the run.
-        let names_agent = trace.agents().len() > 1 && who != Actor::World;
-        let agent = names_agent.then(|| event.agent.index() + 1);
-        let kind = match event.what {
-            // Only one end of this message was observed.
-            EventKind::Sent(message) if trace.is_unseen(message.id) => "unseen",
-            EventKind::Sent(Message { delivery: Delivery::Lost, .. }) => "lost",
-            other => other.into(),
-        };
-
-        let message = event.what.message().map_or(Value::Null, |id| message_json(trace, id));
-        let until_field = if let EventKind::Sent(_) = event.what { "arrivesAtMs" } else { "untilMs" };
-        let details =
-            merge_non_null([message, fields_of_kind(trace, event.what), json!({ until_field: event.what.until() })]);
-        Self { at_ms: event.at, who: who.word(), agent, kind, text, details }
-    }
-}
-
-/// The fields specific to each kind of event.
-fn fields_of_kind(trace: &Trace, what: EventKind) -> Value {
-    match what {
-        EventKind::AttemptStarted { attempt, key, .. } => json!({ "attempt": attempt, "key": key_text(trace, key) }),
-        EventKind::Committed { charge, key, .. } => {
-            json!({ "charge": charge.to_string(), "key": key_text(trace, key) })
-        }
-        EventKind::Stood { charge } => json!({ "charge": charge.to_string() }),
-        EventKind::Replayed { charge, .. } => json!({ "charge": charge.map(|charge| charge.to_string()) }),
-        EventKind::Refused { refusal, .. } => json!({ "refusal": refusal.to_string() }),
-        EventKind::Read { found, lag, .. } => {
-            let lag = (!lag.is_zero()).then(|| lag.as_ms());
-            json!({ "charge": found.map(|charge| charge.to_string()), "lagMs": lag })
-        }
-        EventKind::TimedOut { attempt }
-        | EventKind::NothingToRead { attempt }
-        | EventKind::Resending { attempt, .. } => {
-            json!({ "attempt": attempt })
-        }
-        EventKind::Reported(report) => json!({ "report": report.to_string() }),
-        EventKind::Ended { never_landed } => json!({ "neverLanded": never_landed }),
-        // These macros match the remaining kinds, which have no fields of their own.
-        wire_event!() | agent_event!() | service_event!() | EventKind::LookupTimedOut { .. } => Value::Null,
-    }
-}
-
-/// A message's id and kind, and the id of the message it copies or responds to.
-fn message_json(trace: &Trace, id: MessageId) -> Value {
-    let (kind, attempt, related_id) = match trace.message(id).payload {
-        Payload::Request { attempt, copy_of: Some(original), .. } => ("copy", Some(attempt), Some(original)),
-        Payload::Request { attempt, .. } => ("request", Some(attempt), None),
-        Payload::Response { to, attempt, .. } => ("response", Some(attempt), Some(to)),
-        Payload::Notice { attempt, notice: Notice::Progress, .. } => ("progress", Some(attempt), None),
-        Payload::Notice { attempt, notice: Notice::Cancel, .. } => ("cancel", Some(attempt), None),
-        Payload::Lookup { attempt, .. } => ("lookup", Some(attempt), None),
-        Payload::LookupFailed { to } => ("lookupFailed", None, Some(to)),
-        Payload::Finding { to, .. } => ("finding", None, Some(to)),
-    };
-    let related_number = related_id.map(|related| related.index() + 1);
-    json!({ "message": id.index() + 1, "messageKind": kind, "attempt": attempt, "ofMessage": related_number })
 }
 
 fn key_text(trace: &Trace, key: Option<Key>) -> Option<String> {

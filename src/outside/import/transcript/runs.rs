@@ -7,21 +7,21 @@
 //! Most exports *mark* a tool's run with the type `tool`. Others log it as a general `SPAN`, like the framework's own
 //! steps. So all runs are kept until the end of the file, and then [`Runs::tool_names`] decides which are tools.
 
+mod tools;
+
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use serde_json::Value;
 
+use self::tools::is_named_after;
 use super::content::{self, message_text};
 use super::conversation::Conversation;
 use super::{Entry, Stamp, unread};
-use crate::evidence::words;
-use crate::import::access::{self, Access};
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 use crate::import::input::time;
 use crate::import::memory::{self, RUN_WEIGHT, Usage};
 use crate::import::options::TrackedOptions;
-use crate::import::tool::named_arguments;
 
 const LANGFUSE_TYPES: [&str; 10] =
     ["TOOL", "SPAN", "GENERATION", "EVENT", "AGENT", "CHAIN", "RETRIEVER", "EVALUATOR", "EMBEDDING", "GUARDRAIL"];
@@ -150,42 +150,6 @@ impl Runs {
         patches.filter(|run| options.selects_trace(&content::identifier(&run.trace))).map(|run| run.line).collect()
     }
 
-    /// The names of the runs that count as tool calls. If one span counts, so do all others with its name.
-    ///
-    /// A general span counts if a model asked for that tool, and the tool has no marked run. Otherwise:
-    ///
-    /// | Span | The export marks some tools | The export marks none |
-    /// |---|---|---|
-    /// | `WriteSpan` | Counts if it failed | Counts |
-    /// | `FunctionSpan` | Does not count | Counts if it failed, and looks like a function call |
-    fn tool_names(&self) -> HashSet<&str> {
-        let mut names = self.marked_tool_names();
-        let export_marks_tools = !names.is_empty();
-
-        let unmarked_requested_tools: Vec<&String> = self
-            .requested_call_ids
-            .keys()
-            .filter(|tool| !names.iter().any(|name| is_named_after(name, tool)))
-            .collect();
-        let was_requested = |run: &Run| unmarked_requested_tools.iter().any(|tool| is_named_after(run.name(), tool));
-
-        for run in &self.all {
-            let is_tool = match run.kind {
-                RunKind::WriteSpan => !export_marks_tools || run.has_error_level || was_requested(run),
-                RunKind::FunctionSpan => was_requested(run) || (!export_marks_tools && run.is_failed_function()),
-                _ => false,
-            };
-            if is_tool {
-                names.insert(run.name());
-            }
-        }
-        names
-    }
-
-    fn marked_tool_names(&self) -> HashSet<&str> {
-        self.all.iter().filter(|run| run.kind == RunKind::MarkedTool).map(Run::name).collect()
-    }
-
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
         // If `pay` has marked runs, a general span named `pay` is dropped. Otherwise such spans are the tool's calls.
         let marked = self.marked_tool_names();
@@ -212,56 +176,6 @@ impl Runs {
         }
         conversation
     }
-}
-
-/// Whether two names mean the same tool. Either may have a prefix: the run `execute_tool pay` matches the tool `pay`,
-/// and the run `pay` matches the tool `shop_pay`.
-fn is_named_after(run: &str, tool: &str) -> bool {
-    run.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter)).any(|part| part == tool)
-        || run.ends_with(tool)
-        || (!run.is_empty() && tool.ends_with(run))
-}
-
-impl RunKind {
-    /// `run_type` is in lower case in `LangSmith`, and in upper case in Langfuse.
-    fn of(run_type: &str, record: &Value, options: &TrackedOptions) -> Self {
-        match run_type {
-            "tool" | "TOOL" => return Self::MarkedTool,
-            "llm" | "GENERATION" => return Self::Model,
-            _ => {}
-        }
-        // `--match` makes any other run a tool.
-        if let Some(name) = record["name"].as_str()
-            && options.any_match_pattern(|pattern| pattern.matches_tool(name, &Value::Null))
-        {
-            return Self::MarkedTool;
-        }
-        match run_type {
-            "SPAN" if is_write_span(record) => Self::WriteSpan,
-            // A span that gets the whole conversation is a step of the framework, and no tool.
-            "SPAN" if !named_arguments(record["input"].clone()).contains_key("messages") => Self::FunctionSpan,
-            _ => Self::Other,
-        }
-    }
-}
-
-/// Whether a general span looks like a tool that writes. A framework's own spans, such as `ChannelWrite<...>` or
-/// `agent.update-13`, have no arguments or get the whole conversation, and are not named like a function.
-fn is_write_span(span: &Value) -> bool {
-    let full_name = span["name"].as_str().unwrap_or_default();
-    let name = full_name.rsplit(['.', ':']).next().unwrap_or_default();
-    if full_name.contains(['<', '>']) || !Access::name_writes(name) {
-        return false;
-    }
-
-    let mut words = words::split(name);
-    words.retain(|word| word.starts_with(char::is_alphabetic));
-    let arguments = named_arguments(span["input"].clone());
-    if arguments.is_empty() {
-        // The name alone must convince: `send_report` does, and `update-13` does not.
-        return words.len() > 1 && access::starts_with_write(&words);
-    }
-    !arguments.contains_key("messages")
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -327,12 +241,6 @@ impl Run {
 
     fn name(&self) -> &str {
         self.name.as_str().unwrap_or_default()
-    }
-
-    /// Whether the run failed, has arguments, and is named like a function, such as `sync_ledger`.
-    fn is_failed_function(&self) -> bool {
-        let is_snake_case = self.name().contains('_') && !self.name().contains(['<', ' ']);
-        self.has_error_level && is_snake_case && !named_arguments(self.input.value()).is_empty()
     }
 
     fn has_status_message(&self) -> bool {

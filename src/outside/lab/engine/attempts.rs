@@ -57,7 +57,7 @@ impl Ending {
 struct Entry {
     id: u64,
     request: SentRequest,
-    /// Whether it is a write that no complete retry has replaced with success.
+    /// Whether the request is a write, and no complete retry of it has succeeded yet.
     is_unresolved_write: bool,
     /// `None` while its client waits.
     ending: Option<Ending>,
@@ -92,12 +92,12 @@ impl Entry {
 pub(super) struct Attempts {
     entries: Vec<Entry>,
     last_id: u64,
-    /// The greatest difference in any complete retry.
+    /// The greatest difference between a complete retry and its first attempt. `Changed` is greater than `Same`.
     greatest_difference: Option<RetryBody>,
     suspicions: Suspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
-    /// Where a retry without an idempotency key first repeated an ID.
+    /// Where a retry without an idempotency key first repeated an ID, such as the field `$insert_id`.
     pub repeated_ids: Vec<KeyPlace>,
 }
 

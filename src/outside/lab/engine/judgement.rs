@@ -13,25 +13,26 @@
 //! For example, an order gets an injected error, and the client retries with an empty body: a *defective retry*. If the
 //! ledger finds the right number of effects, step 1 says `ExactlyOnce`. Step 2 makes that verdict `None`, or unknown.
 
+mod lab_facts;
 mod warnings;
 
 use std::collections::HashSet;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use retryscope_core::model::text::{capital, fit};
+use retryscope_core::model::text::fit;
 use retryscope_core::model::{Text, Time};
 use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{Refusal, Report, Verdict};
 
 pub(in crate::lab) use self::warnings::{NEVER_RETRIED, TRY_RESET};
-use self::warnings::{REPEAT_EXPECTED, hidden_duplicate_warning, ledger_warnings, untested_warning};
+use self::warnings::{REPEAT_EXPECTED, hidden_duplicate_warning, ledger_warnings};
 use super::at_most_once::Violation;
 use super::attempts::Attempts;
 use super::key::{KeyPlace, KeyPlaces, Protocol};
 use super::reach::{Baseline, Shortfall};
 use super::repeats::{RepeatedEffect, Repeats};
-use super::retry::{PathChange, RetryBody};
+use super::retry::RetryBody;
 use super::state::State;
 use super::{Engine, Setup};
 use crate::evidence::{Assessment, Expectation, Ledger};
@@ -66,7 +67,7 @@ pub(crate) struct Judgement {
     // What the run has tested.
     /// A description of each task that no fault touched. Empty if no fault was configured.
     pub untested_tasks: Vec<String>,
-    /// A description of each task whose route never changed the count.
+    /// A description of each task whose route, such as `POST /login`, never changed the number that `--count` reads.
     pub uncounted_tasks: Vec<String>,
     /// Why the run tested less than its fault promises, for example because the fault only hit a login.
     pub shortfall: Option<Shortfall>,
@@ -155,7 +156,8 @@ impl Judgement {
             live.warn(REPEAT_EXPECTED);
         }
 
-        // If the events do not show why the run failed, the trace must not read as a pass.
+        // If the events do not show why the run failed, the trace must not read as a pass. The same holds if there
+        // is a doubt: a reason why the verdict is unknown, such as effects that were not counted.
         let hides_duplicate = is_duplicate && (!events_show_duplicate || live.dropped_events() > 0);
         let hides_defect = has_defective_retry && *verdict == Some(Verdict::ExactlyOnce);
         if !doubts.is_empty() || hides_duplicate || hides_defect {
@@ -223,86 +225,6 @@ impl State {
                 self.live.warn(&warning);
             }
         }
-    }
-
-    /// Adds what the ledger does not know: how the fault and the lab itself behaved.
-    fn with_lab_facts(&self, mut judgement: Judgement, options: &Options) -> Judgement {
-        // What the client sent.
-        judgement.protocol = if self.current.has_tool_call { Protocol::Mcp } else { Protocol::Http };
-        judgement.retry_body = self.current.attempts.retry_body(&judgement, &self.live);
-        judgement.has_path_change = self.current.attempts.path_change.is_some();
-        judgement.has_skipped_write = self.has_skipped_write();
-        judgement.has_unmatched_request = self.has_unmatched_request();
-        // An unrecognised retry looks like a second kind of request, although the client has only one.
-        judgement.has_several_request_kinds =
-            !judgement.has_unrecognised_retry() && self.current.undeclared_kinds.len() > 1;
-        judgement.has_repeated_put_with_query = self.has_repeated_put_with_query();
-
-        // The client's keys.
-        judgement.key_places = self.current.key_places.clone();
-        judgement.repeated_ids.clone_from(&self.current.attempts.repeated_ids);
-        judgement.key_refusal = self.current.key_refusal;
-
-        // How the client ended.
-        let is_last_call = |call: u32| call as usize == self.live.calls();
-        judgement.has_ended_with_error = self.current.last_error_call.is_some_and(is_last_call);
-        judgement.has_ended_within_latency = self.current.abandoned_within_latency.is_some_and(is_last_call);
-        judgement.has_stopped_at_injected_error = judgement.protocol == Protocol::Http
-            && !judgement.has_unrecognised_retry()
-            && self.stopped_at_injected_error();
-        judgement.count_delay = self.current.diagnostics.count_delay;
-
-        // What the run has tested.
-        judgement.baseline = self.as_baseline();
-        judgement.lacks_fault_free_run = self.has_client_failed() && self.current.baseline.is_none();
-        judgement.shortfall = match self.shortfall(&judgement.assessment, options) {
-            // A retry that has lost its fields looks like another kind of request, but the fault did hit the write.
-            Some(Shortfall::MissedWrite { .. }) if judgement.has_defective_retry() => None,
-            shortfall => shortfall,
-        };
-
-        // `--at-most-once` adds its own reason to fail only if the run has made a valid test.
-        let fails_anyway = judgement.is_untested() || judgement.has_defective_retry() || self.live.calls() == 0;
-        if options.at_most_once && !fails_anyway {
-            judgement.violation = match (self.violation(&judgement.assessment, options), judgement.shortfall) {
-                // The client waited out the delay, so the run does not show whether it resends after a timeout.
-                (None, Some(Shortfall::DelayOutlasted(_))) => Some(Violation::NothingProvoked),
-                (violation, _) => violation,
-            };
-        }
-
-        self.update_warnings(&mut judgement, options);
-
-        // After a defective retry, the right number of effects is no pass: one may not be what the client intended.
-        if judgement.has_defective_retry() && judgement.assessment.verdict == Some(Verdict::ExactlyOnce) {
-            judgement.assessment.verdict = None;
-        }
-        judgement
-    }
-
-    /// Corrects the ledger's warnings by the lab's facts, and appends the lab's own.
-    fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
-        // The ledger may take a retry on another path for a task of its own, and warn that no fault touched it.
-        if judgement.has_path_change {
-            let untested = untested_warning(&judgement.untested_tasks, &self.setup, options);
-            judgement.warnings.retain(|warning| Some(warning) != untested.as_ref());
-        }
-
-        let mut warnings = self.lab_warnings(judgement, options);
-        warnings.extend(judgement.key_places.misplacement(judgement.protocol));
-        warnings.extend(self.unused_key_option_warning(options));
-        if options.any_path.is_some() && self.live.replays() > 0 {
-            let places = judgement.key_places.describe(Protocol::Http).join(" and ");
-            warnings.push(format!(
-                "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
-            ));
-        }
-        warnings.extend(self.overwrite_warning());
-        warnings.extend(self.current.attempts.path_change.as_ref().map(PathChange::warning));
-        if let Some(RetryBody::Defective(defect)) = &judgement.retry_body {
-            warnings.push(format!("{}.", capital(&defect.reason())));
-        }
-        judgement.warnings.extend(warnings);
     }
 }
 

@@ -2,6 +2,9 @@
 //!
 //! A *call* is one write request. `Live`, the simulator that injects the faults, numbers calls from 1. The `Ledger`,
 //! which decides the verdict, numbers them from 0, hence each `call - 1`.
+//!
+//! The ledger groups calls into tasks by their *identity*: the caller, route, key and payload, such as Ann's
+//! `POST /orders` with the key `k1`. A fault is *armed* if the user has chosen it for the next call while the lab runs.
 
 mod responses;
 
@@ -56,7 +59,7 @@ pub(super) struct State {
     pub armed_substitute: Option<LostResponseSubstitute>,
     /// The number of effects that every run expects at its start, from `--expect`.
     default_expected_effects: Option<NonZeroU32>,
-    /// Whether the mock takes every path.
+    /// Whether the user passed `--any-path`, so that the mock accepts requests to every path.
     pub is_any_path: bool,
     /// Whether the user gave no `--match`.
     pub has_default_match: bool,
@@ -228,6 +231,7 @@ impl State {
         }
     }
 
+    /// How the lab can tell a write, such as `POST /orders`, from another request, such as `POST /login`.
     pub(super) fn write_evidence(&self) -> WriteEvidence {
         match &self.upstream {
             Some(link) if link.counting == Counting::Total => WriteEvidence::Count,

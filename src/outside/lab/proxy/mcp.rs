@@ -86,9 +86,11 @@ enum Interception<R> {
     Abandoned,
 }
 
-/// One delivery's evidence, and the response for the client if there is a usable one.
+/// The result of one delivery.
 struct Exchange<R> {
+    /// What the response shows about the effect. After a timeout, for example, the outcome is ambiguous.
     evidence: evidence::Response,
+    /// The response for the client, if there is a usable one.
     response: Option<R>,
 }
 
@@ -268,6 +270,7 @@ impl TrackedCall {
 fn apply_meta_key(request: &Message, call: &mut Call, key_name: Option<&str>) {
     let meta_key = payload::find_key(request.meta());
     let task_name = key_name.and_then(|name| payload::find_field(request.meta(), name));
+    // The identity holds the features by which the lab groups calls into tasks.
     call.identity = call.identity.with_key(meta_key.as_deref()).with_name(task_name.as_deref());
 
     if meta_key.is_some() {

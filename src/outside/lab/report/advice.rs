@@ -451,7 +451,7 @@ fn violation_advice(violation: Violation, context: &Context<'_>) -> (&'static st
     }
 }
 
-/// The cause and fix for a run that tested less than its fault promises.
+/// The cause and fix for a run that tested less than its fault promises, as when the fault only hit a login.
 fn shortfall_advice(shortfall: Shortfall, context: &Context<'_>) -> (&'static str, Fix) {
     let (cause, fix) = match shortfall {
         Shortfall::FailsWithoutFault | Shortfall::FailsAfterSuccess => {
@@ -472,7 +472,7 @@ fn shortfall_advice(shortfall: Shortfall, context: &Context<'_>) -> (&'static st
     (cause, Fix::other(&[fix]))
 }
 
-/// The cause and fix for a run whose verdict is unknown.
+/// The cause and fix for a run whose verdict is unknown. `doubt` says why, for example that no effects were counted.
 fn doubt_advice(doubt: Option<Doubt>, context: &Context<'_>) -> (&'static str, Fix) {
     let (cause, fix) = match doubt {
         Some(Doubt::Uncounted) => {

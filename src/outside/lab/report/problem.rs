@@ -1,29 +1,32 @@
 //! Finds the likeliest reason why a run failed.
 //!
 //! A run can show several problems. [`Problem::of`] checks for them in order of precedence, and names the first for
-//! which there is evidence. For example, a task took effect twice:
+//! which there is evidence. For example, a client gave up before its task took effect. That is normally `GaveUp`, but
+//! it is `RefusedByLab` if the lab itself refused the request. [`duplicate`] explains the runs with too many effects.
 //!
-//! | The two requests had | Problem |
-//! |---|---|
-//! | No idempotency keys | `NoKey` |
-//! | The keys `a` and `b` | `NewKey` |
-//! | The key `a` both times | `KeyIgnored` |
+//! The evidence includes:
+//!
+//! - *Doubts*: reasons why the verdict is unknown, such as "the responses do not show how many writes happened".
+//! - A *shortfall*: a reason why the run tested too little, such as a fault that only hit a login.
+//! - A *violation*: a broken rule of `--at-most-once`, such as a report of "failed" although the task took effect.
 //!
 //! The service is a real one behind the lab's proxy, or a *mock*: either the mock payment API, or the mock of
 //! `--any-path`, which accepts any request.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod duplicate;
 
-use retryscope_core::model::contract::{Keys, StoredOutcomes};
+use std::collections::BTreeSet;
+
+use retryscope_core::model::contract::StoredOutcomes;
 use retryscope_core::model::fault::{CallFault, ServiceOutcome};
 use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{OutcomeKind, Refusal, Verdict};
 
 use super::result::{KeyUse, LabResult};
 use super::summary::RunSummary;
-use crate::evidence::{Doubt, NameComparison, Remark};
+use crate::evidence::{Doubt, Remark};
 use crate::lab::config::options::Options;
-use crate::lab::engine::{DefectKind, Judgement, RepeatedEffect, Shortfall, Violation};
+use crate::lab::engine::{DefectKind, Judgement, Shortfall, Violation};
 
 /// What the evidence of a failed run points to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -209,7 +212,7 @@ impl Problem {
         None
     }
 
-    /// The problem of a run that was not obstructed, and has no duplicate.
+    /// The problem of a run whose write got a fair test, and that has no duplicate.
     fn of_outcome(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
         if summary.result.verdict.is_none() {
             return Some(Self::Unknown(summary.doubts.first().copied()));
@@ -260,117 +263,11 @@ impl Problem {
             Self::GaveUp
         }
     }
-
-    fn of_duplicate(judgement: &Judgement, live: &Live, options: &Options) -> Self {
-        // Without a retry or a fault, the extra effect is probably a request such as `POST /login`.
-        let has_repeat = judgement.has_resent_task || live.faulted_calls().next().is_some();
-        if judgement.has_several_request_kinds && !has_repeat {
-            return Self::SeveralRequestKinds;
-        }
-        if judgement.has_repeated_put_with_query {
-            return Self::PutWithQuery;
-        }
-
-        let problem = match &judgement.repeated_effect {
-            Some(effects) => Self::of_repeated_effect(effects, judgement, live, options),
-            None => Self::of_unattributed_duplicate(judgement, live),
-        };
-        let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::ExtraEffects);
-        let is_key_misplaced = judgement.key_places.misplacement(judgement.protocol).is_some();
-        if could_key_help && is_key_misplaced { Self::MisplacedKey } else { problem }
-    }
-
-    /// Explains a duplicate by the keys of the two requests that took effect.
-    fn of_repeated_effect(effects: &RepeatedEffect, judgement: &Judgement, live: &Live, options: &Options) -> Self {
-        let RepeatedEffect { first, second, names: task_names, has_same_caller } = effects;
-        let have_same_key = first.key.is_some() && first.key == second.key;
-        // The client sent one request, and the network delivered it twice.
-        let are_copies = first.call == second.call;
-        let were_simultaneous = are_copies && live.longest_request_delay() <= live.trace().scenario().network.latency;
-
-        // A real service may keep separate keys for each caller.
-        if !is_mock(live) && have_same_key && !has_same_caller {
-            return Self::CallerChanged;
-        }
-
-        // Task names are compared only if both requests have one, and no idempotency key.
-        if let Some(task_names) = task_names {
-            return match task_names {
-                NameComparison::Different if judgement.may_have_retry => Self::NewTaskName,
-                NameComparison::Different => Self::ExtraEffects,
-                NameComparison::Same if were_simultaneous && !is_mock(live) => Self::KeyNotLocked,
-                NameComparison::Same => Self::SameTaskName,
-            };
-        }
-
-        if is_keyless_mock(live) {
-            // Unless the user has chosen a contract, `--at-most-once` makes the mock of `--any-path` ignore keys.
-            if have_same_key && options.at_most_once && options.has_default_contract {
-                return Self::KeysTurnedOff;
-            }
-            if !are_copies {
-                return Self::KeylessApi;
-            }
-            if have_same_key {
-                return Self::CopiedToKeylessApi;
-            }
-        }
-
-        if !have_same_key {
-            return match (first.key, second.key) {
-                (None, None) if are_copies => Self::CopiedWithoutKey,
-                (None, _) | (_, None) => Self::NoKey,
-                (Some(_), Some(_)) => Self::NewKey,
-            };
-        }
-
-        // Both requests had the same key, so the service is to blame.
-        let has_service_failed = fault_of(live, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
-        if were_simultaneous {
-            Self::KeyNotLocked
-        } else if is_mock(live) && has_service_failed {
-            Self::KeyReleased
-        } else {
-            Self::KeyIgnored
-        }
-    }
-
-    /// Explains a duplicate if the events do not show which task took effect twice. A cause then has to hold for every
-    /// request that had an effect.
-    fn of_unattributed_duplicate(judgement: &Judgement, live: &Live) -> Self {
-        // With `has_only_names`, the keys in `live` are really task names. They prove nothing about how the service
-        // treats idempotency keys.
-        if !judgement.may_have_retry || judgement.assessment.has_only_names {
-            return Self::ExtraEffects;
-        }
-        if is_keyless_mock(live) {
-            return Self::KeylessApi;
-        }
-
-        let key_by_call: BTreeMap<_, _> = live.charges().iter().map(|entry| (entry.call, entry.key)).collect();
-        let are_all_keyed = key_by_call.values().all(Option::is_some);
-        let distinct_keys = live.keys();
-        if key_by_call.len() < 2 {
-            Self::ExtraEffects
-        } else if key_by_call.values().all(Option::is_none) {
-            Self::NoKey
-        } else if are_all_keyed && distinct_keys == live.calls_keyed() {
-            Self::NewKey
-        } else if are_all_keyed && distinct_keys == 1 {
-            Self::KeyIgnored
-        } else {
-            Self::ExtraEffects
-        }
-    }
 }
 
 /// The lab knows the contract of its own mocks, but not that of a real service.
 fn is_mock(live: &Live) -> bool {
     live.trace().knows_contract()
-}
-
-fn is_keyless_mock(live: &Live) -> bool {
-    is_mock(live) && matches!(live.trace().scenario().contract.keys, Keys::Ignored | Keys::Refused)
 }
 
 fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool {

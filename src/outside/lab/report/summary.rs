@@ -11,23 +11,21 @@
 //!
 //! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
 //! passes with `--at-most-once`. A client that never works could pass in the same way, so the lab checks it in a
-//! *fault-free run*: a run of the same client without a fault. The steps are:
-//!
-//! 1. [`RunSummary::new`] lets the run pass for now, with a note, and `needs_fault_free_run` returns true.
-//! 2. The caller makes that run, and passes it to `apply_fault_free_run`.
-//! 3. The note is removed. If the client did not complete its task even then, the first run fails as untested.
+//! *fault-free run*: a run of the same client without a fault. The module `fault_free` has the steps.
+
+mod fault_free;
+mod text;
 
 use retryscope_core::model::Text;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
-use retryscope_core::model::text::capital;
 use retryscope_core::trace::{OutcomeKind, Report, Verdict};
 use serde::Serialize;
 
 use super::advice::{Advice, Context};
 use super::problem::Problem;
 use super::request_facts::RequestFacts;
-use super::result::{LabResult, NOT_KNOWN, outcome_words};
+use super::result::LabResult;
 use super::suite::SuiteResult;
 use crate::evidence::{Doubt, Expectation, Source};
 use crate::lab::engine::{Baseline, Engine, Judgement, Shortfall, Violation};
@@ -44,16 +42,16 @@ pub struct RunSummary {
     pub result: LabResult,
     /// `None` if the summary has only the result, without the engine's judgement.
     pub evidence: Option<Sources>,
-    /// The reasons why the evidence allows more than one verdict.
+    /// The reasons why the evidence allows more than one verdict, for example that the effects were not counted.
     pub doubts: Vec<Doubt>,
     /// A description of each task that no fault touched.
     pub untested_tasks: Vec<String>,
-    /// A description of each task whose route never changed the count.
+    /// A description of each task whose route, such as `POST /login`, never changed the number that `--count` reads.
     uncounted_tasks: Vec<String>,
     /// Whether the client fails without a fault, or the fault hit no counted write.
     #[serde(rename = "untested")]
     has_tested_nothing: bool,
-    /// Whether the client outlasted a delay, and so had no reason to retry.
+    /// Whether the client waited until an injected delay was over, and so had no reason to retry.
     delay_too_short: bool,
     #[serde(rename = "expected")]
     pub(super) expected_effects: Option<ExpectedEffects>,
@@ -211,30 +209,6 @@ impl RunSummary {
         self.baseline = judgement.baseline;
     }
 
-    pub(crate) const fn needs_fault_free_run(&self) -> bool {
-        self.unchecked_completion.is_some()
-    }
-
-    /// Fails a run that needs a fault-free run, unless the client completed its task in `fault_free`.
-    pub(crate) fn apply_fault_free_run(&mut self, fault_free: &Self) {
-        let Some(UncheckedCompletion { fallback_advice }) = self.unchecked_completion.take() else { return };
-        self.result.notes.retain(|note| note.as_str() != COMPLETION_UNCHECKED);
-        let LabResult { charges: effects, verdict, cut_off, .. } = &fault_free.result;
-        let has_effect = *effects > 0 && *verdict != Some(Verdict::Missing);
-        if has_effect && !cut_off && fault_free.report == Some(Report::Completed) {
-            return;
-        }
-
-        let shortfall = Shortfall::FailsWithoutFault;
-        self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
-        self.shortfall = Some(shortfall);
-        self.has_tested_nothing = true;
-        if let Some(passes) = &mut self.passes_at_most_once {
-            *passes = false;
-        }
-        self.advice = Some(fault_free.advice.clone().unwrap_or(fallback_advice));
-    }
-
     /// Why the run fails, if it does. `expected` is the scenario's `expect`. Without it, the default rule applies.
     pub fn failure(&self, expected: Option<&Expect>) -> Option<String> {
         if let Some(suite) = &self.suite {
@@ -285,29 +259,6 @@ impl RunSummary {
         has_allowed_verdict && has_no_defect && !cut_off && self.shortfall.is_none() && self.violation.is_none()
     }
 
-    /// The report in a table, without its reason.
-    pub(super) fn report_word(&self) -> &str {
-        match self.report {
-            Some(Report::Completed) => "completed",
-            Some(Report::Failed | Report::FailedBecause(_)) => "failed",
-            Some(Report::UnknownEscalate) => "unknown",
-            None => self.result.report_text(),
-        }
-    }
-
-    /// The outcome in a table. A defective retry or an untested write replaces any outcome but a duplicate.
-    pub(super) fn outcome_text(&self) -> &'static str {
-        if !self.is_duplicate() {
-            if let Some(defect) = self.request_facts.retry_defect() {
-                return defect.kind().label();
-            }
-            if self.has_tested_nothing {
-                return "untested";
-            }
-        }
-        self.result.outcome.map_or(NOT_KNOWN, outcome_words)
-    }
-
     /// Why `--strict` fails the run, if it is set and does.
     pub fn strict_failure(&self, expected: Option<&Expect>) -> Option<String> {
         if !self.is_strict {
@@ -323,43 +274,6 @@ impl RunSummary {
         }
     }
 
-    /// The sources in words, if there was any request.
-    pub fn evidence_text(&self) -> Option<String> {
-        let sources = self.evidence?;
-        if self.result.attempts == 0 {
-            return None;
-        }
-
-        let tasks = match self.expected_effects {
-            Some(ExpectedEffects { effects, source: ExpectationSource::Stated }) => format!("--expect {effects}"),
-            Some(ExpectedEffects { effects, source: ExpectationSource::FaultFreeRun }) => {
-                format!("{} in the fault-free run", counted(effects, "effect"))
-            }
-            None if sources.tasks == Source::Observed => "tasks identified by key".to_owned(),
-            None => "tasks inferred from requests".to_owned(),
-        };
-        let effects = if sources.effects == Source::Observed { "counted" } else { "inferred from responses" };
-        let rule = if self.passes_at_most_once.is_some() { ", judged by --at-most-once" } else { "" };
-        Some(format!("{tasks}, effects {effects}{rule}"))
-    }
-
-    /// The evidence, any failure under `--strict`, the result, and the advice for a failed run.
-    pub fn text(&self, expected: Option<&Expect>) -> String {
-        let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
-        text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
-        text.extend(self.request_facts.lines().map(|line| line + ".\n"));
-        text.extend(self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n")));
-        text + &self.result.line() + &self.advice_text(expected)
-    }
-
-    /// The lines "Usual cause" and "Fix" if the run fails, and otherwise nothing.
-    pub fn advice_text(&self, expected: Option<&Expect>) -> String {
-        match &self.advice {
-            Some(advice) if self.failure(expected).is_some() => advice.text(),
-            _ => String::new(),
-        }
-    }
-
     /// One line of JSON: `{"result": ...}`.
     pub fn json(&self) -> String {
         crate::report::json::line(&serde_json::json!({ "result": self }))
@@ -367,25 +281,6 @@ impl RunSummary {
 }
 
 impl Engine {
-    /// Expects the current run to have as many effects as the same client had without a fault, and aims the fault at
-    /// the request that wrote first. Call it before the first request. `--expect` takes precedence.
-    pub fn compare_with(&self, fault_free: &RunSummary) {
-        // A test suite resets the lab, so its last count says nothing about the next test.
-        if fault_free.suite.is_some() {
-            return;
-        }
-        self.set_baseline(fault_free.baseline.clone());
-
-        let LabResult { charges: effects, verdict, cut_off, .. } = fault_free.result;
-        let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.has_tested_nothing;
-        // Only the count of a run that passed shows how many effects the client intends.
-        self.expect_by_default(if has_passed {
-            Expectation::FaultFree(effects)
-        } else {
-            Expectation::FailedFaultFree(effects)
-        });
-    }
-
     /// Waits until the service has handled everything in flight, and returns the result so far. The run continues.
     pub fn settle(&self) -> RunSummary {
         let elapsed = self.wait_for_requests_in_flight();

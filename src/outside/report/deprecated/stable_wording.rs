@@ -1,5 +1,8 @@
 //! The text of `retryscope summary` is a stable format that scripts compare, while the descriptions it quotes may be
 //! reworded. Each table here maps a current phrase to the phrase that `summary` prints.
+//!
+//! The order of the rows matters, because each replacement works on the result of those above it. A phrase must come
+//! before any shorter phrase that it contains. Otherwise "an idempotency key" would become "an key" instead of "a key".
 
 use retryscope_core::model::{Contract, FaultPlan};
 

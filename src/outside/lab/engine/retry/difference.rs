@@ -1,7 +1,8 @@
 //! Finds what a retry's tree lacks, and what else differs from the first attempt's.
 //!
 //! A *tree* is a parsed body or query. After `{"to": "ann", "items": [1, 2], "n": 1}`, the retry
-//! `{"items": [1], "n": 2}` has `to` missing, `items` defective and `n` changed.
+//! `{"items": [1], "n": 2}` has `to` missing, `n` changed, and `items` *defective*: the field is still there, but has
+//! lost some of its content.
 
 use std::collections::{BTreeMap, HashMap};
 use std::slice;
@@ -32,7 +33,7 @@ pub(super) struct Differences {
     pub missing: Vec<String>,
     /// The first field that is still there, but without all of its content.
     pub defective: Option<DefectiveField>,
-    /// The first field that has a value more often than before, or [`WHOLE_BODY`].
+    /// The first field that repeats its content, as `["ann", "ann"]` does after `["ann"]`. It may be [`WHOLE_BODY`].
     pub repeated: Option<String>,
     /// The first fields that have another value, or are new.
     pub changed: Vec<String>,

@@ -181,6 +181,7 @@ async fn respond_with_json(
             drop_session_if_configured(server, session);
             Err(reset())
         }
+        // The lab has started a new run meanwhile.
         CallOutcome::Superseded => Err(reset()),
     }
 }

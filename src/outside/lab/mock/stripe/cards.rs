@@ -7,20 +7,28 @@ use super::error::StripeError;
 use super::params::Params;
 use crate::http::ApiError;
 
-struct Decline {
+struct DeclinedCard {
     /// Part of the test token's name, as in `tok_chargeDeclined` and `pm_card_visa_chargeDeclined`.
     token: &'static str,
     number: &'static str,
+    /// The `code` of Stripe's error, such as `card_declined`.
     code: &'static str,
-    reason: &'static str,
+    /// The error's more specific `decline_code`, such as `insufficient_funds`.
+    decline_code: &'static str,
 }
 
-const fn decline(token: &'static str, number: &'static str, code: &'static str, reason: &'static str) -> Decline {
-    Decline { token, number, code, reason }
+const fn decline(
+    token: &'static str,
+    number: &'static str,
+    code: &'static str,
+    decline_code: &'static str,
+) -> DeclinedCard {
+    DeclinedCard { token, number, code, decline_code }
 }
 
-/// The first match applies, so the generic decline is last.
-const DECLINES: [Decline; 12] = [
+/// The first match applies, so the generic decline is last: `tok_chargeDeclinedLostCard` also contains
+/// `chargeDeclined`.
+const DECLINES: [DeclinedCard; 12] = [
     decline("InsufficientFunds", "4000000000009995", "card_declined", "insufficient_funds"),
     decline("LostCard", "4000000000009987", "card_declined", "lost_card"),
     decline("StolenCard", "4000000000009979", "card_declined", "stolen_card"),
@@ -68,7 +76,7 @@ pub(super) fn authorize(card: &str) -> Result<(), StripeError> {
     let card = card.replace([' ', '-'], "");
     if let Some(decline) = DECLINES.iter().find(|decline| card.contains(decline.token) || card == decline.number) {
         let error = StripeError::from(ApiError::other(StatusCode::PAYMENT_REQUIRED, "Your card was declined."));
-        return Err(error.with_field("code", decline.code).with_field("decline_code", decline.reason));
+        return Err(error.with_field("code", decline.code).with_field("decline_code", decline.decline_code));
     }
     let card = card.to_ascii_lowercase();
     if UNSUPPORTED.iter().any(|name| card.contains(name)) {

@@ -1,0 +1,35 @@
+//! Decides whether the mock may answer an MCP tool call with an event stream, or should send one JSON body.
+//!
+//! The choice changes what a fault tests. For example, a connection reset breaks a stream after the client has received
+//! the status 200. With JSON, the reset comes before any part of the response.
+
+use super::Engine;
+use super::state::Streaming;
+use crate::lab::config::faults::LostResponseSubstitute;
+
+impl Engine {
+    /// Whether the mock has answered an MCP tool call with an event stream, in any run.
+    pub(crate) fn has_streamed_call(&self) -> bool {
+        self.lock().streaming == Streaming::Used
+    }
+
+    /// Makes the mock answer MCP tool calls with JSON from now on, so that a connection reset comes before any
+    /// part of the response.
+    pub(crate) fn stop_streaming(&self) {
+        self.lock().streaming = Streaming::Stopped;
+    }
+
+    /// Records that the mock answers a tool call with an event stream. Returns false if it must use JSON instead.
+    pub(crate) fn begin_stream(&self) -> bool {
+        let mut state = self.lock();
+        // `broken-response` should break a JSON body, because a connection reset already tests a broken stream.
+        if state.next_substitute() == Some(LostResponseSubstitute::BrokenResponse) {
+            return false;
+        }
+        if state.streaming == Streaming::Stopped {
+            return false;
+        }
+        state.streaming = Streaming::Used;
+        true
+    }
+}

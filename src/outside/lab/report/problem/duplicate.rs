@@ -1,0 +1,132 @@
+//! Finds the likeliest reason why a run had too many effects.
+//!
+//! Usually, the lab knows the two requests through which a task took effect twice, and compares their keys:
+//!
+//! | The two requests had | Problem |
+//! |---|---|
+//! | No idempotency keys | `NoKey` |
+//! | The keys `a` and `b` | `NewKey` |
+//! | The key `a` both times | `KeyIgnored` |
+//!
+//! `live` has the run's write requests (*calls*) and effects (*charges*), and `judgement` has the lab's conclusions. A
+//! *task name* is the value of the field that `--key` selects, such as an order number. A *mock* is a service that the
+//! lab plays itself, unlike a real one behind its proxy.
+
+use std::collections::BTreeMap;
+
+use retryscope_core::model::contract::Keys;
+use retryscope_core::model::fault::ServiceOutcome;
+use retryscope_core::sim::live::Live;
+
+use super::{Problem, fault_of, is_mock};
+use crate::evidence::NameComparison;
+use crate::lab::config::options::Options;
+use crate::lab::engine::{Judgement, RepeatedEffect};
+
+impl Problem {
+    pub(super) fn of_duplicate(judgement: &Judgement, live: &Live, options: &Options) -> Self {
+        // Without a retry or a fault, the extra effect is probably a request such as `POST /login`.
+        let has_repeat = judgement.has_resent_task || live.faulted_calls().next().is_some();
+        if judgement.has_several_request_kinds && !has_repeat {
+            return Self::SeveralRequestKinds;
+        }
+        if judgement.has_repeated_put_with_query {
+            return Self::PutWithQuery;
+        }
+
+        let problem = match &judgement.repeated_effect {
+            Some(effects) => Self::of_repeated_effect(effects, judgement, live, options),
+            None => Self::of_unattributed_duplicate(judgement, live),
+        };
+        let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::ExtraEffects);
+        let is_key_misplaced = judgement.key_places.misplacement(judgement.protocol).is_some();
+        if could_key_help && is_key_misplaced { Self::MisplacedKey } else { problem }
+    }
+
+    /// Explains a duplicate by the keys of the two requests that took effect.
+    fn of_repeated_effect(effects: &RepeatedEffect, judgement: &Judgement, live: &Live, options: &Options) -> Self {
+        let RepeatedEffect { first, second, names: task_names, has_same_caller } = effects;
+        let have_same_key = first.key.is_some() && first.key == second.key;
+        // The client sent one request, and the network delivered it twice.
+        let are_copies = first.call == second.call;
+        let were_simultaneous = are_copies && live.longest_request_delay() <= live.trace().scenario().network.latency;
+
+        // A real service may keep separate keys for each caller.
+        if !is_mock(live) && have_same_key && !has_same_caller {
+            return Self::CallerChanged;
+        }
+
+        // Task names are compared only if both requests have one, and no idempotency key.
+        if let Some(task_names) = task_names {
+            return match task_names {
+                NameComparison::Different if judgement.may_have_retry => Self::NewTaskName,
+                NameComparison::Different => Self::ExtraEffects,
+                NameComparison::Same if were_simultaneous && !is_mock(live) => Self::KeyNotLocked,
+                NameComparison::Same => Self::SameTaskName,
+            };
+        }
+
+        if is_keyless_mock(live) {
+            // Unless the user has chosen a contract, `--at-most-once` makes the mock of `--any-path` ignore keys.
+            if have_same_key && options.at_most_once && options.has_default_contract {
+                return Self::KeysTurnedOff;
+            }
+            if !are_copies {
+                return Self::KeylessApi;
+            }
+            if have_same_key {
+                return Self::CopiedToKeylessApi;
+            }
+        }
+
+        if !have_same_key {
+            return match (first.key, second.key) {
+                (None, None) if are_copies => Self::CopiedWithoutKey,
+                (None, _) | (_, None) => Self::NoKey,
+                (Some(_), Some(_)) => Self::NewKey,
+            };
+        }
+
+        // Both requests had the same key, so the service is to blame.
+        let has_service_failed = fault_of(live, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
+        if were_simultaneous {
+            Self::KeyNotLocked
+        } else if is_mock(live) && has_service_failed {
+            Self::KeyReleased
+        } else {
+            Self::KeyIgnored
+        }
+    }
+
+    /// Explains a duplicate if the events do not show which task took effect twice. A cause then has to hold for every
+    /// request that had an effect.
+    fn of_unattributed_duplicate(judgement: &Judgement, live: &Live) -> Self {
+        // With `has_only_names`, the keys in `live` are really task names. They prove nothing about how the service
+        // treats idempotency keys.
+        if !judgement.may_have_retry || judgement.assessment.has_only_names {
+            return Self::ExtraEffects;
+        }
+        if is_keyless_mock(live) {
+            return Self::KeylessApi;
+        }
+
+        let key_by_call: BTreeMap<_, _> = live.charges().iter().map(|entry| (entry.call, entry.key)).collect();
+        let are_all_keyed = key_by_call.values().all(Option::is_some);
+        let distinct_keys = live.keys();
+        if key_by_call.len() < 2 {
+            Self::ExtraEffects
+        } else if key_by_call.values().all(Option::is_none) {
+            Self::NoKey
+        } else if are_all_keyed && distinct_keys == live.calls_keyed() {
+            Self::NewKey
+        } else if are_all_keyed && distinct_keys == 1 {
+            Self::KeyIgnored
+        } else {
+            Self::ExtraEffects
+        }
+    }
+}
+
+fn is_keyless_mock(live: &Live) -> bool {
+    is_mock(live) && matches!(live.trace().scenario().contract.keys, Keys::Ignored | Keys::Refused)
+}

@@ -1,0 +1,67 @@
+//! The two uses of a *fault-free run*: a run of the same client without a fault.
+//!
+//! Before a run with a fault, it shows what the client intends. If it passed with 2 effects, [`Engine::compare_with`]
+//! makes the next run expect 2 as well.
+//!
+//! After a run with a fault, it shows that the client works at all. For example, a client that reports "unknown" after
+//! a lost request passes `--at-most-once`, but so would a client that always reports that. The steps are:
+//!
+//! 1. [`RunSummary::new`] lets the run pass for now, with a note, and `needs_fault_free_run` returns true.
+//! 2. The caller makes that run, and passes it to `apply_fault_free_run`.
+//! 3. The note is removed. If the client did not complete its task even then, the first run fails as untested.
+
+use retryscope_core::model::Text;
+use retryscope_core::model::text::capital;
+use retryscope_core::trace::{Report, Verdict};
+
+use super::{COMPLETION_UNCHECKED, RunSummary, UncheckedCompletion};
+use crate::evidence::Expectation;
+use crate::lab::engine::{Engine, Shortfall};
+use crate::lab::report::result::LabResult;
+
+impl Engine {
+    /// Expects the current run to have as many effects as the same client had without a fault, and aims the fault at
+    /// the request that wrote first. Call it before the first request. `--expect` takes precedence.
+    pub fn compare_with(&self, fault_free: &RunSummary) {
+        // A test suite resets the lab, so its last count says nothing about the next test.
+        if fault_free.suite.is_some() {
+            return;
+        }
+        self.set_baseline(fault_free.baseline.clone());
+
+        let LabResult { charges: effects, verdict, cut_off, .. } = fault_free.result;
+        let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.has_tested_nothing;
+        // Only the count of a run that passed shows how many effects the client intends.
+        self.expect_by_default(if has_passed {
+            Expectation::FaultFree(effects)
+        } else {
+            Expectation::FailedFaultFree(effects)
+        });
+    }
+}
+
+impl RunSummary {
+    pub(crate) const fn needs_fault_free_run(&self) -> bool {
+        self.unchecked_completion.is_some()
+    }
+
+    /// Fails a run that needs a fault-free run, unless the client completed its task in `fault_free`.
+    pub(crate) fn apply_fault_free_run(&mut self, fault_free: &Self) {
+        let Some(UncheckedCompletion { fallback_advice }) = self.unchecked_completion.take() else { return };
+        self.result.notes.retain(|note| note.as_str() != COMPLETION_UNCHECKED);
+        let LabResult { charges: effects, verdict, cut_off, .. } = &fault_free.result;
+        let has_effect = *effects > 0 && *verdict != Some(Verdict::Missing);
+        if has_effect && !cut_off && fault_free.report == Some(Report::Completed) {
+            return;
+        }
+
+        let shortfall = Shortfall::FailsWithoutFault;
+        self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
+        self.shortfall = Some(shortfall);
+        self.has_tested_nothing = true;
+        if let Some(passes) = &mut self.passes_at_most_once {
+            *passes = false;
+        }
+        self.advice = Some(fault_free.advice.clone().unwrap_or(fallback_advice));
+    }
+}

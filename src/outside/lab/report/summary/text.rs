@@ -1,0 +1,76 @@
+//! Puts the summary of a lab run into words, as lines for the terminal and as cells for a table of runs.
+//!
+//! For example, a run with `--expect 1` and `--count` gets the line `Evidence: --expect 1, effects counted.` before its
+//! result. Each `expected` parameter is the scenario's `expect`, which helps to decide whether the run fails.
+
+use retryscope_core::model::number::counted;
+use retryscope_core::model::scenario::Expect;
+use retryscope_core::trace::Report;
+
+use super::{ExpectationSource, ExpectedEffects, RunSummary};
+use crate::evidence::Source;
+use crate::lab::report::result::{NOT_KNOWN, outcome_words};
+use crate::lab::report::suite::SuiteResult;
+
+impl RunSummary {
+    /// The evidence, any failure under `--strict`, the result, and the advice for a failed run.
+    pub fn text(&self, expected: Option<&Expect>) -> String {
+        let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
+        text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
+        text.extend(self.request_facts.lines().map(|line| line + ".\n"));
+        text.extend(self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n")));
+        text + &self.result.line() + &self.advice_text(expected)
+    }
+
+    /// The lines "Usual cause" and "Fix" if the run fails, and otherwise nothing.
+    pub fn advice_text(&self, expected: Option<&Expect>) -> String {
+        match &self.advice {
+            Some(advice) if self.failure(expected).is_some() => advice.text(),
+            _ => String::new(),
+        }
+    }
+
+    /// How the lab knows the tasks and the effects, in words. `None` without evidence, or without any request.
+    pub fn evidence_text(&self) -> Option<String> {
+        let sources = self.evidence?;
+        if self.result.attempts == 0 {
+            return None;
+        }
+
+        let tasks = match self.expected_effects {
+            Some(ExpectedEffects { effects, source: ExpectationSource::Stated }) => format!("--expect {effects}"),
+            Some(ExpectedEffects { effects, source: ExpectationSource::FaultFreeRun }) => {
+                format!("{} in the fault-free run", counted(effects, "effect"))
+            }
+            None if sources.tasks == Source::Observed => "tasks identified by key".to_owned(),
+            None => "tasks inferred from requests".to_owned(),
+        };
+        let effects = if sources.effects == Source::Observed { "counted" } else { "inferred from responses" };
+        let rule = if self.passes_at_most_once.is_some() { ", judged by --at-most-once" } else { "" };
+        Some(format!("{tasks}, effects {effects}{rule}"))
+    }
+
+    /// The report in a table, without its reason.
+    pub(in crate::lab::report) fn report_word(&self) -> &str {
+        match self.report {
+            Some(Report::Completed) => "completed",
+            Some(Report::Failed | Report::FailedBecause(_)) => "failed",
+            Some(Report::UnknownEscalate) => "unknown",
+            None => self.result.report_text(),
+        }
+    }
+
+    /// The outcome in a table. Unless it is a duplicate, it is replaced by a defect in a retry, such as a lost field,
+    /// or by "untested".
+    pub(in crate::lab::report) fn outcome_text(&self) -> &'static str {
+        if !self.is_duplicate() {
+            if let Some(defect) = self.request_facts.retry_defect() {
+                return defect.kind().label();
+            }
+            if self.has_tested_nothing {
+                return "untested";
+            }
+        }
+        self.result.outcome.map_or(NOT_KNOWN, outcome_words)
+    }
+}

@@ -1,0 +1,74 @@
+//! Stops the client's process at the end of a run, without losing its last requests or its report.
+//!
+//! For example, a client posts its report and exits at once. The lab may see the exit first, so it *drains* the
+//! requests: it handles all that were already sent. Only if there is still no report does it use the exit status.
+
+use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use super::child::{self, Child};
+use super::has_reported;
+use crate::lab::engine::Engine;
+use crate::lab::mock::REPORT_PATH;
+
+/// The time limit for draining a client's requests. A lab without free file descriptors would never finish.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
+
+const CUT_OFF: &str = "The lab stopped the client before it finished, so it might still have retried.";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ClientEnd {
+    /// The client had exited or reported before the lab stopped it.
+    Finished,
+    /// The client was still running, and had not reported.
+    CutOff,
+}
+
+/// Stops a client and records its report.
+pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now: &AtomicBool) -> ClientEnd {
+    let exit_status = child.process.exit_status();
+    engine.suite().command_succeeded = Some(exit_status.is_some_and(|status| status.success()));
+    // The client may have sent its report just before exiting.
+    drain_requests(url);
+    let has_sent_report = has_reported(engine);
+    if let Some(error) = exit_status.and_then(|status| child::start_error(status.code()?)) {
+        engine.record_start_error(error);
+    }
+
+    let client_end = if has_sent_report {
+        ClientEnd::Finished
+    } else if let Some(exit_status) = exit_status {
+        engine.report(child.report(exit_status));
+        ClientEnd::Finished
+    } else {
+        // The client is still running. If it has sent a write, it might yet repeat it, so the verdict is unknown.
+        let has_sent_write = engine.inspect(|live, _| live.calls()) > 0;
+        if has_sent_write {
+            engine.warn_unknown(CUT_OFF);
+        } else {
+            engine.warn(CUT_OFF);
+        }
+        ClientEnd::CutOff
+    };
+
+    child.end(kill_now);
+    drain_requests(url);
+    client_end
+}
+
+/// Waits until the lab has handled everything that an exited client sent.
+///
+/// The lab serves connections in order, so this sends a HEAD request and waits for the response. A client's request
+/// with a body takes an extra turn of the event loop, so the first HEAD may overtake it. That is why there are two.
+pub(super) fn drain_requests(url: &str) {
+    let round_trip = || {
+        let mut lab = TcpStream::connect(url.trim_start_matches("http://"))?;
+        lab.set_read_timeout(Some(DRAIN_TIMEOUT))?;
+        write!(lab, "HEAD {REPORT_PATH} HTTP/1.1\r\nhost: lab\r\nconnection: close\r\n\r\n")?;
+        lab.read_to_end(&mut Vec::new())
+    };
+    // If the lab is unreachable, there is nothing to wait for.
+    _ = round_trip().and_then(|_| round_trip());
+}
