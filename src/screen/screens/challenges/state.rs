@@ -4,8 +4,10 @@
 //! played as a game, move by move. In both, Tab opens the *field editor*, which edits the run's fields directly.
 //!
 //! A *trick* is a move that interferes with the run, such as losing a message. A game's *par* is the fewest tricks that
-//! win, which a background search finds. An optimal solution is *at par*.
+//! win, which a background search finds. If losing one response is enough, the par is 1, and a win with one trick is
+//! optimal, or *at par*.
 
+mod games;
 pub(crate) mod grading;
 mod results;
 
@@ -14,7 +16,7 @@ use std::sync::Arc;
 
 use grading::{GradeCache, Grading};
 use retryscope_core::challenge::{Challenge, Grade, Kind};
-use retryscope_core::internal::challenge::{ChallengeSpec, Game, HEADINGS, Trick};
+use retryscope_core::internal::challenge::{ChallengeSpec, HEADINGS};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Task;
 use retryscope_core::search::safety::Failure;
@@ -38,12 +40,6 @@ const PROGRESS_KEYS: &[(&str, &str)] = &[
     ("Test the pinned key", "One key for one order"),
     ("Hidden retries", "Beneath the agent"),
 ];
-
-/// Before claiming that a built-in challenge is impossible, the player must finish a game with this many tricks.
-const BUILT_IN_TRICKS_BEFORE_CLAIM: usize = 1;
-
-/// The tricks of a challenge that does not list any.
-const DEFAULT_TRICKS: &[Trick] = &[Trick::Lose, Trick::Hold, Trick::Copy];
 
 #[derive(Debug)]
 pub struct Challenges {
@@ -74,7 +70,8 @@ pub struct Challenges {
     drafts: BTreeMap<usize, Edit>,
 }
 
-/// The challenges of a list, without any player's work on them. Lists that are made from it share their grades.
+/// The challenges without any player's work on them. Each player's [`Challenges`] is made from the same catalogue, so
+/// all players share one cache of grades.
 #[derive(Clone, Debug)]
 pub(crate) struct Catalogue {
     all: Vec<ChallengeSpec>,
@@ -243,32 +240,6 @@ impl Challenges {
         }
     }
 
-    /// `None` if the selected challenge cannot be played move by move. The player then gets the field editor.
-    fn new_game(&self) -> Option<GameState> {
-        let game = Game::new(self.chosen_spec()).ok()?;
-        // On a network without latency, the player cannot stop any message, so the game is over before the first move.
-        if game.is_over() {
-            return None;
-        }
-
-        // An own challenge may offer no playable trick, so it requires none.
-        let tricks_before_claim = if self.is_own { 0 } else { BUILT_IN_TRICKS_BEFORE_CLAIM };
-        Some(GameState::new(game, self.new_tricks(), tricks_before_claim))
-    }
-
-    /// The tricks of the selected challenge that no earlier one has.
-    fn new_tricks(&self) -> Vec<Trick> {
-        let rules = self.chosen_spec().rules();
-        let earlier = &self.all[..self.choice.min(self.all.len())];
-        let offered = if rules.lists_tricks() { &rules.tricks[..] } else { DEFAULT_TRICKS };
-
-        let mut new_tricks = offered.to_vec();
-        for earlier_game in earlier.iter().filter(|other| other.challenge().kind != Kind::Mend) {
-            new_tricks.retain(|trick| !earlier_game.rules().offers_trick(*trick));
-        }
-        new_tricks
-    }
-
     /// The game, if it is on screen.
     pub(crate) fn game(&self) -> Option<&GameState> {
         if self.open.is_some() && !self.shows_field_editor { self.games.get(&self.choice) } else { None }
@@ -279,8 +250,8 @@ impl Challenges {
         self.games.get_mut(&self.choice)
     }
 
-    /// The grade of the game on screen, if it is over and has done harm. `at_par` is false while the search for the par
-    /// is still running.
+    /// The grade of the game on screen, if it is over and has done harm, such as a duplicate charge. `at_par` is false
+    /// while the search for the par is still running.
     pub(crate) fn grade_of_game(&self) -> Option<Grade> {
         let game = self.game()?.game();
         if !game.is_over() {
@@ -384,14 +355,6 @@ impl Challenges {
         }
         has_improved && self.is_kept
     }
-
-    /// If the fault picker is open, moves it to a new run, in which it keeps its selected message.
-    fn update_deprecated_fault_picker(&mut self, trace: &Trace) {
-        if let Some(picker) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
-            let selected = picker.selected_message().map_or(MessageId::from_index(0), |message| message.id);
-            *picker = WhatIf::for_fault_picker(trace, selected);
-        }
-    }
 }
 
 fn progress_key(challenge: &Challenge, is_own: bool) -> String {
@@ -400,4 +363,15 @@ fn progress_key(challenge: &Challenge, is_own: bool) -> String {
         return format!("own: {name}");
     }
     PROGRESS_KEYS.iter().find(|(title, _)| *title == name).map_or(name, |(_, key)| key).to_owned()
+}
+
+// Compatibility: keeps the released field `OpenChallenge::placing` up to date.
+impl Challenges {
+    /// If the fault picker is open, moves it to a new run, in which it keeps its selected message.
+    fn update_deprecated_fault_picker(&mut self, trace: &Trace) {
+        if let Some(picker) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
+            let selected = picker.selected_message().map_or(MessageId::from_index(0), |message| message.id);
+            *picker = WhatIf::for_fault_picker(trace, selected);
+        }
+    }
 }

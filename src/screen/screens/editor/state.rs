@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 
 use crate::keys::step::StepDirection;
 
-/// How many numbers are tried for a new entry of the fault plan.
+/// The highest number that is tried for a new entry of the fault plan, as in `{"call": 100}`.
 const ENTRY_NUMBER_MAX: u64 = 100;
 
 /// Why a change was not applied.
@@ -49,15 +49,7 @@ pub struct Edit {
 }
 
 impl Edit {
-    pub fn new(scenario: &Scenario) -> Self {
-        Self::from_spec(&RunSpec::from_scenario(scenario.clone()), "")
-    }
-
-    /// Edits only the fields below the JSON pointer `part`, excluding its name.
-    pub fn within(scenario: &Scenario, part: &'static str) -> Self {
-        Self::from_spec(&RunSpec::from_scenario(scenario.clone()), part)
-    }
-
+    /// Edits the fields of `spec` below the JSON pointer `part`, or all of them if `part` is empty.
     pub(crate) fn from_spec(spec: &RunSpec, part: &'static str) -> Self {
         let original_document = spec.to_expanded_json();
         let rows = editable_rows(&original_document, part);
@@ -74,11 +66,6 @@ impl Edit {
             is_text_selected: false,
             refused: None,
         }
-    }
-
-    /// The edited run as a `Scenario`, which cannot hold the list of circumstances, or a pinned or hashed key.
-    pub fn scenario(&self) -> &Scenario {
-        self.spec().settings()
     }
 
     pub(crate) fn spec(&self) -> &RunSpec {
@@ -225,7 +212,8 @@ impl Edit {
         self.apply_result(edited);
     }
 
-    /// Adds `word` to its set, or removes it. A set that the document omits starts from its default.
+    /// Adds `word` to its *set*, or removes it. A set is a list of words, which has a yes/no row for each possible
+    /// *member*. A set that the document omits starts from its default.
     fn toggle_member(&mut self, row: &Row, word: &str) {
         // The members share their pointer with the row of the whole set, which comes before them.
         let set_row = self.rows.iter().find(|other| other.pointer == row.pointer);
@@ -268,27 +256,13 @@ impl Edit {
         RunSpec::from_json(&document.to_string()).map_err(EditError::Invalid)
     }
 
-    /// Replaces the fault plan without adding an undo step.
-    pub fn show_under(&mut self, plan: FaultPlan) {
-        self.replace_without_undo(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
-    }
-
     /// Replaces the run without adding an undo step.
     pub(crate) fn replace_without_undo(&mut self, spec: RunSpec) {
         self.history[self.current] = spec;
         self.refresh_rows();
     }
 
-    /// Replaces the fault plan as one undo step.
-    pub fn set_plan(&mut self, plan: FaultPlan) {
-        self.apply(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
-    }
-
-    /// Replaces the whole scenario as one undo step.
-    pub fn replace(&mut self, scenario: Scenario) {
-        self.replace_spec(RunSpec::from_scenario(scenario));
-    }
-
+    /// Replaces the whole run as one undo step, and discards any typed text.
     pub(crate) fn replace_spec(&mut self, spec: RunSpec) {
         self.typed = None;
         self.refused = None;
@@ -355,4 +329,36 @@ fn numbered_item(sample: &Value, n: u64) -> Value {
         outage["from"] = "0s".into();
     }
     item
+}
+
+// Compatibility: released methods that use a `Scenario` or its fault plan. The screens use a `RunSpec` instead.
+impl Edit {
+    pub fn new(scenario: &Scenario) -> Self {
+        Self::from_spec(&RunSpec::from_scenario(scenario.clone()), "")
+    }
+
+    /// Edits only the fields below the JSON pointer `part`, excluding its name.
+    pub fn within(scenario: &Scenario, part: &'static str) -> Self {
+        Self::from_spec(&RunSpec::from_scenario(scenario.clone()), part)
+    }
+
+    /// The edited run as a `Scenario`, which cannot hold the list of circumstances, or a pinned or hashed key.
+    pub fn scenario(&self) -> &Scenario {
+        self.spec().settings()
+    }
+
+    /// Replaces the fault plan without adding an undo step.
+    pub fn show_under(&mut self, plan: FaultPlan) {
+        self.replace_without_undo(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
+    }
+
+    /// Replaces the fault plan as one undo step.
+    pub fn set_plan(&mut self, plan: FaultPlan) {
+        self.apply(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
+    }
+
+    /// Replaces the whole scenario as one undo step.
+    pub fn replace(&mut self, scenario: Scenario) {
+        self.replace_spec(RunSpec::from_scenario(scenario));
+    }
 }

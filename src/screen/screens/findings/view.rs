@@ -5,10 +5,10 @@
 //!  1 duplicate and 1 possible duplicate in 40 tasks
 //! ▸ × duplicate           POST /orders, 2 attempts, no key      spans.json:12
 //!   ? possible duplicate  send_email, 2 attempts, no key        session.jsonl:7
-//! ─ Finding 1 ────────────────────────────────────────────────────────────────
+//! ─ Finding 1 of 2 ───────────────────────────────────────────────────────────
 //!  Where     spans.json:12, trace 4bf92f35
 //!  Evidence  The log shows 2 effects.
-//!  ↑↓ select  Enter open the run  q quit
+//!  ↑↓ select  Enter open  q quit
 //! ```
 
 use ratatui::Frame;
@@ -31,7 +31,7 @@ const DETAIL_COLUMNS_MAX: usize = 140;
 const LIST_ROWS_MIN: usize = 4;
 /// The rows that are kept for details, so that the list does not change its height with the selection.
 const DETAIL_ROWS: usize = 14;
-/// In a narrower terminal, only the first word of a kind is shown.
+/// In a narrower terminal, only the first word of a finding's kind is shown: `possible` for `possible duplicate`.
 const FULL_KIND_COLUMNS: u16 = 76;
 const HEADLINE_COLUMNS_MAX: usize = 64;
 /// The narrowest column in which a location is worth showing.
@@ -103,6 +103,7 @@ fn kind(entry: &FindingEntry, is_narrow: bool) -> &str {
 }
 
 fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, row_width: usize) -> LineBuilder {
+    // `Late` and `FalseSuccess` are used only for their colour and their symbol (`○`), and say nothing of the finding.
     let (role, glyph) = match entry.severity {
         Severity::Duplicate => (StyleRole::Bad, Glyph::Failed),
         Severity::Possible => (StyleRole::Late, Glyph::Unsure),
@@ -144,13 +145,18 @@ fn details(state: &ListState, entry: &FindingEntry, columns: usize) -> Vec<Line<
 }
 
 /// Puts spaces into words that are wider than `columns`, so that they wrap instead of being cut off. Arguments and
-/// results are often JSON without a space.
+/// results are often JSON without a space. With 4 columns, `abcdefghij` becomes `abcd efgh ij`.
 fn break_long_words(text: &str, columns: usize) -> String {
+    const NO_ELLIPSIS: &str = "";
+
     let mut parts = Vec::new();
     for mut word in text.split(' ') {
-        while let prefix = fit(word, columns, "")
-            && !prefix.is_empty()
-        {
+        loop {
+            let prefix = fit(word, columns, NO_ELLIPSIS);
+            // The word is used up, or not even one character fits.
+            if prefix.is_empty() {
+                break;
+            }
             word = &word[prefix.len()..];
             parts.push(prefix);
         }

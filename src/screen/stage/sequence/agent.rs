@@ -6,12 +6,15 @@
 //! ◷ timed out            another entry
 //! ```
 //!
-//! Each text is a [`Label`]: a list of fields, each with several *forms*, of which the longest that fits is drawn. If
-//! the column is too narrow, optional fields are dropped, lowest [`Rank`] first. A `label` parameter is the start of
-//! the row, which holds the agent's name if the run has several agents. An `index` is that of a row of the diagram.
+//! Each text is a [`Label`]: a list of fields, each with several *forms*, such as `attempt 2` and `try 2`. The longest
+//! form that fits is drawn. If the column is too narrow, optional fields are dropped, lowest [`Rank`] first.
+//!
+//! A `label` parameter is the start of the row, which holds the agent's name if the run has several agents. An `index`
+//! is that of a row of the diagram.
 //!
 //! A trace is *observed* if it was recorded from a real client, and not simulated. A *record* is the key and arguments
-//! that a harness with a pinned key saves before it sends. A row is *lit* unless the page focuses on other rows.
+//! that a harness with a pinned key saves before it sends. A *lit* row is drawn in colour. While the stage focuses on
+//! some rows, the others are *faded* to grey.
 
 use ratatui::Frame;
 use ratatui::style::Style;
@@ -98,8 +101,8 @@ impl Stage<'_> {
 
     /// `waits 30 s`: what the agent did between two of its entries. `None` until that period is over.
     ///
-    /// The agent cannot see a charge, so the two waits that the diagram has around one share a single label. A row's
-    /// `activities` describe the time just above that row:
+    /// A charge splits a wait into two in the diagram. The agent cannot see the charge, so both parts share one label.
+    /// A row's `activities` describe the time just above that row:
     ///
     /// ```text
     /// row                  activity              label

@@ -11,7 +11,10 @@ use serde_json::{Map, Value, json};
 const NAMED_PARTS: [&str; 3] = ["strategy", "fault", "contract"];
 const EDITED_SUFFIX: &str = "-edited";
 
-/// The value at `pointer`, creating missing objects on the way.
+/// The value at a JSON pointer, which is inserted as `null` if it is missing. For example, `/strategy/timeout` turns
+/// `{}` into `{"strategy": {"timeout": null}}`.
+///
+/// Returns `None` if the path needs a list item that does not exist, or leads through a string, number or Boolean.
 pub(super) fn get_or_insert<'a>(document: &'a mut Value, pointer: &str) -> Option<&'a mut Value> {
     let mut target = document;
     for segment in pointer.split('/').skip(1) {
@@ -72,6 +75,7 @@ fn preset_json(part: &str, name: &str, run: &RunSpec) -> Value {
             None => Value::Null,
         },
         "fault" => json!(Fault::named(name)),
+        // Of `NAMED_PARTS`, only "contract" remains.
         _ => json!(Contract::named(name)),
     }
 }

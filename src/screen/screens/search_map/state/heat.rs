@@ -8,8 +8,13 @@
 //! A cell is *blank* (`None`) if its run has too many events, or has a *caveat*: a problem that the number of charges
 //! does not show, such as a request that is still in flight when the run ends.
 
+mod axis;
+mod cells;
+
+pub use axis::values;
+use axis::{axis_through, nearest_index};
+use cells::compute_next_cells;
 use ratatui::layout::{Rect, Size};
-use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 use retryscope_core::search::map::{Axis, Map, PARAMETERS, Parameter};
@@ -18,12 +23,8 @@ use retryscope_core::trace::OutcomeKind;
 use super::heat_layout::MapAreas;
 use crate::keys::Direction;
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::runs::clock::ROUND;
 use crate::runs::task::{Spawner, Task};
 use crate::theme::Appearance;
-
-/// Cells computed between cancellation checks.
-const CHUNK_CELLS: usize = 256;
 
 const COLUMNS_MIN: usize = 4;
 const COLUMNS_MAX: usize = 160;
@@ -185,46 +186,6 @@ fn nearest_cell(map: &Map, x: u64, y: u64) -> Option<(usize, usize)> {
     Some((nearest_index(&map.x, x)?, nearest_index(&map.y, y)?))
 }
 
-/// The index of the nearest axis value, unless it is more than a step away.
-fn nearest_index(axis: &Axis, value: u64) -> Option<usize> {
-    let step = axis.values.windows(2).map(|pair| pair[0].abs_diff(pair[1])).max().unwrap_or(1);
-    let distances = axis.values.iter().map(|candidate| candidate.abs_diff(value));
-    let (index, distance) = distances.enumerate().min_by_key(|(_, distance)| *distance)?;
-    (distance <= step).then_some(index)
-}
-
-/// Computes the next cells, and returns whether any remain.
-fn compute_next_cells(spec: &RunSpec, map: &mut Map) -> bool {
-    let first_new = map.cells.len();
-    let earlier_counts = map.counts;
-    let has_more = spec.advance_map(map, CHUNK_CELLS);
-
-    for index in first_new..map.cells.len() {
-        if has_caveat(spec, map, index) {
-            map.cells[index] = None;
-        }
-    }
-
-    // `advance_map` also counted the cells that are now blank, so count the new cells again.
-    map.counts = earlier_counts;
-    for cell in map.cells[first_new..].iter().flatten() {
-        map.counts.add(cell.kind);
-    }
-    has_more
-}
-
-fn has_caveat(spec: &RunSpec, map: &Map, index: usize) -> bool {
-    let Some(cell) = map.cells[index] else { return false };
-    // A run with a false report already shows as wrong and has no caveat, so it need not be simulated again.
-    if !cell.kind.is_honest() {
-        return false;
-    }
-
-    let columns = map.x.values.len();
-    let cell_spec = spec.with(|parts| parts.base_scenario = map.scenario(index % columns, index / columns));
-    cell_spec.simulate().is_ok_and(|run| caveat::of_run(&run).is_some())
-}
-
 /// A parameter applies to a scenario if two of its values give different scenarios.
 fn applies(parameter: &Parameter, scenario: &Scenario) -> bool {
     let with_value = |value| {
@@ -234,59 +195,6 @@ fn applies(parameter: &Parameter, scenario: &Scenario) -> bool {
     };
     let (minimum, _) = parameter.range;
     with_value(minimum) != with_value(minimum + 1)
-}
-
-/// An axis of round values that includes the scenario's exact value, so that the current run's cell shows its real
-/// outcome.
-fn axis_through(scenario: &Scenario, parameter: Parameter, cells: usize) -> Axis {
-    let current_value = parameter.get(scenario);
-    let mut axis = Axis { parameter, values: values(&parameter, current_value.unwrap_or(0), cells) };
-    if let Some(value) = current_value
-        && let Some(index) = nearest_index(&axis, value)
-    {
-        axis.values[index] = value;
-    }
-    axis
-}
-
-/// At most `cells` evenly spaced round values, from the parameter's minimum to a third beyond `current_value`.
-///
-/// Each parameter also has a default range, which is 120 s for the timeout. So a timeout of 30 s and 25 cells give
-/// 5 s, 10 s, and so on up to 125 s.
-pub fn values(parameter: &Parameter, current_value: u64, cells: usize) -> Vec<u64> {
-    const HOUR_MS: u64 = 3_600_000;
-    let cells = cells.max(2) as u64;
-    let (minimum, maximum) = parameter.range;
-    let is_duration = parameter.is_span;
-
-    let default_end = default_axis_end(parameter);
-    // An extreme value stays off the scale, because it would push everything of interest into the first cell.
-    let is_extreme = current_value > default_end * 100;
-    let end = if is_extreme { default_end } else { default_end.max(current_value + current_value / 3) };
-
-    let smallest_step = end.div_ceil(cells - 1);
-    let step = if is_duration {
-        let round_step = ROUND.into_iter().find(|step| *step >= smallest_step);
-        round_step.unwrap_or_else(|| smallest_step.next_multiple_of(HOUR_MS))
-    } else {
-        smallest_step.max(1)
-    };
-
-    // A duration that cannot be zero starts at the first round value.
-    let first = if is_duration && minimum > 0 { step } else { minimum };
-    (0..cells).map(|index| first + index * step).take_while(|value| *value <= maximum).collect()
-}
-
-/// The default end of an axis. Durations are in milliseconds.
-fn default_axis_end(parameter: &Parameter) -> u64 {
-    match parameter.name {
-        "timeout" => 120_000,
-        "lateness" | "answer-lateness" | "verify-after" => 150_000,
-        "latency" => 40_000,
-        "horizon" => 7_200_000,
-        _ if parameter.is_span => 60_000,
-        _ => 1,
-    }
 }
 
 #[cfg(test)]

@@ -56,8 +56,8 @@ pub(super) struct Builder<'a> {
 }
 
 impl<'a> Builder<'a> {
-    /// Lays out the events with these indices, which may be only a part of a long run. The range starts with the first
-    /// event of an instant.
+    /// Lays out the events with these indices, which may be only a part of a long run. The range must not start between
+    /// two events that have the same time.
     pub(super) fn build(input: LayoutInput<'a>, range: Range<usize>) -> Diagram {
         let trace = input.trace;
         let time_of = |index| trace.event(index).map(|event| event.at);

@@ -1,7 +1,9 @@
 //! The rows for the model's calls, and for what the harness does with each.
 //!
-//! With a pinned key, the harness may send the call, resend the one in its record, or send nothing. A call gets rows of
-//! its own only if it explains the run, as a reworded retry does.
+//! With a pinned key, the harness saves the key and the arguments in a *record*. When the model calls, the harness may
+//! send that call, resend the saved one, or send nothing. Each action of the harness, such as `Saves`, is a *step*.
+//!
+//! A call gets rows of its own only if it explains the run, as a reworded retry does:
 //!
 //! ```text
 //! model retries in other words        AgentEntry::Call      these two rows *quote* the call
@@ -9,8 +11,8 @@
 //! harness sends it                    AgentEntry::Attempt, or AgentEntry::Step if nothing is sent
 //! ```
 //!
-//! Such adjacent rows start an *exchange*. An *observed* run comes from a real client. A call is *scripted* if a lesson
-//! page supplies its text.
+//! These rows start an *exchange*: a call and the events that follow from it, drawn with extra space above. An
+//! *observed* run comes from a real client. A call is *scripted* if a lesson page supplies its text.
 //!
 //! The rows of a call depend on what becomes of it, so they are added only once that is known. With a pinned key:
 //!
@@ -293,7 +295,8 @@ fn is_simulated_retry(trace: &Trace, agent: AgentId, call: ModelCall) -> bool {
 }
 
 /// Whether attempts mention the record, as in `harness saves and sends` in place of `attempt 1`. They do if it can
-/// affect the run, as after a crash or a `drift` (a retry with other arguments). In the summary's 16 runs they do not.
+/// affect the run, as after a crash or a `drift` (a retry with other arguments).
+/// A network fault alone, such as a lost response, is not enough.
 fn attempts_mention_record(trace: &Trace, agent: AgentId) -> bool {
     let Some(pin) = trace.spec().key_of(agent).pin() else { return false };
     let strategy = trace.strategy_of(agent);

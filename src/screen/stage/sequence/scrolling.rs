@@ -1,0 +1,46 @@
+//! Chooses which rows are in view if the diagram of a run is taller than the stage.
+//!
+//! The view normally follows the clock. For example, if the clock has passed 30 rows of a long diagram and 20 rows fit,
+//! the view has rows 12 to 31, of which the last two are still to come.
+//!
+//! A run is *growing* if more events may be added to it, as in a game or a live run.
+
+use retryscope_core::model::Time;
+
+use super::diagram::Diagram;
+use super::is_growing;
+use crate::stage::scene::Scene;
+
+/// The rows that stay free below the clock when the stage scrolls: one for a second line, and one for a deadline.
+pub(super) const ROWS_AHEAD: usize = 2;
+
+/// Scrolls so that the time `scroll_to` is in the middle of the view. Without one, the clock stays near the bottom.
+pub(super) fn first_row_in_view(diagram: &Diagram, scene: &Scene<'_>, height: usize, scroll_to: Option<Time>) -> usize {
+    // In a short view, the rows below the clock take at most a quarter of the height.
+    let rows_ahead = ROWS_AHEAD.min(height / 4);
+    let wanted_bottom = match scroll_to {
+        Some(scroll_to) => diagram.first_unfinished_row(scroll_to) + height / 2,
+        None => diagram.first_unfinished_row(scene.snapshot.at) + rows_ahead,
+    };
+    let first_row_in_view = wanted_bottom.min(scroll_limit(diagram, scene)).saturating_sub(height);
+    if !scene.shows_result {
+        return first_row_in_view;
+    }
+
+    // A challenge has ended in a duplicate. Scroll back to its first effect if all effects fit, or else show the last.
+    let effects = diagram.rows_of_effects();
+    if effects.len() <= height { first_row_in_view.min(effects.start) } else { effects.end - height }
+}
+
+/// The number of rows beyond which the stage does not scroll. A growing run, or a part of a long run, has no limit.
+fn scroll_limit(diagram: &Diagram, scene: &Scene<'_>) -> usize {
+    if diagram.continues || is_growing(scene) {
+        return usize::MAX;
+    }
+    // A speaker can step beyond the end of a page.
+    let end = match scene.page_end {
+        Some(page_end) if scene.snapshot.at <= page_end => page_end,
+        _ => scene.until,
+    };
+    diagram.rows_until(end)
+}
