@@ -4,8 +4,8 @@
 //! including `whatIf` and pinned or hashed keys, which `Scenario` and `Challenge` cannot hold.
 
 mod detect;
+mod record_lines;
 
-use std::fmt;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 use std::path::{Path, PathBuf};
@@ -19,11 +19,12 @@ use retryscope_core::model::json::{self, BYTES_MAX};
 use retryscope_core::model::text::reason;
 use retryscope_core::model::{Scenario, Text};
 use retryscope_core::trace::Trace;
-use retryscope_core::trace::record::Reader;
 use retryscope_platform::encoding::{InvalidUtf16, to_utf8};
 use strum::IntoStaticStr;
 
 pub(super) use self::detect::possible_kinds;
+use self::record_lines::RecordError;
+pub(super) use self::record_lines::read_record;
 use super::output::Failure;
 use crate::report::fields;
 use crate::tui::lesson::LessonState;
@@ -145,49 +146,6 @@ pub fn record_from(file: &Path, lines: impl BufRead) -> Result<Trace, String> {
         RecordError::Invalid(errors) => in_a(Kind::Record, file, errors),
         other => format!("{}: {other}", shown(file)),
     })
-}
-
-/// Why a recorded run could not be read. It displays as one line, without the file's name.
-#[derive(Debug)]
-pub(super) enum RecordError {
-    Io(io::Error),
-    NotUtf8,
-    Invalid(json::Errors),
-}
-
-impl fmt::Display for RecordError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Io(error) => f.write_str(&reason(error, "file", "read it")),
-            Self::NotUtf8 => f.write_str("found invalid UTF-8, allowed: UTF-8 text"),
-            Self::Invalid(errors) => {
-                let each: Vec<String> = errors.clone().into_iter().map(|error| error.to_string()).collect();
-                f.write_str(&each.join("; "))
-            }
-        }
-    }
-}
-
-/// Parses a record, which has one JSON value per line. The size limit applies to each line.
-pub(super) fn read_record(mut lines: impl BufRead) -> Result<Trace, RecordError> {
-    let mut reader = Reader::default();
-    let mut line = Vec::new();
-    loop {
-        line.clear();
-        let byte_count =
-            lines.by_ref().take(BYTES_MAX as u64 + 1).read_until(b'\n', &mut line).map_err(RecordError::Io)?;
-        if byte_count == 0 {
-            return reader.finish().map_err(RecordError::Invalid);
-        }
-
-        if line.ends_with(b"\n") {
-            let text = str::from_utf8(&line).map_err(|_| RecordError::NotUtf8)?;
-            reader.line(text.trim_end_matches('\n')).map_err(RecordError::Invalid)?;
-        } else {
-            // An interrupted write may end in the middle of a character.
-            reader.last_line(&String::from_utf8_lossy(&line)).map_err(RecordError::Invalid)?;
-        }
-    }
 }
 
 pub(super) fn read_challenge_spec(file: &Path) -> Result<ChallengeSpec, String> {

@@ -6,6 +6,7 @@ use retryscope_platform::encoding::from_windows_1252;
 
 use crate::cli::input;
 use crate::cli::output::warn;
+use crate::lab::upstream::header as parse_header;
 use crate::probe::{Error, Options};
 
 /// Replaces each `@FILE` by its content. A file of headers has one header per line. Any other file is a single value,
@@ -57,16 +58,22 @@ fn read_body(file: &Path, headers: &[String]) -> Result<String, String> {
     }
 
     // Show the first converted letter, so that the user can see whether Windows-1252 was the right guess.
-    let (line, letter) = text
-        .lines()
-        .zip(1..)
-        .find_map(|(line, number)| Some((number, line.chars().find(|letter| !letter.is_ascii())?)))
-        .unwrap_or_default();
+    let (line, letter) = first_non_ascii_letter(&text).unwrap_or_default();
     warn(&format!(
         "{name}: the file is not UTF-8. It was read as Windows-1252, which gives {letter:?} in line {line}, and is sent \
          as UTF-8."
     ));
     Ok(text)
+}
+
+/// The line number, from 1, and the letter: `(2, 'é')` if the second line is `café`.
+fn first_non_ascii_letter(text: &str) -> Option<(usize, char)> {
+    for (line, number) in text.lines().zip(1..) {
+        if let Some(letter) = line.chars().find(|letter| !letter.is_ascii()) {
+            return Some((number, letter));
+        }
+    }
+    None
 }
 
 /// `None` if the bytes are UTF-8, even in part, or are not text.
@@ -99,7 +106,7 @@ fn names_other_encoding(text: &str, parameter: &str) -> bool {
 fn read_headers(file: &Path) -> Result<Vec<String>, String> {
     let mut headers = Vec::new();
     for (line, number) in input::text(file)?.lines().map(str::trim).zip(1..).filter(|(line, _)| !line.is_empty()) {
-        if crate::lab::upstream::header(line).is_err() {
+        if parse_header(line).is_err() {
             return Err(format!("{}: line {number}: expected a header of the form 'Name: value'", input::shown(file)));
         }
         headers.push(line.to_owned());

@@ -35,32 +35,50 @@ use crate::trace::Trace;
 use profile::Profile;
 use witness::Witness;
 
-/// The caveat of every policy that can report "unknown". [`AssumptionKind::PersonWaits`] applies only to a stated wait.
+/// The sentence that reports add for a policy that can report "unknown". It states no time, unlike the assumption
+/// [`AssumptionKind::PersonWaits`], which exists only if the scenario says how long the person waits.
 pub const PERSON_WAITS: &str =
     "If no response settles the outcome, a person must wait as long as a request can take, and then decide.";
 
 /// The subject of an assumption. Each has one row in the table of `docs/reference/explore.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "kebab-case")]
-#[expect(missing_docs, reason = "`table` has the sentence of each")]
 pub enum AssumptionKind {
+    /// The service accepts this client's requests.
     RequestsAccepted,
+    /// A request without a clear response had no effect.
     NoHiddenEffect,
+    /// No second worker, repeated turn or restart starts the operation again.
     StartedOnce,
+    /// The network never delivers a request twice.
     NoCopies,
+    /// Every retry has the first call's exact arguments.
     SameArguments,
+    /// A retry that changes an argument such as the amount is meant to do so.
     ChangeIntended,
+    /// No other operation has the same arguments.
     UniqueArguments,
+    /// If the agent reports "completed" without having seen a success, the operation has taken effect.
     CompletedIsTrue,
+    /// If the agent reports "failed", for example after a timeout, nothing has taken effect.
     FailedIsTrue,
+    /// No resend by the SDK meets a refused connection, which would hide the effect of an earlier request.
     ResendsConnect,
+    /// No other worker runs the operation after a report of "failed".
     FailedIsFinal,
+    /// Workers that make their keys differently never run the same operation.
     OneKeySource,
+    /// Every request ends before a person decides an unknown outcome.
     PersonWaits,
+    /// The last resend of a pinned key arrives and ends before the service forgets that key.
     RequestTime,
+    /// Every retry arrives while the service still has its key.
     KeyRetention,
+    /// Two requests with one key never overlap.
     NoOverlap,
+    /// The service's work never outlasts its lock on the key.
     LockHolds,
+    /// The service never crashes between storing the key and the effect.
     NoServiceCrash,
 }
 
@@ -110,7 +128,8 @@ impl Assumption {
         capital(&self.clause) + "."
     }
 
-    /// The first witness that breaks the policy, whether or not it is ordinary or within any bounds.
+    /// The first run in which this assumption is false and the policy does harm. It may be a run that the safety check
+    /// would not count, because it is not ordinary, or is beyond a search limit such as `--faults`.
     pub fn breaking_run(&self) -> Option<RunSpec> {
         let mut runs = self.witnesses().filter_map(Witness::run_unbounded);
         runs.find(|run| self.kind.is_broken_in(run)).map(|run| run.trace.spec().clone())

@@ -1,12 +1,14 @@
 //! Validates the `rules` of a challenge file, and fills in their defaults.
 //!
-//! A file states the player's moves in one of two ways, which cannot be mixed:
-//!
-//! - `{"tricks": ["lose", "crash"]}` lists everything that the player can do while the run goes on.
-//! - `{"circumstances": ["agent-restarts"], "without": ["copies"]}` offers these circumstances, and any fault that is
-//!   not excluded.
-//!
 //! The kinds of challenge are `break` (cause harm), `mend` (fix the strategy) and `read` (reproduce a given run).
+//!
+//! A *move* is a fault or a circumstance that the player adds to the run. The challenge's own `faults` field, outside
+//! `rules`, limits how many moves can be faults. A file offers moves in one of two ways, which cannot be mixed:
+//!
+//! - `{"tricks": ["lose", "crash"]}` lists everything that the player can do. A *trick* is a move that is made during
+//!   the run, at a *stop*: a pause, such as when a response is on its way.
+//! - `{"circumstances": ["agent-restarts"], "without": ["copies"]}` offers these circumstances, and any fault that is
+//!   not excluded. With `"bestWithout": ["copies"]` instead, a copied request wins, but gets a lower *mark* (grade).
 
 use serde::Deserialize;
 
@@ -74,14 +76,18 @@ impl RulesFile {
             ..ChallengeRules::default()
         };
 
+        // Each circumstance can be used once, so `"faults": 1` and two circumstances make three moves available.
         let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
         let available_moves = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
         if available_moves == 0 {
             let message = "without faults, the player has no move; add rules.circumstances";
             return Err(Error::at_path("without", message).into());
         }
+
+        // The default leaves room for one circumstance besides the faults. A limit that is too high is lowered.
         let default_moves = challenge.faults.get() + 1;
-        rules.move_limit = moves.map_or(default_moves, WholeNumber::get).min(available_moves).min(MOVES_MAX);
+        let requested_moves = moves.map_or(default_moves, WholeNumber::get);
+        rules.move_limit = requested_moves.min(available_moves).min(MOVES_MAX);
         Ok(rules)
     }
 
