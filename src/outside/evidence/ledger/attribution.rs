@@ -14,8 +14,8 @@
 //! | Field | Set if | Consequence |
 //! |---|---|---|
 //! | `overlaps_other_task` | the delivery shared its batch with another task | its effect may be credited elsewhere |
-//! | `has_guessed_effect` | the task got an effect that another may have caused | the effect may be a hidden duplicate |
-//! | `had_success_without_effect` | the task succeeded, but its batch closed without an effect for it | a later guess in its favour is suspect |
+//! | `has_guessed_effect` | the task got an effect that another may have caused | it may be a hidden duplicate |
+//! | `had_success_without_effect` | the task succeeded, but got no effect in that batch | a later guess is suspect |
 
 use std::collections::{HashMap, HashSet, VecDeque};
 

@@ -127,7 +127,8 @@ impl Ledger {
     }
 
     /// A replay shows that an earlier request took effect. This credits that effect, if the ledger does not have it
-    /// yet. For example, a request gets 504, which proves no effect, and its retry gets order 1, marked as a replay.
+    /// yet. For example, a request gets 504, which leaves its effect unknown, and its retry gets order 1, marked as a
+    /// replay.
     pub(super) fn infer_earlier_effect(&mut self, id: DeliveryId) {
         let Delivery { task, response, returned_object, .. } = self.deliveries[id];
         let is_replay_of_own_task = response.outcome == Outcome::Replay

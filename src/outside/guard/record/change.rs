@@ -19,7 +19,7 @@
 //! - `overdue_at`: if the server is still silent then and no client waits, the outcome is unknown, and repeats are
 //!   refused. It is `NEVER` until a client gives up.
 //! - `was_abandoned`: a client has given up, and may retry in other words. Until `seen_at` is set, a call to the same
-//!   tool with other arguments therefore gets a warning.
+//!   tool with other arguments therefore gets one warning.
 //!
 //! Several guard *processes* share the journal. Their clients are told apart by the guard's working *directory* and its
 //! *environment* variables. A *task* is MCP's background job, and a *Stop* is a cancellation by a person.

@@ -11,7 +11,7 @@
 //! | The gateway's own `POST /charges` | `Call` at first, then `None` | `Proxy` |
 //! | The service's handler | `Delivery` | `Proxy` |
 //!
-//! Every client span that may write starts as a `Call`. One pass from the top then decides each role by the span's
+//! A client span that may write normally starts as a `Call`. One pass from the top then decides each role by the span's
 //! `upstream`: the role of the nearest hop above it, skipping any hop whose role is `None`.
 
 mod proxies;
