@@ -11,25 +11,29 @@ use crate::runs::grid::Cell;
 use crate::screens::game::state::GameState;
 
 impl App {
-    /// Whether the screen has clickable parts. Elsewhere the mouse is left to the terminal, for selecting text.
+    /// Whether the app captures the mouse. Capturing it stops the terminal from selecting text, so screens that are
+    /// mainly text to read or copy, such as a slide or the result of Advice, are not clickable.
     pub(crate) fn is_clickable(&self) -> bool {
         match self.layer() {
             Layer::Place(View::Page) => self.slide().is_none(),
             Layer::Place(View::Advice) => !self.shows_advice_result(),
             // A host may want to copy the room's address.
             Layer::Place(View::Levels) => !self.is_hosting_seats(),
-            Layer::Place(view) => !matches!(view, View::Incidents | View::Why | View::Search | View::Editor),
+            Layer::Place(View::Incidents | View::Why | View::Search | View::Editor) => false,
+            Layer::Place(_) => true,
+            // Of the layers that cover a screen, only the menu takes clicks.
             layer => matches!(layer, Layer::Modal(Modal::Menu { .. })),
         }
     }
 
-    /// The game of a challenge, if it is on screen.
+    /// The game of a challenge, if it is on screen and uncovered. Only then does a seat offer the game's buttons.
     pub(crate) fn visible_game_state(&self) -> Option<&GameState> {
         if self.layer() == Layer::Place(View::Game) { self.challenges().game() } else { None }
     }
 
     /// Handles a left click on a cell of the terminal.
     pub(crate) fn click_at(&mut self, position: Position) {
+        // Click targets are not kept between frames, so draw the screen again to find them.
         let size = self.terminal_size();
         let (_, annotations) = draw::annotated(self, (size.width, size.height));
         if let Some(click) = annotations.target_at(position) {
@@ -38,7 +42,8 @@ impl App {
     }
 
     pub(super) fn click(&mut self, click: Click) {
-        // Another crate may have changed screens by assigning to `App::screen`.
+        // `App::screen` is public, so a program that embeds the app can assign to it without updating the stack of
+        // open screens. Update the stack first, so that the click acts on the screen that the user sees.
         self.follow_public_screen_field();
         let command = match click {
             Click::Action(action) => self.resolve(Some(action)),
@@ -56,7 +61,7 @@ impl App {
             if self.place.origin.is_escape_from_page() {
                 self.place.origin = Origin::Ordinary;
             }
-            return self.switch_run(cell);
+            return self.switch_run_and_rewind(cell);
         }
 
         self.finish_playback();
@@ -64,8 +69,7 @@ impl App {
         if self.is_on_page() && !self.is_on_selectable_summary() {
             self.act(Action::Summary);
         }
-        // Move the summary's cursor to the cell, and press Enter.
-        self.place.grid.choice = cell;
+        self.move_summary_cursor_to(cell);
         self.act(Action::Open);
     }
 }

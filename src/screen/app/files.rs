@@ -57,7 +57,7 @@ impl App {
         if self.follows_file() {
             // The screens below show the old scenario, so Esc must lead to the new run instead.
             let root_depth = 0;
-            self.put_current_run_below_top(root_depth, Origin::Ordinary);
+            self.rebuild_stack_for_changed_run(root_depth, Origin::Ordinary);
         }
 
         match (self.view(), compared_by) {

@@ -83,7 +83,7 @@ impl App {
             // The title page has no options, so a digit plays its run with that strategy, outside the lesson.
             Action::Nth(strategy) if lesson.is_title_page() => {
                 self.explore_page();
-                self.switch_run(Cell { strategy, ..self.grid().chosen });
+                self.switch_run_and_rewind(Cell { strategy, ..self.grid().chosen });
                 self.play_on();
             }
             // The options are not on screen yet, so a digit only skips to the end of the page, where they appear.

@@ -60,28 +60,30 @@ impl App {
         place
     }
 
-    /// Opens a view of the subject. If that place is open already, the stack unwinds to it, unless that discards edits.
-    /// The list of levels is never opened twice, so going there does discard them, after a confirmation.
+    /// Opens a view of the subject, or returns to that view if it is open already.
     pub(super) fn open_view(&mut self, view: View) {
         let place = match view {
             View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.clock_time()),
             _ => self.place_about_subject(view),
         };
 
-        // Why can be open twice, about two runs. These screens have one state for the whole app, whatever the run.
-        let is_same_for_any_run = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
-        let is_same_place = |open: &Place| {
-            open.view() == view && (is_same_for_any_run || open.grid.current_spec() == place.grid.current_spec())
-        };
-        let open_depth = self.places().rposition(is_same_place);
-        if let Some(depth) = open_depth
-            && (view == View::Levels || !self.has_edits_above(depth))
-        {
+        if let Some(depth) = self.depth_of_reusable_place(view, &place.grid) {
             return self.unwind_to(depth);
         }
-
         self.push(place);
         self.prepare_screen_state();
+    }
+
+    /// The depth of an open place with this view of the grid's current run, unless returning there discards edits.
+    fn depth_of_reusable_place(&self, view: View, grid: &Grid) -> Option<usize> {
+        // These screens have one state for the whole app. Others, such as Why, can be open twice, about two runs.
+        let is_same_for_any_run = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
+        let depth = self.places().rposition(|open| {
+            open.view() == view && (is_same_for_any_run || open.grid.current_spec() == grid.current_spec())
+        })?;
+        // The list of levels is never opened twice, so going there does discard edits, after a confirmation.
+        let may_discard_edits = view == View::Levels;
+        (may_discard_edits || !self.has_edits_above(depth)).then_some(depth)
     }
 
     /// Opens a view, or closes it if it is on top.
@@ -156,7 +158,7 @@ impl App {
     pub(super) fn open_run(&mut self, view: View, run: &RunSpec) {
         self.push(Place::new(view, self.grid().clone(), Time::ZERO));
         match self.grid().cell_of(run) {
-            Some(cell) if self.grid().has_own_contract() => self.select_run(cell),
+            Some(cell) if self.grid().has_own_contract() => self.switch_run_keeping_clock(cell),
             _ => self.open_grid(Grid::with_shared_circumstances(run)),
         }
         self.pause_at(Time::ZERO);
@@ -164,8 +166,9 @@ impl App {
 
     /// Opens the run that is selected in Compare or the summary. From a summary it restarts, unless it was left midway.
     pub(super) fn open_selected_run(&mut self) {
-        let is_other_run = self.grid().choice != self.grid().chosen;
-        let restarts = self.drawn_view() == View::Summary && (is_other_run || self.clock_time() >= self.end_of_run());
+        let is_cursor_on_other_run = self.grid().choice != self.grid().chosen;
+        let restarts =
+            self.drawn_view() == View::Summary && (is_cursor_on_other_run || self.clock_time() >= self.end_of_run());
         // A cell has no run if its simulation has exceeded the event limit.
         if self.selected_cell().is_some_and(|cell| self.grid().run(cell).is_none()) {
             return self.report_too_many_events();
@@ -209,7 +212,12 @@ impl App {
             self.push(Place::new(View::Summary, grid, self.clock_time()).opened_by(origin));
             self.set_clock(self.clock_time());
         }
-        self.place.grid.choice = current.chosen_cell_in(self.grid());
+        self.move_summary_cursor_to(current.chosen_cell_in(self.grid()));
+    }
+
+    /// The current run stays the same until the user opens the cell.
+    pub(super) const fn move_summary_cursor_to(&mut self, cell: Cell) {
+        self.place.grid.choice = cell;
     }
 
     /// The depth of a summary that is open already, with the talk's runs or, outside a talk, with the current run.

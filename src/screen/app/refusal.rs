@@ -37,7 +37,7 @@ impl App {
             _ => command.action()?,
         };
 
-        // `refusal` would find this reason too, but it must always appear as a hint.
+        // A seat's restriction always appears as a hint. `refusal` finds it too, but its reasons may appear as news.
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(hint(reason));
         }
@@ -108,8 +108,8 @@ impl App {
         let is_quiz_question = lesson.hides_quiz_answers() && lesson.page().kind == PageKind::Question;
         match action {
             // Even in a quiz, Esc may return to a screen below (the quiz came from the menu), or undo a jump.
-            Close if self.depth() > 0 || self.talk.before_jump.is_some() => None,
-            // These move within the page's run, so they also work on the first and the last page.
+            Close if self.place_below().is_some() || self.talk.before_jump.is_some() => None,
+            // These keys move within the page's run, so they also work on the first and the last page.
             PageForward if self.is_page_unfinished() => None,
             PageBack if self.back_key_rewinds_to_stop() => None,
 
@@ -186,14 +186,14 @@ impl App {
         }
     }
 
-    /// The reason if the action opens a screen about the current run, and there is none that it may show.
+    /// The reason if the action opens a screen about the current run, and there is no run that it may show.
     fn refusal_without_run(&self, action: Action) -> Option<&'static str> {
         let shows_outcome = matches!(action, Why | WhatIf | Compare | Edit | SearchAndMap | SearchAndMapTab(_));
         if shows_outcome && self.current_game().is_some_and(|game| !game.is_over()) {
             return Some("That screen would show how this game ends. It opens after the game.");
         }
         // The program started with the list of challenges, so there is no run below it.
-        let has_no_run = self.view() == View::Levels && self.depth() == 0;
+        let has_no_run = self.view() == View::Levels && self.place_below().is_none();
         if has_no_run && (shows_outcome || action == Details) {
             return Some("No run is open. Play a challenge, or choose Explore in the menu.");
         }
@@ -259,7 +259,7 @@ impl App {
         // hidden until they reach the end of that run.
         let shows_run_of_question = self.drawn_view() != View::Summary && *self.spec() == lesson.beat_run();
         let has_page_below = self.depth_of(View::Page).is_some();
-        has_page_below && lesson.has_open_question() && shows_run_of_question && self.place.at < self.end_of_run()
+        has_page_below && lesson.has_open_question() && shows_run_of_question && self.clock_time() < self.end_of_run()
     }
 
     fn is_on_uniform_map(&self) -> bool {

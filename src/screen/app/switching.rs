@@ -1,7 +1,7 @@
 //! Switches the runs on screen: to another cell, contract or grid, or to the edited run.
 //!
 //! A *grid* holds every strategy under every fault, and a *cell* is one of those runs. Each *place*, an entry in the
-//! stack of open screens, has its own grid. `grid.seen` is a run that was recorded from a real client, if there is one.
+//! stack of open screens, has its own grid. It also has its own clock, `place.at`, which `clock_time` reads.
 
 use retryscope_core::model::{Contract, Time};
 use retryscope_core::sim::TooManyEvents;
@@ -14,8 +14,8 @@ use crate::screens::reply::SaveRequest;
 use crate::screens::run::state::{CodeSubject, RunState};
 
 impl App {
-    /// Switches to a cell's run, keeping the clock.
-    pub(super) fn select_run(&mut self, cell: Cell) {
+    /// Pauses playback. The clock moves back if the new run cannot stop at the current time, as when it ends earlier.
+    pub(super) fn switch_run_keeping_clock(&mut self, cell: Cell) {
         self.player.pause();
         if self.place.grid.run(cell).is_none() {
             return self.report_too_many_events();
@@ -24,13 +24,13 @@ impl App {
         if cell.strategy != self.place.grid.chosen.strategy {
             self.place.run.code_subject = CodeSubject::Harness;
         }
-        self.place.at = self.place.grid.select_cell(cell, self.place.at);
+        self.place.at = self.place.grid.select_cell(cell, self.clock_time());
     }
 
-    /// Switches to a cell's run at its start. It plays if the previous run was playing.
-    pub(super) fn switch_run(&mut self, cell: Cell) {
+    /// The new run plays if the previous run was playing.
+    pub(super) fn switch_run_and_rewind(&mut self, cell: Cell) {
         let was_playing = self.player.playing;
-        self.select_run(cell);
+        self.switch_run_keeping_clock(cell);
         // The switch fails if the run has too many events.
         if self.grid().chosen != cell {
             return;
@@ -54,14 +54,19 @@ impl App {
         }
     }
 
-    /// Replaces the grid, keeping the clock and any recorded run.
+    /// Replaces the grid, keeping the clock and any run that was recorded from a real client.
     pub(super) fn replace_grid(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
-        if !grid.shows_seen {
-            grid.run(grid.chosen).ok_or(TooManyEvents)?;
+        let shows_recorded_run = grid.shows_seen;
+        // A cell has no run if its simulation exceeds the event limit. A recorded run needs no simulation.
+        if !shows_recorded_run && grid.run(grid.chosen).is_none() {
+            return Err(TooManyEvents);
         }
-        grid.seen = self.place.grid.seen.take();
+
+        let recorded_run = self.place.grid.seen.take();
+        grid.seen = recorded_run;
         self.place.grid = grid;
-        self.set_clock(self.place.at);
+        // The new run may be shorter, and `set_clock` clamps the time to its end.
+        self.set_clock(self.clock_time());
         Ok(())
     }
 
@@ -101,7 +106,7 @@ impl App {
     /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
     pub(super) fn show_edited(&mut self) {
         let Some(spec) = self.editor_state().map(|edit| edit.spec().clone()) else { return };
-        let was_at_end = self.place.at >= self.end_of_run();
+        let was_at_end = self.clock_time() >= self.end_of_run();
         if let Err(error) = self.replace_grid(self.place.grid.around_edited_spec(&spec)) {
             if let Some(edit) = &mut self.analysis.edit {
                 edit.undo();
@@ -116,38 +121,50 @@ impl App {
             if has_new_progress {
                 self.save_request = Some(SaveRequest::Progress);
             }
-            self.set_clock(self.trace().end());
+            let last_event_time = self.trace().end();
+            self.set_clock(last_event_time);
             return;
         }
 
         if was_at_end {
             self.set_clock(self.end_of_run());
         }
-        // These screens are about the run from before the edit. Find the place from which they were opened.
-        let source_depth = self.places().rposition(|place| {
-            !matches!(place.view(), View::Editor | View::Why | View::WhatIf | View::Search | View::Advice)
-        });
-        self.put_current_run_below_top(source_depth.unwrap_or(0), Origin::Edit);
+        self.rebuild_stack_for_changed_run(self.depth_below_analysis_screens(), Origin::Edit);
     }
 
-    /// Makes Esc lead to the current run, which has been edited or reloaded. The places between `depth` and the top
-    /// close. With `depth` 0, the stack `Run, Why, Editor` becomes `edited Run, Editor`, and `Summary, Editor` becomes
-    /// `Summary, edited Run, Editor`.
-    pub(super) fn put_current_run_below_top(&mut self, depth: usize, origin: Origin) {
-        if self.depth() == 0 {
+    /// The depth of the highest place that does not edit or analyse a run, or 0 (the root) if there is none.
+    fn depth_below_analysis_screens(&self) -> usize {
+        let is_analysis = |view| matches!(view, View::Editor | View::Why | View::WhatIf | View::Search | View::Advice);
+        self.places().rposition(|place| !is_analysis(place.view())).unwrap_or(0)
+    }
+
+    /// After the current run has been edited or reloaded, keeps Esc from returning to screens about its old version.
+    ///
+    /// The user stays on the same screen, and a run screen with the new run becomes the only way back to the *base*,
+    /// the place at `base_depth`. If the base or the top is itself a run screen, the new run screen replaces it.
+    ///
+    /// | Stack before, from the base up | Stack after |
+    /// |---|---|
+    /// | Summary, Why, Editor | Summary, new Run, Editor |
+    /// | old Run, Why, Editor | new Run, Editor |
+    /// | Summary, Compare, Run | Summary, new Run |
+    pub(super) fn rebuild_stack_for_changed_run(&mut self, base_depth: usize, origin: Origin) {
+        if self.place_below().is_none() {
             return;
         }
-        let run = Place::new(View::Run, self.grid().clone(), self.clock_time()).opened_by(origin);
+        let new_run = Place::new(View::Run, self.grid().clone(), self.clock_time()).opened_by(origin);
         let top = Place::new(self.view(), self.grid().clone(), self.clock_time());
 
         // Closing places can reset the editor's state, so set that aside meanwhile.
         let edit = self.analysis.edit.take();
-        self.unwind_to(depth);
-        if self.view() == View::Run {
-            self.replace_top(run);
+        self.unwind_to(base_depth);
+        let is_base_a_run = self.view() == View::Run;
+        if is_base_a_run {
+            self.replace_top(new_run);
         } else {
-            self.push(run);
+            self.push(new_run);
         }
+        // Reopen the user's screen. A user who was on a run screen is already back on one.
         if top.view() != View::Run {
             self.push(top);
         }
