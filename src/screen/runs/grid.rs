@@ -14,8 +14,8 @@
 //! Every cell's outcome is computed at once, and its full trace only when it is shown.
 //!
 //! A `RunSpec` is the complete input of a run: a `Scenario`, the circumstances, and a hashed or
-//! pinned key. The public fields `base`, `own` and `strategies` are published API, and their types cannot hold all of
-//! that. So each is followed by a private field that completes it, and `Grid::spec` combines them for a cell.
+//! pinned key. The public fields `base`, `own` and `strategies` are published API, and their types cannot hold a whole
+//! spec. The private fields `base_spec`, `own_runs` and `keys` hold the rest, and `Grid::spec` combines the parts.
 
 mod circumstances;
 mod columns;
@@ -215,6 +215,11 @@ impl Grid {
         Self { choice, shows_seen: self.shows_seen, ..grid }
     }
 
+    /// A clearer name for the released field `choice`, which is easily confused with `chosen`.
+    pub(crate) const fn cursor(&self) -> Cell {
+        self.choice
+    }
+
     /// Every cell, row by row.
     pub fn cells(&self) -> impl Iterator<Item = Cell> + use<> {
         let strategies = self.strategies.len();
@@ -227,7 +232,7 @@ impl Grid {
         self.outcomes[self.index(cell)]
     }
 
-    /// A cell's trace. `None` if it exceeds the event limit.
+    /// A cell's trace, which is simulated on first use. `None` if the run exceeds the event limit.
     pub fn run(&self, cell: Cell) -> Option<&Arc<Trace>> {
         let simulated = || self.spec(cell).simulate().ok().map(Arc::new);
         self.traces[self.index(cell)].get_or_init(simulated).as_ref()

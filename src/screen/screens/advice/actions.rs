@@ -51,7 +51,7 @@ pub(crate) fn act(advising: &mut AdviceState, action: Action, screen: Option<Siz
                 return Reply::Save(SaveRequest::Advice);
             }
         }
-        Action::Play => return Reply::PlayRun(advising.open_run()),
+        Action::Play => return Reply::PlayRun(advising.adopt_example_run()),
         _ => {
             if !action.move_selection(&mut advising.cursor, advising.questions.len()) {
                 return Reply::Ignored;

@@ -157,7 +157,7 @@ impl AdviceState {
 
     /// Returns the run to play, which is the counterexample if there is one, and makes it the new `source_run`. The
     /// app therefore keeps the answers when the user comes back from watching that run.
-    pub(crate) fn open_run(&mut self) -> RunSpec {
+    pub(crate) fn adopt_example_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
             Some(assessment) => self.spec_advice_from(&assessment.advice).example_run(),
             None => faultless(&self.answered),

@@ -1,7 +1,10 @@
 //! Actions in a game.
 //!
 //! Enter (`Open`) and the digits (`Nth`) make moves. `JumpToEvent(Forward)` skips ahead to the next timer or report,
-//! `Play` shows the fix after a win, and `Check` claims that no moves can win.
+//! and `Play` shows the fix after a win.
+//!
+//! `Check` claims that no moves can win. This module only decides whether `Check` and `Hint` are available, and
+//! `challenges::actions` carries them out.
 
 use retryscope_core::internal::challenge::{Game, Move, Stop};
 use retryscope_core::sim::TooManyEvents;
@@ -33,6 +36,7 @@ pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
         }
         Action::PageForward => return Reply::Go(Target::NextChallenge),
         Action::Save => return Reply::Save(SaveRequest::Scenario),
+        // Other actions, such as `Check` and `Hint`, are left to the next handler.
         _ => return Reply::Ignored,
     }
     Reply::Edited
@@ -49,7 +53,7 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
         Action::Play if state.fix().is_none() => "There is no fix to watch.",
         Action::PageForward if !state.is_solved() => "This challenge is not solved yet. Press j for the list.",
         Action::Hint | Action::Check if state.is_solved() => "This challenge is solved.",
-        Action::Check if !state.may_claim_impossible() && state.tricks_before_claim == 0 => {
+        Action::Check if !state.may_claim_impossible() && !state.claim_needs_trick() => {
             "Try first: play one game to its end."
         }
         Action::Check if !state.may_claim_impossible() => "Try first: use a trick, and play that game to its end.",
@@ -59,7 +63,8 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
 
 fn make_move(state: &mut GameState, action: Action) -> Reply {
     let Some(chosen) = state.game().moves().into_iter().find(|offered| buttons::action_of(*offered) == action) else {
-        return Reply::Message(StatusMessage::Elsewhere("No button has that number now.".to_owned()));
+        let key_bar_hint = StatusMessage::Elsewhere("No button has that number now.".to_owned());
+        return Reply::Message(key_bar_hint);
     };
     if let Move::Trick(trick) = chosen {
         state.mark_as_tried(trick);

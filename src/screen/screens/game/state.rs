@@ -17,7 +17,7 @@ pub(crate) struct GameState {
     /// Whether the player may claim that no moves can win. They must first finish a game with at least
     /// `tricks_before_claim` tricks.
     may_claim_impossible: bool,
-    pub(super) tricks_before_claim: usize,
+    tricks_before_claim: usize,
     /// The tricks that no earlier challenge of the list has, and that the player has not tried yet.
     new_tricks: Vec<Trick>,
 }
@@ -81,6 +81,11 @@ impl GameState {
         self.may_claim_impossible
     }
 
+    /// Whether only a game with a trick earns the right to claim that no moves can win.
+    pub(super) const fn claim_needs_trick(&self) -> bool {
+        self.tricks_before_claim > 0
+    }
+
     pub(super) fn is_new(&self, trick: Trick) -> bool {
         self.new_tricks.contains(&trick)
     }
@@ -126,21 +131,26 @@ impl GameState {
         self.phase = Phase::Proved;
     }
 
+    /// Makes a position current and judges it. After a harmful win, this also finds the fix.
     fn go_to(&mut self, index: usize) {
         self.current = index;
         let game = &self.positions[index].game;
-        self.phase = if !game.is_over() {
-            Phase::Playing
-        } else if is_won(game) {
-            Phase::Won
-        } else {
-            Phase::Lost
-        };
+        self.phase = phase_of(game);
         self.may_claim_impossible |= game.is_over() && game.trick_count() >= self.tricks_before_claim;
 
         // There is something to fix only if the run has a duplicate or a false report.
         let has_harm = self.phase == Phase::Won && !game.trace().worst().is_honest();
         self.fix = if has_harm { fix::find(game.trace().spec()) } else { None };
+    }
+}
+
+fn phase_of(game: &Game) -> Phase {
+    if !game.is_over() {
+        Phase::Playing
+    } else if is_won(game) {
+        Phase::Won
+    } else {
+        Phase::Lost
     }
 }
 

@@ -40,7 +40,8 @@ pub(crate) struct Variation {
 impl QuestionList {
     /// Simulates every question, and selects the first. Only the selected run is kept as a trace.
     pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
-        let answers = Question::ALL.par_iter().map(|question| Variation::of(grid, *question, rewording)).collect();
+        let answers =
+            Question::ALL.par_iter().map(|question| Variation::simulate(grid, *question, rewording)).collect();
         let runs = Runs::new(Vec::new(), 0);
         let mut list = Self { answers, selected: 0, runs, reason: String::new(), first_message: 0 };
         list.select(grid, 0);
@@ -60,6 +61,7 @@ impl QuestionList {
         self.answers[index].as_ref().map(|variation| &variation.ending).map_err(|obstacle| *obstacle)
     }
 
+    /// Selects a question, and simulates its run again to get the trace.
     pub(crate) fn select(&mut self, grid: &Grid, index: usize) {
         self.selected = index;
         let original = grid.current_run();
@@ -100,7 +102,7 @@ fn original_with_same_task(variation: &Variation, original: &Trace) -> Option<Ar
 }
 
 impl Variation {
-    fn of(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, Obstacle> {
+    fn simulate(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, Obstacle> {
         let change = question.change(grid.current_run(), &grid.circumstances(), rewording)?;
         let spec = grid.run_after(&change);
         let (tally, kind) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;

@@ -106,10 +106,10 @@ impl Why {
 
     /// The same run with the fix applied, if anything is wrong.
     pub(crate) fn fixed_run(&self, trace: &Trace) -> Option<RunSpec> {
-        Some(self.fix(trace)?.spec)
+        Some(self.find_fix(trace)?.spec)
     }
 
-    fn fix(&self, trace: &Trace) -> Option<fix::Fix> {
+    fn find_fix(&self, trace: &Trace) -> Option<fix::Fix> {
         let snapshot = Snapshot::at(trace, self.opened_at);
         // A truthful "failed" is not wrong. It still has a fix if the service refused a missing or unwanted key.
         let needs_fix = self.wrong.is_some() || (snapshot.ended && fails_over_key(trace));
@@ -136,7 +136,7 @@ impl Why {
         });
         self.links = links.collect();
         self.link = self.links.len();
-        self.said = self.fix(trace).map(|fix| fix.text);
+        self.said = self.find_fix(trace).map(|fix| fix.text);
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! The public types `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key. The app therefore
 //! uses `RunSpec` and `SpecAdvice`, and the public methods here convert. For example, `open` returns the result of
-//! `open_run` as a `Scenario`.
+//! `adopt_example_run` as a `Scenario`.
 
 use retryscope_core::advise::Advice;
 use retryscope_core::internal::advise::SpecAdvice;
@@ -33,7 +33,7 @@ impl AdviceState {
 
     /// The run to play: the counterexample if there is one.
     pub fn open(&mut self) -> Scenario {
-        self.open_run().to_scenario()
+        self.adopt_example_run().to_scenario()
     }
 }
 

@@ -53,12 +53,12 @@ impl Mark {
         Self { at, column: 0, glyph: None, word, role }
     }
 
-    fn columns(&self) -> u16 {
+    fn width(&self) -> u16 {
         capped_u16(self.word.len()) + u16::from(self.glyph.is_some())
     }
 
     pub(super) fn end(&self) -> u16 {
-        self.column + self.columns()
+        self.column + self.width()
     }
 }
 
@@ -296,7 +296,7 @@ mod tests {
                 assert_eq!(lanes[0].marks[0].word, "1", "{columns}");
                 for lane in lanes {
                     assert!(lane.marks.iter().all(|mark| mark.end() <= columns), "{columns} {:?}", lane.marks);
-                    let words = lane.marks.iter().enumerate().filter(|(_, mark)| mark.columns() > 1);
+                    let words = lane.marks.iter().enumerate().filter(|(_, mark)| mark.width() > 1);
                     for (n, word) in words {
                         let later = &lane.marks[n + 1..];
                         assert!(later.iter().all(|mark| word.end() <= mark.column), "{columns} {word:?} {later:?}");

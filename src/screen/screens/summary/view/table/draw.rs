@@ -25,7 +25,7 @@ impl Table {
         // While the runs play, marks would give the end away. Of a lesson's summaries, only the last has a cursor.
         let is_playing = input.view.clock.summary_playback_time.is_some();
         let has_cursor = !input.view.is_lesson_page() || input.is_selectable_summary();
-        let cursor = if has_cursor && !is_playing { Some(input.view.grid.choice) } else { None };
+        let cursor = if has_cursor && !is_playing { Some(input.view.grid.cursor()) } else { None };
         let marked = if is_playing { Vec::new() } else { self.marked_cells(input) };
 
         self.draw_lines(frame, appearance);
@@ -56,7 +56,7 @@ impl Table {
             self.draw_outline(frame, appearance, &[cell], StyleRole::Key);
         }
 
-        for strategy in self.strategies.clone() {
+        for strategy in self.strategy_range.clone() {
             // Splitting a column at its unmarked cells leaves the groups of adjacent marked cells.
             for group in self.column(strategy).split(|cell| !marked.contains(cell)) {
                 self.draw_outline(frame, appearance, group, mark_role(input, group));
@@ -76,12 +76,12 @@ impl Table {
 
     /// The visible cells of one strategy.
     fn column(&self, strategy: usize) -> Vec<Cell> {
-        self.faults.clone().map(|fault| Cell { strategy, fault }).collect()
+        self.fault_range.clone().map(|fault| Cell { strategy, fault }).collect()
     }
 
     fn draw_lines(&self, frame: &mut Frame<'_>, appearance: Appearance) {
-        let [left, right] = [self.strategies.start, self.strategies.end].map(|strategy| self.left_of(strategy));
-        let [top, bottom] = [self.faults.start, self.faults.end].map(|fault| self.top_of(fault));
+        let [left, right] = [self.strategy_range.start, self.strategy_range.end].map(|strategy| self.left_of(strategy));
+        let [top, bottom] = [self.fault_range.start, self.fault_range.end].map(|fault| self.top_of(fault));
         let verticals = (left..=right).step_by(self.column_pitch.into());
         for x in verticals.clone() {
             self.draw_line(frame, appearance, Rect::new(x, top, 1, bottom - top), UP | DOWN);
@@ -95,7 +95,7 @@ impl Table {
             for x in verticals.clone() {
                 // A crossing has an arm on each side on which the table continues.
                 let sides = [(UP, y > top), (DOWN, y < bottom), (LEFT, x > left), (RIGHT, x < right)];
-                let arms = sides.iter().filter(|(_, continues)| *continues).map(|(side, _)| side).sum();
+                let arms = sides.iter().filter(|(_, continues)| *continues).fold(0, |arms, (side, _)| arms | side);
                 self.draw_line(frame, appearance, Rect::new(x, y, 1, 1), arms);
             }
         }
@@ -109,7 +109,7 @@ impl Table {
     fn draw_strategy_names(&self, frame: &mut Frame<'_>, input: &PageInput<'_>, cursor: Option<Cell>, marked: &[Cell]) {
         let appearance = input.view.appearance;
         let grid = input.view.grid;
-        for strategy in self.strategies.clone() {
+        for strategy in self.strategy_range.clone() {
             let header = Rect::new(self.left_of(strategy) + 1, self.area.y, self.column_pitch - 1, self.header_rows);
             let title = wording::column_title(&grid.strategies, strategy);
             let title = if self.column_pitch < COLUMN_MIN { wording::short_strategy_name(&title) } else { title };
@@ -134,8 +134,8 @@ impl Table {
     fn draw_fault_names(&self, frame: &mut Frame<'_>, input: &PageInput<'_>, cursor: Option<Cell>) {
         let appearance = input.view.appearance;
         let grid = input.view.grid;
-        for fault in self.faults.clone() {
-            let cell = self.area_of(Cell { strategy: self.strategies.start, fault });
+        for fault in self.fault_range.clone() {
+            let cell = self.area_of(Cell { strategy: self.strategy_range.start, fault });
             let middle = skip_rows(cell, usize::from(cell.height.saturating_sub(1) / 2));
             // On the narrowest phones, the names have no margin.
             let margin = u16::from(self.names_width >= FAULT_NAMES_MIN);

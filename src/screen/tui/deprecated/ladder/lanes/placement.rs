@@ -22,19 +22,29 @@ pub(super) fn place_marks(axis: &Axis, mut marks: Vec<Mark>) -> Vec<Mark> {
 
     let mut first_free = 0;
     for mark in &mut marks {
-        let rightmost_start = axis.columns.saturating_sub(mark.columns());
-        let wanted = axis.column(mark.at).min(rightmost_start);
-        let overlaps = wanted < first_free;
-        let shifts = overlaps && first_free <= rightmost_start.min(wanted + SHIFT_MAX);
-        mark.column = if shifts { first_free } else { wanted };
+        mark.column = start_column(axis, mark, first_free);
         first_free = if mark.word.len() > UNSPACED_WORD_MAX { mark.end() + 1 } else { mark.end() };
     }
     drop_overlapping_words(marks)
 }
 
+/// A mark that cannot move as far as `first_free` does not move at all, and so still overlaps the previous mark.
+fn start_column(axis: &Axis, mark: &Mark, first_free: u16) -> u16 {
+    let lane_width = axis.columns;
+    let rightmost_start = lane_width.saturating_sub(mark.width());
+    let ideal_start = axis.column(mark.at).min(rightmost_start);
+    if ideal_start >= first_free {
+        return ideal_start;
+    }
+
+    let furthest_start = rightmost_start.min(ideal_start + SHIFT_MAX);
+    if first_free <= furthest_start { first_free } else { ideal_start }
+}
+
 /// Removes each word that runs into a later mark, working from right to left. The mark's glyph stays, if it has one.
 ///
 /// Once a word is removed, the lane is *crowded*, and each word further left also needs a blank column after it.
+/// For example, attempts 3 and 4 may normally touch, as `34`, but a crowded lane drops the `3`.
 fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
     let Some(first) = marks.first().cloned() else { return marks };
 
@@ -47,17 +57,23 @@ fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
             is_crowded = true;
             mark.word.clear();
         }
-        if mark.columns() > 0 {
+        if mark.width() > 0 {
             leftmost_taken = leftmost_taken.min(mark.column);
             kept.push(mark);
         }
     }
     kept.reverse();
 
-    // The first mark, such as attempt 1, always stays whole. A glyph may touch it, but a word may not.
+    // The first mark, such as attempt 1, always stays whole. Drop whatever the loop has left of it, and every mark in
+    // its way, and then put the original back.
     if is_crowded {
-        kept.retain(|mark| if mark.word.is_empty() { mark.column >= first.end() } else { mark.column > first.end() });
+        kept.retain(|mark| is_clear_of(mark, &first));
         kept.insert(0, first);
     }
     kept
+}
+
+/// A glyph without a word may touch the `earlier` mark, but a word needs a blank column in between.
+fn is_clear_of(mark: &Mark, earlier: &Mark) -> bool {
+    if mark.word.is_empty() { mark.column >= earlier.end() } else { mark.column > earlier.end() }
 }
