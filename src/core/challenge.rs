@@ -111,7 +111,7 @@ impl Challenge {
         json::checked(text, |challenge: &Self| {
             challenge.check_texts()?;
             let circumstance_count = 0;
-            challenge.check_read_solution(circumstance_count)?;
+            challenge.check_solution_size(circumstance_count)?;
             challenge.scenario.check().map_err(|errors| errors.under("scenario"))
         })
     }
@@ -143,7 +143,7 @@ impl Challenge {
 
     /// The scenario of a `read` challenge is its solution. Checks that it has a fault or a circumstance for the player
     /// to find, and no more faults than the player may inject.
-    fn check_read_solution(&self, circumstance_count: usize) -> Result<(), Errors> {
+    fn check_solution_size(&self, circumstance_count: usize) -> Result<(), Errors> {
         if self.kind != Kind::Read {
             return Ok(());
         }

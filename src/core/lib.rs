@@ -2,6 +2,20 @@
 //!
 //! This crate has no terminal, network or clock dependency. It is separate so that the dependency graph enforces that,
 //! and so that it can be optimised on its own.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | [`model`] | The input: a task, a retry strategy, faults and the service's contract |
+//! | [`sim`] | Simulates one run of that input |
+//! | [`trace`] | The output: the run's events, and its state at any instant |
+//! | [`search`] | Simulates many runs, for example to find the faults that break a strategy |
+//! | `judgement` | The verdict on a run, which every screen and report shares |
+//! | `recipe` | The recommended fix, "pin the key" |
+//! | `what_if` | An audience's questions about a run, and the change that answers each |
+//! | [`advise`] | Advice on a user's own client and service |
+//! | [`challenge`] | Exercises that the simulator and the search grade |
+//! | [`lesson`] | Lessons as data: runs, narration and questions |
+//! | `internal` | Items shared with retryscope's other crates, outside the API |
 
 pub mod advise;
 pub mod challenge;

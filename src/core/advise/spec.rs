@@ -106,6 +106,7 @@ impl SpecAdvice {
     }
 
     /// The smallest failing run, if the policy is not safe.
+    /// Each call rebuilds that run from the results of the search.
     pub fn failure(&self) -> Option<Failure> {
         sweep::rebuild_failure(&search_input(&self.spec), &self.bounds(), &self.results.now)
     }

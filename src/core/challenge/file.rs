@@ -1,7 +1,8 @@
 //! Reads a challenge file, such as `assets/challenges/01-naive-retry.json`, into a [`ChallengeSpec`].
 //!
 //! A file's `rules` can offer circumstances, such as a restart, as moves for the player. In a challenge of the kind
-//! `read`, the player has to find the faults and moves that produced a run, so its `scenario` is the solution.
+//! `read`, the player has to find the faults and moves that produced a run, so its `scenario` is the solution. That
+//! solution must have something to find, and no more faults than the player may inject.
 
 mod rules;
 
@@ -10,8 +11,10 @@ use serde::Deserialize;
 use super::spec::ChallengeSpec;
 use super::{Challenge, Kind, default_faults};
 use crate::model::by_name::present;
+use crate::model::circumstance::Circumstance;
 use crate::model::json::{self, Errors};
 use crate::model::number::WholeNumber;
+use crate::model::spec::RunSpec;
 use crate::model::spec::file::SpecFile;
 use crate::model::{Task, Text};
 use rules::RulesFile;
@@ -23,7 +26,9 @@ use rules::RulesFile;
 struct ChallengeFile {
     name: Text,
     kind: Kind,
+    /// The instructions that the player reads.
     ask: Text,
+    /// The most faults in one run.
     #[serde(default = "default_faults")]
     faults: WholeNumber<1, 3>,
     #[serde(default)]
@@ -63,28 +68,38 @@ impl ChallengeSpec {
 impl ChallengeFile {
     fn resolve(self) -> Result<ChallengeSpec, Errors> {
         let Self { name, kind, ask, faults, hints, notes, moral, rules, scenario } = self;
+
+        // Even an invalid scenario gives a spec, so an error in `name` or `ask` can be reported first.
         let (spec, scenario_validity) = scenario.resolve(&Task::default());
         let challenge = Challenge { name, kind, ask, faults, hints, scenario: spec.to_scenario() };
         challenge.check_texts()?;
         scenario_validity.map_err(|errors| errors.under("scenario"))?;
 
-        // Without rules, circumstances, or a pinned or hashed key, this may be a file of an earlier release.
-        // `ChallengeSpec::of` gives such a file the rules that it had then.
-        if rules.is_none() && spec.is_scenario_only() {
-            let moves_in_solution = 0;
-            challenge.check_read_solution(moves_in_solution)?;
+        // Earlier releases had no rules, circumstances, or pinned or hashed keys. A file without them is wholly
+        // described by `challenge`, from which `ChallengeSpec::of` derives the spec and the rules.
+        let fits_earlier_format = rules.is_none() && spec.is_scenario_only();
+        if fits_earlier_format {
+            let circumstances_to_find = 0;
+            challenge.check_solution_size(circumstances_to_find)?;
             return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::of(challenge) });
         }
 
         let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
-        let moves_in_solution = rules.chosen_in(&spec).count();
-        challenge.check_read_solution(moves_in_solution)?;
+        // The player has to find only those circumstances of the scenario that the rules offer. The others always hold.
+        let circumstances_to_find = rules.chosen_in(&spec).count();
+        challenge.check_solution_size(circumstances_to_find)?;
 
-        // The older strategy `pinned-intent-key` gets a record as soon as a run needs one, as after a rewording. If
-        // that happened in the middle of a game, it would change what the player has already seen. So add every offered
-        // circumstance now, and then remove them again. The record stays.
-        let with_every_move = spec.with(|parts| parts.circumstances.extend(rules.circumstances.iter().cloned()));
-        let spec = with_every_move.with(|parts| parts.circumstances = spec.circumstances().to_vec());
+        let spec = with_record_if_needed_by(&spec, &rules.circumstances);
         Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::new(challenge, spec, rules) })
     }
+}
+
+/// Gives the agent its record (its saved key and arguments) from the start, if an `offered` circumstance needs one.
+///
+/// The older strategy `pinned-intent-key` gets a record only once a run needs one, as after a rewording. In the middle
+/// of a game, that would change the events that the player has already seen.
+fn with_record_if_needed_by(spec: &RunSpec, offered: &[Circumstance]) -> RunSpec {
+    // `RunSpec::with` rebuilds the spec, which adds a record that is needed. Restoring the circumstances keeps it.
+    let with_record = spec.with(|parts| parts.circumstances.extend(offered.iter().cloned()));
+    with_record.with(|parts| parts.circumstances = spec.circumstances().to_vec())
 }

@@ -7,8 +7,9 @@
 //! | `break` | The *claim* that no run breaks the strategy | A search, in [`claim`] |
 //! | `mend` | A retry policy, the *fix* | A search, in [`fix`] |
 //!
-//! A *plan* is the list of faults in one run, and a *move* is a fault or a circumstance. A solution at par earns the
-//! *best mark*. For example, if the par is 1, a duplicate after two faults solves the challenge without that mark.
+//! A *plan* is the list of faults in one run, and a *move* is a fault or a circumstance. The *par* is the fewest moves
+//! that win, and a solution at par earns the *best mark*. For example, if the par is 1, a duplicate after two faults
+//! solves the challenge without that mark.
 
 mod claim;
 mod fix;
@@ -97,6 +98,7 @@ impl From<Grade> for GradedSubmission {
 
 impl ChallengeSpec {
     /// Grades the current run of a `break` or `read` challenge. `None` if it does no harm, or differs from the target.
+    /// For a solution, this may run a search to find the par.
     pub fn judge_run(&self, trace: &Trace) -> Option<Grade> {
         self.judge_run_against(trace, || self.best_moves().map(|best| best.count()))
     }

@@ -1,7 +1,7 @@
-//! The built-in cases: publicly reported incidents, each reproduced as a scenario file.
+//! The gallery of built-in *cases*: publicly reported incidents, each reproduced as a scenario file in `assets/cases`.
 //!
-//! Each description starts by saying whether its sources confirm the incident. `docs/reference/scenarios.md` defines
-//! the statuses.
+//! Each file's `about` text starts by saying whether its sources confirm the incident, in terms that
+//! `docs/reference/scenarios.md` defines.
 
 use super::Scenario;
 

@@ -18,7 +18,8 @@ use crate::model::text::{capital, fit, width};
 
 /// An argument holds a message if its name ends with one of these, as `emailBody` does.
 const MESSAGE_NAMES: [&str; 7] = ["body", "text", "message", "content", "comment", "instructions", "prompt"];
-/// An argument holds a heading or a short remark if its name ends with one of these.
+/// An argument holds a heading or a short remark if its name ends with one of these. Endings must match exactly, so
+/// `comment` is a message and `comments` a remark. A message can gain a greeting, and a heading or remark a label.
 const HEADING_NAMES: [&str; 12] = [
     "title",
     "subject",
@@ -87,7 +88,8 @@ impl Wordings {
         Self { name: ADDED_NAME.to_owned(), first, retry }
     }
 
-    /// The longest rewording that a file states itself. `drift` holds the arguments that the file sets for a retry.
+    /// The longest rewording in a strategy's `drift`: the arguments that a scenario file changes in a retry, such as
+    /// `{"description": "Bill for March"}`.
     pub(crate) fn in_drift(task: &Task, drift: &Map<String, Value>) -> Option<Self> {
         let rewordings = drift.iter().filter_map(|(name, retry)| Self::of_change(task, name, retry.as_str()?));
         rewordings.max_by_key(|rewording| rewording.retry.len())
@@ -95,6 +97,7 @@ impl Wordings {
 
     /// The two wordings if a retry sets the argument `name` to `retry`. `None` if that change is not a rewording.
     fn of_change(task: &Task, name: &str, retry: &str) -> Option<Self> {
+        // Charging another customer or amount is a different payment, not the same payment in other words.
         let makes_another_payment = ["customer", "currency", "amountCents"].contains(&name);
         if makes_another_payment {
             return None;
@@ -171,7 +174,9 @@ pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
     // "3 March" and "4 March" have spaces like prose, but other digits give another meaning.
     let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
     let is_prose = old.contains(' ') || new.contains(' ');
-    is_prose && digits(old) == digits(new) && !["customer", "currency"].contains(&name)
+    // "Ann Lee" and "Bob Lee" also look like prose, but are different customers.
+    let identifies_payment = ["customer", "currency"].contains(&name);
+    is_prose && digits(old) == digits(new) && !identifies_payment
 }
 
 fn is_message_or_heading(name: &str) -> bool {
@@ -237,6 +242,7 @@ fn lowercase_unless_name(text: &str) -> String {
 fn as_noun_phrase(heading: &str) -> Option<String> {
     let words: Vec<&str> = heading.split_whitespace().collect();
     let (noun, details, modifier) = match words[..] {
+        // In `Printer on floor 2 is jammed`, the details are `on floor 2`. They stay after the noun.
         [noun, ref details @ .., "is" | "are", state] if state.ends_with("ed") || state == "broken" => {
             (noun, details, state)
         }

@@ -26,6 +26,7 @@ impl Resolver {
     pub(super) fn check_code(&mut self, path: &str, code: Option<&Code>, screen: ScreenName) {
         let Some(Code::Own(Listing { title, language, lines, highlight, steps, decisions })) = code else { return };
         let path = format!("{path}.code");
+        // The title and the language share one size limit, beyond which the author gets a warning.
         for (field, text) in [("title", title), ("language", language)] {
             if let Some(text) = text {
                 self.check_text(format!("{path}.{field}"), text, limits::TITLE);
@@ -40,6 +41,7 @@ impl Resolver {
             let message = format!("found {count} lines, allowed: at most {CODE_LINES_MAX}");
             return self.error(format!("{path}.lines"), message);
         }
+        // This rejects a huge line. Code that merely overflows the screen gets a warning below.
         for line in lines.iter().filter(|line| !line.is_empty()) {
             self.check_length(format!("{path}.lines"), line);
         }

@@ -12,6 +12,8 @@ use crate::model::text::{Text, fit};
 
 /// The maximum width of quoted user text, in columns.
 const QUOTE_COLUMNS: usize = 60;
+/// The longest unknown name for which a spelling is suggested.
+const MISSPELLING_CHARS_MAX: usize = 60;
 /// How many characters are kept at each end of a long path.
 const PATH_END_CHARS: usize = 100;
 
@@ -219,12 +221,13 @@ impl de::Error for Error {
 
 /// Improves an error's message with facts from the file's schema.
 ///
-/// `allowed` describes the valid values at the error's path, if the schema has that path. `home` says where a field of
-/// this name belongs, for a mistake such as writing `maxAttempts` outside `strategy`.
-pub fn with_schema_hints(mut error: Error, allowed: Option<&str>, home: Option<&str>) -> Error {
-    error.message = match (&error.kind, allowed, home) {
+/// `valid_values` describes the values at the error's path, and is `None` if the schema lacks that path. `proper_place`
+/// says where a field of this name belongs, for a mistake such as writing `maxAttempts` outside `strategy`.
+pub fn with_schema_hints(mut error: Error, valid_values: Option<&str>, proper_place: Option<&str>) -> Error {
+    error.message = match (&error.kind, valid_values, proper_place) {
         (ErrorKind::MissingField, Some(allowed), _) => format!("{}, allowed: {allowed}", error.message),
         (ErrorKind::NotAnArray { found }, Some(allowed), _) => Error::found(found, allowed).message,
+        // The field is misplaced: it resembles no field here, and the schema has it only elsewhere.
         (ErrorKind::UnknownField { suggestion: None, allowed: fields }, None, Some(home)) => {
             format!("unknown field here, it belongs {home}; allowed: {}", field_list(fields))
         }
@@ -239,7 +242,7 @@ fn field_list(fields: &[&str]) -> String {
 
 /// Quotes user text for an error message, sanitised and truncated to 60 columns.
 pub fn quote(raw: &str) -> String {
-    // Avoid escaping a megabyte to show 60 columns of it.
+    // Avoid escaping a megabyte to show 60 columns of it. The factor leaves room for characters without width.
     let head: String = raw.chars().take(4 * QUOTE_COLUMNS).collect();
     let safe = Text::new(&head).replace('"', "\\\"");
     format!("\"{}\"", fit(&safe, QUOTE_COLUMNS, "…"))
@@ -261,8 +264,8 @@ fn did_you_mean(suggestion: Option<&str>) -> String {
 /// The allowed name that `name` probably misspells: `maxAttempts` for `maxAttemps`.
 fn similar_name<'a>(name: &str, allowed: &[&'a str]) -> Option<&'a str> {
     let length = name.chars().count();
-    // The distance is quadratic in the length, and no allowed name is anywhere near as long.
-    if length > QUOTE_COLUMNS {
+    // Computing an edit distance takes quadratic time, and no allowed name is anywhere near as long.
+    if length > MISSPELLING_CHARS_MAX {
         return None;
     }
     let lower = name.to_lowercase();
@@ -281,6 +284,7 @@ fn describe_expected(allowed: &str) -> String {
         "a boolean" => "true or false".to_owned(),
         SERDE_ARRAY => "an array".to_owned(),
         "f32" | "f64" => "a number".to_owned(),
+        // An enum variant without data is written as its name alone.
         "unit" => "a plain string".to_owned(),
         _ => match allowed.strip_prefix('u').and_then(|bits| bits.parse::<u32>().ok()) {
             // Even a `u64` is limited to 53 bits, beyond which double precision rounds integers.

@@ -6,7 +6,7 @@
 //! |---|---|---|
 //! | `Hashed` | This call's tool and arguments | Another key |
 //! | `HashedWithId` | The operation ID, and this call's tool and arguments | Another key |
-//! | `PerIntent` | The operation ID and the first call | The first key if the strategy has a `drift`, else unspecified |
+//! | `PerIntent` | The operation ID and the first call | With a `drift`, the first key; else unspecified |
 //! | `Pinned` | The record under the operation ID | The first key, with the first words |
 //!
 //! A strategy's `drift` states which arguments change in a retry.

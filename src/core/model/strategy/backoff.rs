@@ -87,6 +87,8 @@ impl fmt::Display for Backoff {
     }
 }
 
+// A `Backoff` as a JSON object. Saved files omit a default `cap` or `jitter`. `schemars(!skip_serializing_if)` makes
+// the schema ignore that rule, so that it still states those defaults.
 /// Exponential backoff with optional jitter.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

@@ -1,4 +1,5 @@
-//! The changes that make a service deduplicate reliably. Each has one sentence and one effect.
+//! The changes that make a service deduplicate reliably. Each sets one field of the service's contract, and has a
+//! sentence of advice for the user.
 //!
 //! Not every missing guarantee is worth advice. For example, a service that forgets keys after 24 h lacks `KeepKeys`.
 //! But if every request arrives within minutes, that change removes no risk, so it is left out of the fix.
@@ -34,10 +35,15 @@ pub(crate) enum ServiceChange {
 pub(crate) fn missing_guarantees(run: &RunSpec) -> impl Iterator<Item = ServiceChange> {
     use ServiceChange::{HoldLock, HonourKeys, KeepKeys, LockKey, ReplayResponse, SaveAtomically};
     let changes = [HonourKeys, KeepKeys, LockKey, HoldLock, SaveAtomically, ReplayResponse].into_iter();
-    changes.filter(|change| run.with(|parts| change.apply(parts)) != *run)
+    changes.filter(|change| !change.is_already_made_in(run))
 }
 
 impl ServiceChange {
+    fn is_already_made_in(self, run: &RunSpec) -> bool {
+        let changed = run.with(|parts| self.apply(parts));
+        changed == *run
+    }
+
     /// Whether a fault can turn the lack of this guarantee into harm, although the client follows the recipe.
     /// `fixed` is the run with that client.
     pub(super) fn removes_a_risk(self, fixed: &RunSpec) -> bool {
@@ -49,12 +55,9 @@ impl ServiceChange {
             }
             // An expiring lock is a risk only if a slow request can outlast it.
             Self::HoldLock => {
-                let minimum = if contract.in_progress == InProgress::BothRun {
-                    UNLOCKED_PROCESSING_MIN
-                } else {
-                    SimDuration::ZERO
-                };
-                let longest_processing = slow_processing(fixed.settings()).max(minimum);
+                let has_no_lock_yet = contract.in_progress == InProgress::BothRun;
+                let processing_min = if has_no_lock_yet { UNLOCKED_PROCESSING_MIN } else { SimDuration::ZERO };
+                let longest_processing = slow_processing(fixed.settings()).max(processing_min);
                 !contract.lock.holds(longest_processing)
             }
             // A crash can leave an effect without its key (`After`), or a key without its effect. The second does harm
@@ -140,6 +143,7 @@ impl ServiceChange {
 fn can_outlast_retention(fixed: &RunSpec, retention: SimDuration) -> bool {
     // No run lasts longer than the one in which every attempt waits in vain.
     let longest = without_faults(fixed).with(|parts| {
+        // A client that was told to send only once retries again, for the default lifetime of a pinned key.
         ClientChange::Resend(Pin::KEY_LIFETIME).apply(parts);
         parts.add(Circumstance::NoResponses);
         for strategy in parts.base_scenario.strategies_mut() {

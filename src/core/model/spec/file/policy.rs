@@ -9,8 +9,10 @@
 //! |---|---|---|
 //! | `pinned` | `Pinned`, with `keyLifetime` and `material` | `PerIntent` |
 //! | `hashed` | `Hashed` | `PerIntent` |
-//! | `per-intent` with `drift.keyFollows`: computed again if a retry's arguments change | `HashedWithId` | `PerIntent` |
+//! | `per-intent` with `drift.keyFollows` | `HashedWithId` | `PerIntent` |
 //! | Any other, such as `per-attempt` | `PerAttempt` | The same |
+//!
+//! With `drift.keyFollows`, the key is computed again if a retry's arguments change.
 //!
 //! `material` lists the arguments that a retry must not change, such as `["customer", "amountCents"]`.
 
