@@ -36,7 +36,7 @@ pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
         }
         Action::PageForward => return Reply::Go(Target::NextChallenge),
         Action::Save => return Reply::Save(SaveRequest::Scenario),
-        // Other actions, such as `Check` and `Hint`, are left to the next handler.
+        // `Check` and `Hint` never get here, because the caller handles them first.
         _ => return Reply::Ignored,
     }
     Reply::Edited
