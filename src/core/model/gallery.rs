@@ -1,6 +1,6 @@
 //! The gallery of built-in *cases*: publicly reported incidents, each reproduced as a scenario file in `assets/cases`.
 //!
-//! Each file's `about` text starts by saying whether its sources confirm the incident, in terms that
+//! The description under `about` starts by saying whether its sources confirm the incident, in terms that
 //! `docs/reference/scenarios.md` defines.
 
 use super::Scenario;
