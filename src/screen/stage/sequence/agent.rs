@@ -11,10 +11,6 @@
 //!
 //! A `label` parameter is the start of the row, which holds the agent's name if the run has several agents. An `index`
 //! is that of a row of the diagram.
-//!
-//! A trace is *observed* if it was recorded from a real client, and not simulated. A *record* is the key and arguments
-//! that a harness with a pinned key saves before it sends. A *lit* row is drawn in colour. While the stage focuses on
-//! some rows, the others are *faded* to grey.
 
 use ratatui::Frame;
 use ratatui::style::Style;
@@ -41,6 +37,7 @@ impl Stage<'_> {
         let column = self.columns.agent_text();
         for (index, row) in self.rows_in_view() {
             if let Some(label) = self.agent_label(index, row) {
+                // While the stage focuses on some rows, only those are *lit*, and the others fade to grey.
                 let label = self.faded_unless_lit(label, index);
                 // The rows of a pinned key's saved record are drawn inside a box.
                 let is_drawn_in_box = self.draw_record_row(frame, index, row, &label);
@@ -160,7 +157,7 @@ impl Stage<'_> {
     fn entry_label(&self, row: &Row, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
         let label = self.label_with_agent_name(agent);
         Some(match entry {
-            // The tool call behind an attempt. Only a simulated run is known to have a model that writes it.
+            // The tool call behind an attempt. A run `observed` from a real client may have no model.
             AgentEntry::Call { call, previous } if self.scene.trace.observed().is_some() => {
                 self.call_label(label, agent, call.args, previous)
             }
@@ -195,7 +192,8 @@ impl Stage<'_> {
         })
     }
 
-    /// The row from which a request leaves. `origin` says where the request's arguments come from.
+    /// The row from which a request leaves. `origin` says where the request's arguments come from, such as a *record*:
+    /// the key and arguments that a harness with a pinned key saves before it sends.
     fn attempt_label(
         &self,
         label: Label,
@@ -373,8 +371,8 @@ impl Stage<'_> {
     }
 
     pub(super) fn chip_style(&self, key: Key) -> Style {
-        // Even and odd keys have different colours. Indices count from 0, but attempts and runs from 1, so `+ 1`
-        // makes the first key even for those too: agent 0's attempts 1 and 2 get the numbers 2 and 3.
+        // A key's colour depends on whether its number is even, and the first key's number should be. Attempts and
+        // runs count from 1, so they need `+ 1`: agent 0's attempts 1 and 2 get the numbers 2 and 3.
         let number = match key {
             Key::Intent(args) => args.index(),
             Key::Attempt(agent, number) => agent.index() + number as usize + 1,

@@ -77,7 +77,7 @@ impl Columns {
     }
 
     /// The columns for a run that quotes the model. The Agent column takes room from the others, if they can spare it.
-    pub(super) fn for_wording(area: Rect, gutter_width: u16, has_record: bool) -> Self {
+    pub(super) fn for_wording(area: Rect, gutter_width: u16, draws_record_box: bool) -> Self {
         /// The least width that In flight and Ledger keep together.
         const BESIDE_WORDING_MIN: u16 = 38;
         /// They give up more if the Agent column shows the record of a pinned key.
@@ -85,7 +85,7 @@ impl Columns {
 
         let usual = Self::new(area, gutter_width);
         let [_, rest] = split_at_column(area, gutter_width);
-        let others_width_min = if has_record { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
+        let others_width_min = if draws_record_box { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
         let agent_width = WORDING_WIDTH.min(rest.width.saturating_sub(others_width_min));
         if agent_width <= usual.agent.width || area.width >= WIDE_STAGE_FROM {
             return usual;

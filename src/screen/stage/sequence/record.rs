@@ -46,7 +46,7 @@ const COLUMNS_MAX: u16 = 56;
 impl Stage<'_> {
     /// Whether this lesson page is about the record. The stage then leaves out details such as the model's error text.
     pub(super) fn is_about_record(&self) -> bool {
-        self.compares_keys() && row_options(self.scene).has_record
+        self.compares_keys() && row_options(self.scene).draws_record_box
     }
 
     /// The words of one of the record's rows, without its frame.

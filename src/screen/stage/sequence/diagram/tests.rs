@@ -136,7 +136,7 @@ proptest! {
 
     #[test]
     fn a_record_is_three_adjacent_rows_and_hides_no_wait(trace in trace()) {
-        let options = RowOptions { scripted_calls: 2, has_record: true, ..RowOptions::default() };
+        let options = RowOptions { scripted_calls: 2, draws_record_box: true, ..RowOptions::default() };
         for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
             let entry = |index: usize| diagram.rows[index].agent.map(|cell| cell.entry);
             for index in 0..diagram.rows.len() {

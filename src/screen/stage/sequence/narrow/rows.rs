@@ -7,9 +7,7 @@
 //! │   ┃ ╰───▶ ch_1▌│   an arrival: an arrow from its lane to the ledger's entry at the right edge
 //! ```
 //!
-//! A *lane* is the vertical path of a message in flight. Its [`VisibleLane`] is the part that is drawn so far, with its
-//! `x`. An *outbound* message goes from the agent to the service. A *copy* is a request that the network
-//! duplicated. If the stage focuses on some rows, those rows are *lit*, and all others fade to grey.
+//! A *lane* is the vertical path of a message in flight. An *outbound* message goes from the agent to the service.
 
 use std::ops::Range;
 
@@ -77,7 +75,7 @@ impl Stage<'_> {
                 None => false,
             };
 
-            // A copy that the network made can leave in its original's row, so it is named in the row below.
+            // If the network duplicates a request, both can leave in one row, so the copy is named in the row below.
             if !has_drawn_event
                 && lanes_in_row.iter().any(|visible| self.is_below_start_of_late_copy(index, visible.lane))
             {
@@ -120,14 +118,15 @@ impl Stage<'_> {
             }
             // The row has a ledger entry without a message, as when a key expires.
             (None, _) if row.ledger.is_some() => {
-                self.draw_narrow_entry(frame, areas, row, areas.words.x - WORDS_OFFSET);
+                self.draw_narrow_ledger_entry(frame, areas, row, areas.words.x - WORDS_OFFSET);
             }
             // Anything else is on the agent's side. A line joins the agent's symbol to the lane of its message.
             _ => {
                 let Some(side) = self.agent_side(row, message) else { return false };
                 if let Some(lane) = lane {
                     let (role, stroke) = self.lane_style(lane);
-                    let end = if is_departure { self.last_x_leaving_with(lane) } else { self.narrow_track_x(lane) };
+                    let end =
+                        if is_departure { self.rightmost_x_departing_with(lane) } else { self.narrow_track_x(lane) };
                     self.draw_arrow_shaft(frame, areas.text, areas.text.x..end, role, stroke);
                 }
                 self.draw_agent_side(frame, areas, side);
@@ -151,8 +150,8 @@ impl Stage<'_> {
         }
     }
 
-    /// The `x` of the rightmost lane that starts in the same row as `lane`, as a copy does with its original.
-    fn last_x_leaving_with(&self, lane: &Lane) -> u16 {
+    /// Several lanes can start in one row, as when the network duplicates a request.
+    fn rightmost_x_departing_with(&self, lane: &Lane) -> u16 {
         let together = self.diagram.lanes.iter().filter(|other| other.departure_row == lane.departure_row);
         together.map(|other| self.narrow_track_x(other)).fold(0, u16::max)
     }
@@ -173,12 +172,12 @@ impl Stage<'_> {
         };
         let style = appearance.line_style(role);
 
-        // The entry leaves room for the shortest arrow. From a lane, that is only a tip, in the gap before the words.
-        // Without a lane, it is a starting glyph in the first column of the words, and then the tip.
+        // The ledger's entry leaves room for the shortest arrow. From a lane, that arrow is only a tip, in the gap
+        // before the words. Without a lane, the arrow is a starting glyph in the words' first column, and then the tip.
         let start_x = lane.map_or(areas.words.x, |lane| self.narrow_track_x(lane));
         let after_lanes_x = if lane.is_some() { areas.words.x - 1 } else { start_x };
         let shortest_arrow_columns = if lane.is_some() { 1 } else { 2 };
-        let entry_x = self.draw_narrow_entry(frame, areas, row, after_lanes_x + shortest_arrow_columns);
+        let entry_x = self.draw_narrow_ledger_entry(frame, areas, row, after_lanes_x + shortest_arrow_columns);
         let tip_x = entry_x.saturating_sub(1).max(after_lanes_x);
 
         self.draw_arrow_shaft(frame, areas.text, start_x..tip_x, role, stroke);
@@ -203,7 +202,7 @@ impl Stage<'_> {
     /// Draws the ledger's entry at the right edge, after a space that is at `leftmost` or further right.
     ///
     /// Returns the `x` of that space, or the right edge if the row has no entry.
-    fn draw_narrow_entry(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row, leftmost: u16) -> u16 {
+    fn draw_narrow_ledger_entry(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row, leftmost: u16) -> u16 {
         let right = areas.text.right();
         let room = right.saturating_sub(leftmost + 1);
         let is_beside_arrow = row.arrow.is_some();

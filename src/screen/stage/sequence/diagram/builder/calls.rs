@@ -1,8 +1,5 @@
 //! The rows for the model's calls, and for what the harness does with each.
 //!
-//! With a pinned key, the harness saves the key and the arguments in a *record*. When the model calls, the harness may
-//! send that call, resend the saved one, or send nothing. Each action of the harness, such as `Saves`, is a *step*.
-//!
 //! A call gets rows of its own only if it explains the run, as a reworded retry does:
 //!
 //! ```text
@@ -11,20 +8,9 @@
 //! harness sends it                    AgentEntry::Attempt, or AgentEntry::Step if nothing is sent
 //! ```
 //!
-//! These rows start an *exchange*: a call and the events that follow from it, drawn with extra space above. An
-//! *observed* run comes from a real client. A call is *scripted* if a lesson page supplies its text.
-//!
-//! The rows of a call depend on what becomes of it, so they are added only once that is known. With a pinned key:
-//!
-//! | The trace has | The builder |
-//! |---|---|
-//! | the step `Called` | keeps the arguments in the agent's [`CallState`], and adds no row |
-//! | then the step `Saves` | notes that the record is new |
-//! | then the event `AttemptStarted` | adds the call and the attempt, in `add_attempt` |
-//! | or, after `Called`, a step such as `Refuses` | adds the call and that step, in `add_unsent_call` |
-//!
-//! Two settings change the rows. With `options.has_record`, the record is drawn as a box, because the model retries
-//! under a pinned key. With `is_side_by_side`, the run is one of several narrow ones, and gets fewer rows.
+//! With a pinned key, the harness saves the key and the arguments in a *record*. When the model calls, the harness may
+//! send that call, resend the saved one, or send nothing. So a call waits in [`CallState`] until the harness has acted,
+//! and only then gets its rows.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Pin};
@@ -33,9 +19,7 @@ use retryscope_core::model::{AgentId, ArgsId, Time};
 use retryscope_core::trace::{ChargeId, Event, EventKind, Key, Response, Trace};
 
 use super::Builder;
-use crate::stage::sequence::diagram::{
-    Activity, AgentEntry, Cell, LayoutInput, LedgerEntry, ModelCall, Origin, RecordRow,
-};
+use crate::stage::sequence::diagram::{Activity, AgentEntry, Cell, LedgerEntry, ModelCall, Origin, RecordRow};
 use crate::stage::sequence::model::changes_arguments;
 
 /// What one agent's model and harness have done so far.
@@ -46,7 +30,7 @@ pub(super) struct CallState {
     /// The number of the latest attempt.
     pub(super) attempt: u32,
     /// Set from the moment that the model writes a call until the harness acts on it.
-    args_awaiting_row: Option<ArgsId>,
+    pending_args: Option<ArgsId>,
     /// Whether the harness has saved a new record for the current call.
     has_saved_record: bool,
     /// Whether the harness's latest step made the call wait for an attempt in flight.
@@ -55,15 +39,54 @@ pub(super) struct CallState {
 
 impl CallState {
     /// Takes the call that has no row yet, if there is one, and makes it the latest call.
-    fn take_call(&mut self, attempt: u32) -> Option<ModelCall> {
-        let args = self.args_awaiting_row.take()?;
+    fn advance_to_pending_call(&mut self, attempt: u32) -> Option<ModelCall> {
+        let args = self.pending_args.take()?;
         self.last_args = Some(args);
         Some(ModelCall { attempt, args })
     }
 }
 
+/// How a diagram shows the calls that it quotes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CallLayout {
+    /// A call has one row, with its arguments below.
+    Standard,
+    /// A call shares a row with its arguments, and the record is drawn as a box.
+    RecordBox,
+    /// The run is one of several narrow ones, so calls get fewer rows.
+    SideBySide,
+}
+
+/// The rows that a call gets above the row of its attempt.
+#[derive(Clone, Copy)]
+enum CallRows {
+    /// The model's words if they are quoted, and then the record's box if the harness has just saved the record.
+    WithRecord {
+        quoted_call: Option<ModelCall>,
+    },
+    /// The call, in the model's words.
+    Quoted(ModelCall),
+    /// The call, in the words that the harness sent.
+    QuotedAsSent(ModelCall),
+    /// Only `model wants a charge`.
+    Mentioned,
+    Omitted,
+}
+
+/// A call for which the harness starts an attempt.
+#[derive(Clone, Copy)]
+struct SentCall {
+    agent: AgentId,
+    /// `None` if the call was laid out earlier, when the harness made it wait.
+    pending_call: Option<ModelCall>,
+    previous_args: Option<ArgsId>,
+    /// These differ from the model's arguments if the model rewords its call but the harness resends the saved one.
+    sent_args: ArgsId,
+    is_record_new: bool,
+}
+
 impl Builder<'_> {
-    /// Adds the harness's steps that come before the event at `event_index`, and no later than `until`.
+    /// Adds the harness's actions (*steps*) that come before the event at `event_index`, and no later than `until`.
     pub(super) fn add_steps(&mut self, event_index: usize, until: Time) {
         let all_steps = steps::all(self.trace);
         while let Some(step) = all_steps.get(self.next_step)
@@ -82,7 +105,7 @@ impl Builder<'_> {
         let state = &mut self.call_states[step.agent.index()];
         let was_waiting = std::mem::take(&mut state.is_waiting);
         match step.what {
-            StepKind::Called(args) => state.args_awaiting_row = Some(args),
+            StepKind::Called(args) => state.pending_args = Some(args),
             StepKind::Saves(_) => state.has_saved_record = true,
             // The agent starts over, so its next call is not compared with an earlier one.
             StepKind::Restarts | StepKind::RepeatsTurn | StepKind::RunsAgain => {
@@ -92,20 +115,23 @@ impl Builder<'_> {
                 state.is_waiting = true;
                 // Consecutive waits share one row.
                 if !was_waiting {
-                    self.add_unsent_call(step);
+                    self.add_step_without_request(step);
                     self.rows.set_activity(step.agent, Activity::Waiting { since: step.at });
                 }
             }
             // If a person decides in this run, their rows take the place of the blocked call's.
-            StepKind::Blocks if self.input.options.has_person => state.args_awaiting_row = None,
+            StepKind::Blocks if self.input.options.has_person => state.pending_args = None,
             StepKind::PersonDecides { found, .. } => self.add_person_decision(step, found),
-            StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks => self.add_unsent_call(step),
-            // The record is completed although this attempt got no success, so another agent's has succeeded. The
-            // step gets a row, as a stored result does.
-            StepKind::Stores(response, RecordState::Completed)
-                if !matches!(response, Some(Response::Success { .. })) =>
-            {
-                self.add_unsent_call(step);
+            StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks => {
+                self.add_step_without_request(step);
+            }
+            StepKind::Stores(response, RecordState::Completed) => {
+                // If this attempt got no success, another agent's attempt has completed the record. No response
+                // shows that, so the step needs a row.
+                let is_completed_by_other_agent = !matches!(response, Some(Response::Success { .. }));
+                if is_completed_by_other_agent {
+                    self.add_step_without_request(step);
+                }
             }
             StepKind::Sends(..) | StepKind::Stores(..) | StepKind::Confirms | StepKind::PersonWaits(_) => {}
         }
@@ -120,37 +146,45 @@ impl Builder<'_> {
         self.rows.push_agent(Cell { at, agent, entry: AgentEntry::PersonDecides { step: *step, runs_again } });
     }
 
-    /// Adds the model's call, unless it has its rows already, and then the step that keeps it from being sent.
-    fn add_unsent_call(&mut self, step: &HarnessStep) {
+    /// Adds a step such as `harness BLOCKS the repeat`, below any rows for the pending call. The agent becomes idle.
+    fn add_step_without_request(&mut self, step: &HarnessStep) {
         let HarnessStep { at, agent, .. } = *step;
         let cell_of = |entry| Cell { at, agent, entry };
         let state = &mut self.call_states[agent.index()];
         let previous = state.last_args;
         // The call is numbered like the attempt that it would have become.
-        let call = state.take_call(state.attempt + 1);
+        let call = state.advance_to_pending_call(state.attempt + 1);
 
-        let is_side_by_side = self.input.is_side_by_side;
+        let layout = self.call_layout();
         let mut entries = match call {
-            Some(call) if self.should_quote(agent, call, previous) => {
-                if is_side_by_side {
-                    vec![AgentEntry::Call { call, previous }]
-                } else if self.input.options.has_record {
-                    vec![AgentEntry::Record(RecordRow::Call(call))]
-                } else {
-                    vec![AgentEntry::Call { call, previous }, AgentEntry::Wording(call)]
-                }
-            }
+            Some(call) if self.should_quote(agent, call, previous) => match layout {
+                CallLayout::Standard => vec![AgentEntry::Call { call, previous }, AgentEntry::Wording(call)],
+                CallLayout::RecordBox => vec![AgentEntry::Record(RecordRow::Call(call))],
+                CallLayout::SideBySide => vec![AgentEntry::Call { call, previous }],
+            },
             // The words do not matter, so the row only says `model asks again`.
-            Some(_) if !is_side_by_side && self.trace.agents().len() == 1 => vec![AgentEntry::Asks { is_repeat: true }],
+            Some(_) if layout != CallLayout::SideBySide && self.trace.agents().len() == 1 => {
+                vec![AgentEntry::Asks { is_repeat: true }]
+            }
             _ => Vec::new(),
         };
         entries.push(AgentEntry::Step(*step));
-        self.rows.push_exchange(entries.into_iter().map(cell_of));
+        self.rows.start_exchange_with_rows(entries.into_iter().map(cell_of));
         self.rows.set_activity(agent, Activity::Idle);
     }
 
-    /// A scripted call is always quoted. Any other is quoted only if arguments can change in this run, and the call
-    /// does not just repeat the `previous` arguments.
+    const fn call_layout(&self) -> CallLayout {
+        if self.input.is_side_by_side {
+            CallLayout::SideBySide
+        } else if self.input.options.draws_record_box {
+            CallLayout::RecordBox
+        } else {
+            CallLayout::Standard
+        }
+    }
+
+    /// A call is always quoted if a lesson page scripts its text. Any other call is quoted only if it differs from the
+    /// `previous` arguments, in a run whose arguments can change, such as one `observed` from a real client.
     fn should_quote(&self, agent: AgentId, call: ModelCall, previous: Option<ArgsId>) -> bool {
         // A script is only about the first agent, and has one text for each of its first attempts.
         let is_scripted =
@@ -167,12 +201,18 @@ impl Builder<'_> {
         };
         let rows_before = self.rows.count();
         let origin = match sent {
-            Some(sent) => self.add_call_before_attempt(at, agent, number, key, sent),
+            Some(sent_args) => {
+                let sent_call = self.take_sent_call(agent, number, sent_args);
+                let call_rows = self.choose_call_rows(sent_call);
+                self.add_call_rows(at, key, sent_call, call_rows);
+                attempt_origin(self.trace, sent_call, call_rows)
+            }
             None => Origin::Unstated,
         };
         self.call_states[agent.index()].attempt = number;
 
         let cell = Cell { at, agent, entry: AgentEntry::Attempt { number, key, origin } };
+        // A call and its attempt form one *exchange*: a group of rows with extra space above.
         let call_has_rows = self.rows.count() > rows_before;
         if call_has_rows {
             self.rows.continue_exchange(cell);
@@ -186,95 +226,84 @@ impl Builder<'_> {
         self.rows.set_activity(agent, Activity::Waiting { since: at });
     }
 
-    /// Adds any rows for the call behind an attempt, and returns the `Origin` that words the attempt's own row. The
-    /// first case that applies decides:
-    ///
-    /// | Case | `Origin` | The attempt's row |
-    /// |---|---|---|
-    /// | The record is drawn | `DrawnRecord` | `harness then sends it`, or `harness resends the saved call` |
-    /// | The record can affect the run | `UndrawnRecord` | `harness saves and sends`, or `harness finds it, resends` |
-    /// | The call is quoted, but the previous arguments are sent | `SavedCall` | `harness resends` |
-    /// | The call is quoted | `Call` | `harness sends it` |
-    /// | Any other | `Unstated` | `attempt 2` |
-    fn add_call_before_attempt(
-        &mut self,
-        at: Time,
-        agent: AgentId,
-        attempt: u32,
-        key: Option<Key>,
-        sent: ArgsId,
-    ) -> Origin {
-        let cell_of = |entry| Cell { at, agent, entry };
-        let LayoutInput { options, is_side_by_side, .. } = self.input;
-        let pin = self.trace.spec().key_of(agent).pin();
-
+    /// Takes the call behind an attempt out of the agent's state, which is then ready for the next call.
+    fn take_sent_call(&mut self, agent: AgentId, attempt: u32, sent_args: ArgsId) -> SentCall {
         let state = &mut self.call_states[agent.index()];
-        if pin.is_none() {
+        let previous_args = state.last_args;
+        let is_record_new = state.has_saved_record;
+
+        if self.trace.spec().key_of(agent).pin().is_none() {
             // Without a pinned key, the model wrote what was sent.
-            state.args_awaiting_row.get_or_insert(sent);
+            state.pending_args.get_or_insert(sent_args);
         }
-        let is_record_new = std::mem::take(&mut state.has_saved_record);
-        let previous = state.last_args;
-        let call = state.take_call(attempt);
-        // If the harness made the call wait, the call got its rows then.
-        let call_already_has_rows = call.is_none();
-        let quoted_call = call.filter(|call| self.should_quote(agent, *call, previous));
+        state.has_saved_record = false;
+        let pending_call = state.advance_to_pending_call(attempt);
+        SentCall { agent, pending_call, previous_args, sent_args, is_record_new }
+    }
 
-        let draws_record = pin.is_some() && options.has_record && !is_side_by_side;
-        if draws_record && (quoted_call.is_some() || call_already_has_rows) {
-            // The model's words come first, and then a box with the record if the harness has just saved it.
-            let record_box: &[RecordRow] =
-                if is_record_new { &[RecordRow::Top(key), RecordRow::Saved(sent), RecordRow::Bottom] } else { &[] };
-            let rows = quoted_call.map(RecordRow::Call).into_iter().chain(record_box.iter().copied());
-            self.rows.push_exchange(rows.map(|row| cell_of(AgentEntry::Record(row))));
-            return Origin::DrawnRecord { args: sent, is_new: is_record_new };
+    fn choose_call_rows(&self, sent_call: SentCall) -> CallRows {
+        let SentCall { agent, pending_call, previous_args, is_record_new, .. } = sent_call;
+        let layout = self.call_layout();
+        let pin = self.trace.spec().key_of(agent).pin();
+        let quoted_call = pending_call.filter(|call| self.should_quote(agent, *call, previous_args));
+
+        if layout == CallLayout::SideBySide {
+            // Runs side by side have room to quote only a simulated model's retry.
+            return match quoted_call {
+                Some(call) if is_simulated_retry(self.trace, agent, call) => CallRows::QuotedAsSent(call),
+                _ => CallRows::Omitted,
+            };
         }
 
-        let origin = if let Some(call) = quoted_call {
-            self.quote_sent_call(at, agent, call, previous, sent)
-        } else {
-            // A harness that sends only once blocks a repeat, whose row reads `model asks again`. The first call gets
-            // the matching row, `model wants a charge`.
-            let is_only_send = is_record_new && pin.is_some_and(Pin::sends_once);
-            let acts_alone = self.trace.agents().len() == 1 && !options.has_person;
-            if is_only_send && acts_alone && !is_side_by_side {
-                self.rows.start_exchange(cell_of(AgentEntry::Asks { is_repeat: false }));
+        // The record follows a call that is quoted now, or that was laid out earlier.
+        let follows_call = quoted_call.is_some() || pending_call.is_none();
+        if layout == CallLayout::RecordBox && pin.is_some() && follows_call {
+            return CallRows::WithRecord { quoted_call };
+        }
+        if let Some(call) = quoted_call {
+            return CallRows::Quoted(call);
+        }
+
+        // A harness that sends only once blocks a repeat, whose row reads `model asks again`. The first call gets
+        // the matching row, `model wants a charge`.
+        let is_only_send = is_record_new && pin.is_some_and(Pin::sends_once);
+        let acts_alone = self.trace.agents().len() == 1 && !self.input.options.has_person;
+        if is_only_send && acts_alone { CallRows::Mentioned } else { CallRows::Omitted }
+    }
+
+    fn add_call_rows(&mut self, at: Time, key: Option<Key>, sent_call: SentCall, call_rows: CallRows) {
+        let SentCall { agent, previous_args: previous, sent_args, is_record_new, .. } = sent_call;
+        let cell_of = |entry| Cell { at, agent, entry };
+        match call_rows {
+            CallRows::WithRecord { quoted_call } => {
+                let record_box: &[RecordRow] = if is_record_new {
+                    &[RecordRow::Top(key), RecordRow::Saved(sent_args), RecordRow::Bottom]
+                } else {
+                    &[]
+                };
+                let rows = quoted_call.map(RecordRow::Call).into_iter().chain(record_box.iter().copied());
+                self.rows.start_exchange_with_rows(rows.map(|row| cell_of(AgentEntry::Record(row))));
             }
-            Origin::Unstated
-        };
-        if attempts_mention_record(self.trace, agent) {
-            Origin::UndrawnRecord { is_new: is_record_new }
-        } else {
-            origin
+            CallRows::Quoted(call) => {
+                self.rows.start_exchange(cell_of(AgentEntry::Call { call, previous }));
+                self.add_argument_rows(at, call, sent_call);
+            }
+            CallRows::QuotedAsSent(call) => {
+                self.rows.start_exchange(cell_of(AgentEntry::Call { call, previous }));
+                self.rows.continue_exchange(cell_of(AgentEntry::Wording(ModelCall { args: sent_args, ..call })));
+            }
+            CallRows::Mentioned => self.rows.start_exchange(cell_of(AgentEntry::Asks { is_repeat: false })),
+            CallRows::Omitted => {}
         }
     }
 
-    /// Adds the row of a call, and its arguments below. `sent` differs from `call.args` if the model has reworded its
-    /// call but the harness resends the saved one.
-    fn quote_sent_call(
-        &mut self,
-        at: Time,
-        agent: AgentId,
-        call: ModelCall,
-        previous: Option<ArgsId>,
-        sent: ArgsId,
-    ) -> Origin {
+    fn add_argument_rows(&mut self, at: Time, call: ModelCall, sent_call: SentCall) {
+        let SentCall { agent, previous_args: previous, sent_args, .. } = sent_call;
         let cell_of = |entry| Cell { at, agent, entry };
-        if self.input.is_side_by_side {
-            // Runs side by side have room to quote only a simulated model's retry, in the words that were sent.
-            if !is_simulated_retry(self.trace, agent, call) {
-                return Origin::Unstated;
-            }
-            self.rows.start_exchange(cell_of(AgentEntry::Call { call, previous }));
-            self.rows.continue_exchange(cell_of(AgentEntry::Wording(ModelCall { args: sent, ..call })));
-            return Origin::Call;
-        }
-
-        self.rows.start_exchange(cell_of(AgentEntry::Call { call, previous }));
         if self.trace.observed().is_some() {
             // A real client's arguments include the tool's name as `tool`, which alone gets no row of arguments.
-            if self.trace.args(sent).map().keys().any(|name| name != "tool") {
-                self.rows.continue_exchange(cell_of(AgentEntry::Arguments { args: sent, previous }));
+            if self.trace.args(sent_args).map().keys().any(|name| name != "tool") {
+                self.rows.continue_exchange(cell_of(AgentEntry::Arguments { args: sent_args, previous }));
             }
         } else {
             self.rows.continue_exchange(cell_of(AgentEntry::Wording(call)));
@@ -284,7 +313,23 @@ impl Builder<'_> {
                 self.rows.continue_exchange(cell_of(AgentEntry::RestOfCall));
             }
         }
-        if previous == Some(sent) { Origin::SavedCall } else { Origin::Call }
+    }
+}
+
+/// Chooses the words of the attempt's own row.
+fn attempt_origin(trace: &Trace, sent_call: SentCall, call_rows: CallRows) -> Origin {
+    let SentCall { agent, previous_args, sent_args, is_record_new: is_new, .. } = sent_call;
+    match call_rows {
+        // `harness then sends it`, or `harness resends the saved call`
+        CallRows::WithRecord { .. } => Origin::DrawnRecord { args: sent_args, is_new },
+        // `harness saves and sends`, or `harness finds it, resends`
+        _ if attempts_mention_record(trace, agent) => Origin::UndrawnRecord { is_new },
+        // `harness resends`
+        CallRows::Quoted(_) if previous_args == Some(sent_args) => Origin::SavedCall,
+        // `harness sends it`
+        CallRows::Quoted(_) | CallRows::QuotedAsSent(_) => Origin::Call,
+        // `attempt 2`
+        CallRows::Mentioned | CallRows::Omitted => Origin::Unstated,
     }
 }
 

@@ -88,8 +88,8 @@ impl<'a> Rows<'a> {
         self.push_agent_below(Gap::BeforeExchange, cell);
     }
 
-    /// Starts an exchange with several adjacent rows.
-    pub(super) fn push_exchange(&mut self, mut cells: impl Iterator<Item = Cell<AgentEntry>>) {
+    /// The rows are adjacent. If `cells` is empty, no exchange starts.
+    pub(super) fn start_exchange_with_rows(&mut self, mut cells: impl Iterator<Item = Cell<AgentEntry>>) {
         if let Some(first) = cells.next() {
             self.start_exchange(first);
         }
