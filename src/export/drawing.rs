@@ -81,10 +81,10 @@ pub(super) enum Shape {
 /// How a path is painted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Pen {
-    /// A background that stands alone, with round corners.
-    Chip,
-    /// A background that touches another.
-    Tile,
+    /// A background that stands alone.
+    RoundedBackground,
+    /// A background that touches another, or any background with [`Corners::Square`].
+    SquareBackground,
     /// A fill with crisp edges, as for `█`.
     Block,
     /// A translucent fill, as for `▒`.
@@ -92,8 +92,8 @@ pub(super) enum Pen {
     LightLine,
     DashedLine,
     HeavyLine,
-    /// A fill with smooth edges, as for `▶`.
-    Solid,
+    /// An opaque fill, as for `▶`.
+    SmoothFill,
 }
 
 /// The corners of a background that has no other background beside it.
@@ -111,7 +111,7 @@ impl Shape {
     }
 
     pub(super) const fn is_background(&self) -> bool {
-        matches!(self, Self::Path { pen: Pen::Chip | Pen::Tile, .. })
+        matches!(self, Self::Path { pen: Pen::RoundedBackground | Pen::SquareBackground, .. })
     }
 
     /// Its classes in [`STYLE`] and in the palette.
@@ -124,13 +124,13 @@ impl Shape {
         let classes = match self {
             Self::Text(label) => &label.classes(),
             Self::Path { pen, .. } => match pen {
-                Pen::Chip => " g",
-                Pen::Tile | Pen::Block => " k",
+                Pen::RoundedBackground => " g",
+                Pen::SquareBackground | Pen::Block => " k",
                 Pen::Shade => " s",
                 Pen::LightLine => " l",
                 Pen::DashedLine => " d",
                 Pen::HeavyLine => " h",
-                Pen::Solid => " f",
+                Pen::SmoothFill => " f",
             },
         };
         classes.to_owned()

@@ -4,7 +4,7 @@
 //! 12 by 24 units, `───` adds three lines of length 12, which become the SVG path `M0 12h36`. Corners and arrowheads
 //! are never merged, so they become paths at once.
 //!
-//! A background is a *tile*, or a *chip* with round corners if no other background is beside it.
+//! A background can have round corners if no other background is beside it.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +33,7 @@ impl Figures {
     }
 
     pub(super) fn add_background(&mut self, x: i32, y: i32, width: i32, colour: Rgb) {
-        self.push(Piece { pen: Pen::Tile, colour, x, y, width, height: self.row_height });
+        self.push(Piece { pen: Pen::SquareBackground, colour, x, y, width, height: self.row_height });
     }
 
     /// Adds the cell whose top left corner is at `x` and `y`. Returns `false` if its symbol is not a figure.
@@ -84,7 +84,7 @@ impl Figures {
             "▲" => self.add_arrowhead(Piece { y: y - cell.height / 4, ..cell }, UP),
             "▏" => self.push(Piece { width: 1, ..cell }),
             "▒" | "▓" => self.push(Piece { pen: Pen::Shade, ..cell }),
-            "▰" => self.add_timer(Piece { pen: Pen::Solid, ..cell }),
+            "▰" => self.add_timer(Piece { pen: Pen::SmoothFill, ..cell }),
             "▱" => self.add_timer(Piece { pen: Pen::Shade, ..cell }),
             _ => return self.try_add_block(cell, symbol),
         }
@@ -134,7 +134,7 @@ impl Figures {
         let vertex =
             |along: i32, across: i32| format!("{} {}", x + along * dx + across * dy, y + along * dy + across * dx);
         let data = format!("M{} {} {}z", vertex(-1, -HALF_BASE), vertex(LENGTH, 0), vertex(-1, HALF_BASE));
-        self.shapes.push(Shape::Path { pen: Pen::Solid, colour: cell.colour, data });
+        self.shapes.push(Shape::Path { pen: Pen::SmoothFill, colour: cell.colour, data });
     }
 
     /// A part of a timer's bar, in the middle of the row.
@@ -171,18 +171,19 @@ impl Figures {
         self.pieces.sort_by_key(|piece| (piece.pen, piece.colour, piece.x, piece.width, piece.y));
         self.pieces.dedup_by(|next, last| last.extend_down(*next));
         if corners == Corners::Round {
-            self.merge_blocks_into_tiles();
+            self.merge_blocks_into_backgrounds();
         }
 
-        let tiles = &self.pieces[..self.tile_count()];
+        let backgrounds = &self.pieces[..self.background_count()];
         // Large letters consist of hundreds of blocks that appear together, so all blocks of a colour share one path.
         let mut blocks: BTreeMap<Rgb, String> = BTreeMap::new();
         for piece in &self.pieces {
             let Piece { pen, colour, .. } = *piece;
-            let is_chip =
-                pen == Pen::Tile && corners == Corners::Round && !tiles.iter().any(|tile| tile.is_beside(piece));
-            if is_chip {
-                self.shapes.push(Shape::Path { pen: Pen::Chip, colour, data: piece.rounded_outline() });
+            let is_rounded = pen == Pen::SquareBackground
+                && corners == Corners::Round
+                && !backgrounds.iter().any(|background| background.is_beside(piece));
+            if is_rounded {
+                self.shapes.push(Shape::Path { pen: Pen::RoundedBackground, colour, data: piece.rounded_outline() });
             } else if pen == Pen::Block {
                 blocks.entry(colour).or_default().push_str(&piece.outline());
             } else {
@@ -195,20 +196,20 @@ impl Figures {
 
     /// The TUI makes a label taller with `▄▄▄` above its background and `▀▀▀` below. Merging those blocks into the
     /// background gives the label one outline, whose corners can be rounded.
-    fn merge_blocks_into_tiles(&mut self) {
-        let mut others = self.pieces.split_off(self.tile_count());
-        for tile in &mut self.pieces {
+    fn merge_blocks_into_backgrounds(&mut self) {
+        let mut others = self.pieces.split_off(self.background_count());
+        for background in &mut self.pieces {
             others.retain(|other| {
-                let is_merged = other.pen == Pen::Block && tile.extend_up_or_down(*other);
+                let is_merged = other.pen == Pen::Block && background.extend_up_or_down(*other);
                 !is_merged
             });
         }
         self.pieces.append(&mut others);
     }
 
-    /// The pieces must be sorted by pen, which puts the tiles first.
-    fn tile_count(&self) -> usize {
-        self.pieces.partition_point(|piece| piece.pen == Pen::Tile)
+    /// The pieces must be sorted by pen, which puts the backgrounds first.
+    fn background_count(&self) -> usize {
+        self.pieces.partition_point(|piece| piece.pen == Pen::SquareBackground)
     }
 }
 
@@ -247,17 +248,17 @@ mod tests {
     }
 
     #[test]
-    fn a_label_between_half_blocks_is_one_chip() {
+    fn a_label_between_half_blocks_is_one_rounded_background() {
         let colour = Rgb::default();
         let mut figures = Figures::new(24);
         figures.try_add("▄", 0, 0, colour);
         figures.add_background(0, 24, 12, colour);
         figures.try_add("▀", 0, 48, colour);
 
-        let tall = Piece { pen: Pen::Tile, colour, x: 0, y: 12, width: 12, height: 48 };
+        let tall = Piece { pen: Pen::SquareBackground, colour, x: 0, y: 12, width: 12, height: 48 };
         assert_eq!(
             figures.into_shapes(Corners::Round),
-            [Shape::Path { pen: Pen::Chip, colour, data: tall.rounded_outline() }]
+            [Shape::Path { pen: Pen::RoundedBackground, colour, data: tall.rounded_outline() }]
         );
     }
 

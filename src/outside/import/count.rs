@@ -263,7 +263,9 @@ pub(super) fn suspect_repeated_errors(calls: &mut [Call]) {
         let is_repeated = times_sent[&request_of(call)] > 1;
         let Some(end) = &mut call.end else { continue };
         let is_suspect = match end.outcome {
+            // After an error such as "something went wrong", the client repeated the call instead of correcting it.
             task::Outcome::Failed => is_repeated,
+            // An error such as "template not found" blames the arguments, yet the same arguments later succeeded.
             task::Outcome::Declined => payload.is_some() && accepted_later.contains(&payload),
             _ => false,
         };

@@ -4,8 +4,18 @@
 //! This module turns that into the importer's [`Outcome`]. For example, "timed out" has the kind `AmbiguousError` and
 //! the rule `Timeout`, and becomes `Outcome::TimedOut`.
 //!
-//! Agents meet ordinary errors all the time, and correct their calls. Such an error is [`Outcome::Failed`] or
-//! [`Outcome::Declined`], and counts as no effect until a repeat of the same call makes it suspect.
+//! Agents meet ordinary errors all the time, and correct their calls. So three outcomes of an error count as no effect
+//! at first. They differ in what later makes the importer revise them to `AmbiguousError`:
+//!
+//! | Outcome | Example message | May the call have had an effect? |
+//! |---|---|---|
+//! | `REJECTED` | "rate limit exceeded" | No. This outcome is never revised. |
+//! | `Declined` | "template not found" | Only if the same call later succeeds, so its arguments were not at fault. |
+//! | `Failed` | "something went wrong" | Only if the agent repeats the call instead of correcting it. |
+//! | `AmbiguousError` | A message that the outcome is unknown | Yes. |
+//!
+//! `Outcome::SUCCESS` and `Outcome::REJECTED` are constants for `Status(200)` and `Status(400)`. The importer invents
+//! these statuses: the log need not contain them.
 
 pub(super) mod command;
 mod unconfirmed;
@@ -14,16 +24,19 @@ pub(super) use self::unconfirmed::Receipt;
 use super::task::Outcome;
 use crate::evidence::reader::{self, Call, Input, Kind, Reading, Rule};
 
-/// A *relayed* error is one that a tool passes on from a request of its own.
+/// The order of the arms matters, because a specific rule can override its kind. For example, `Rule::NotSent` has the
+/// kind `Rejection`, but must become `Outcome::NotSent`.
 pub(super) const fn to_outcome(reading: Reading) -> Outcome {
     match (reading.kind, reading.rule) {
         (Kind::Success, _) => Outcome::SUCCESS,
         // Unfinished work may still take effect, just like a call that timed out.
         (Kind::Pending, _) | (_, Rule::Timeout | Rule::Aborted) => Outcome::TimedOut,
         (_, Rule::Disconnect) => Outcome::Reset,
+        // `Relayed` means that the tool sent a request to another service, and reports that request's error.
         (_, Rule::NotSent | Rule::RelayedNotSent) => Outcome::NotSent,
         (_, Rule::ServerError(status) | Rule::RelayedStatus(status)) => Outcome::Status(status),
-        // A rate limit ends with time, so a repeat that succeeds casts no doubt on it, as it would on `Declined`.
+        // A rate limit is not `Declined`, which is revised if the same call later succeeds. Rate limits expire, so a
+        // later success is expected, and does not suggest that the first call took effect.
         (Kind::Rejection, _) | (_, Rule::RateLimit) => Outcome::REJECTED,
         (_, Rule::WordedRefusal | Rule::NotStarted) => Outcome::Declined,
         // A partial failure says that some work was done, whatever the agent does next.
@@ -39,7 +52,11 @@ pub(super) fn is_rejection(status: u16) -> bool {
     reading.kind == Kind::Rejection || reading.rule == Rule::KeyInUse
 }
 
-/// The outcome of a request that has an error instead of a status. `None` if the message does not say.
+/// The outcome of a request that has an error instead of a status.
+///
+/// The message must name a status, such as 503, or show that no response arrived, as "timed out" does. Other messages,
+/// such as "something went wrong" or "template not found", yield `None`: their outcomes have only an invented status,
+/// which would claim that the server responded.
 pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
     let reading = reader::read(Input::ClientError(message), Call::default());
     let outcome = to_outcome(reading);
@@ -55,8 +72,9 @@ pub(super) fn of_span_error(message: &str) -> Option<Outcome> {
         return Some(to_outcome(reading));
     }
 
-    // No specific rule matched. A message of several words was written by whoever handled the call, so a response
-    // arrived, unless the message is about the connection or only says that the tool failed.
+    // No specific rule matched, so a heuristic guesses whether a response arrived. Several words, as in "something went
+    // wrong", probably come from the code that handled the call. A single word, such as "Error", shows nothing. Nor
+    // does a message that mentions the connection, or only says that the tool failed.
     let message = message.to_lowercase();
     let has_several_words = message.contains([' ', '_']);
     let may_lack_response = message.contains("connect") || message.contains("error running tool");

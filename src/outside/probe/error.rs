@@ -14,7 +14,7 @@ pub enum Error {
     Unreachable { target: String, problem: String },
     /// The very first request, which has a new key and no fault, did not succeed.
     FirstRequest { response: String },
-    /// The first count failed.
+    /// The service's effects could not be counted before the first write, so no write was sent. Holds the reason.
     Count(String),
     /// The async runtime could not start.
     Runtime(io::Error),

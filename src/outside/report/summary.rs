@@ -143,8 +143,9 @@ const fn total_label(kind: OutcomeKind) -> &'static str {
 
 fn strategy_line(run: &Trace) -> String {
     let strategy = &run.scenario().strategy;
-    // Both branches describe how the agent chooses its key. Scripts compare the released text, which is `words`. Only a
-    // run that adds to its scenario, with a circumstance or a `pinned` or `hashed` key, gets the newer `phrase`.
+    // `words` and `phrase` both describe how the agent chooses its idempotency key. Scripts compare this line, so a
+    // plain scenario keeps the wording of earlier releases, `words`. A run is more than a plain scenario if it has a
+    // circumstance, or a `pinned` or `hashed` key. Such a run gets the newer wording, `phrase`.
     let key = if run.spec().is_scenario_only() { strategy.key.words() } else { run.spec().key().phrase() };
     format!("{}: {key}, {}", truncated_name(&strategy.title()), strategy.verify.words())
 }

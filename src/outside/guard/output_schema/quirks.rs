@@ -1,26 +1,29 @@
-//! The values for which an MCP SDK may apply a JSON Schema keyword differently from our validator.
+//! Finds the cases in which the guard cannot predict whether a client accepts a tool's result.
 //!
-//! For example, JavaScript rounds integers above 2⁵³, which can change the result of `maximum`. The guard then cannot
-//! predict whether the SDK accepts a tool's result. The TypeScript SDK validates with Ajv, and Python's with
-//! `jsonschema`. `SMALL_NUMBERS` and `NO_WHOLE_FLOAT` are custom formats of our validator.
+//! The client's MCP SDK checks the result against the tool's JSON Schema. The guard predicts that check with its own
+//! validator, but the two can disagree. For example, 2⁵³ + 1 exceeds a `maximum` of 2⁵³, yet JavaScript rounds it down
+//! and accepts it. For such a keyword, this module returns a second schema, which allows only the predictable values.
 
 use serde_json::{Value, json};
 
 use super::dialect::{Dialect, Draft};
 use super::validator::{LARGE_NUMBER, NO_WHOLE_FLOAT, SMALL_NUMBERS, has_large_number};
 
-/// The members of JavaScript's `Object.prototype`. Ajv finds them in every object.
+/// The members of JavaScript's `Object.prototype`. Ajv, the TypeScript SDK's validator, finds them in every object.
 const INHERITED_MEMBERS: &str = "constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString toString \
     valueOf __proto__ __defineGetter__ __defineSetter__ __lookupGetter__ __lookupSetter__";
-/// For `multipleOf`, Ajv divides and parses the quotient's text. It misreads a larger quotient, such as `1e+21`.
+/// The largest quotient for which Ajv's `multipleOf` is trusted. Ajv divides, and parses the quotient's text as an
+/// integer. That goes wrong once JavaScript prints the quotient with an exponent, as in `1e+21`.
 const QUOTIENT_MAX: f64 = 1e20;
 
-/// A schema for the content on which the SDK and our validator agree about a keyword. `None` if they always agree.
+/// A schema that allows only the values for which the SDK and our validator apply `keyword` alike. `None` if they
+/// always agree. `dialect` says which SDK validates.
 ///
 /// For `"multipleOf": 5`, the `keyword_value` is 5, and the returned schema allows the numbers between -2⁵³ and 2⁵³.
 pub(super) fn predictable_values(dialect: Dialect, keyword: &str, keyword_value: &Value) -> Option<Value> {
     match (dialect, keyword) {
         // These keywords compare numbers, and two large numbers may become equal when JavaScript rounds them.
+        // Our validator's custom format `SMALL_NUMBERS` excludes such numbers.
         (_, "uniqueItems") => Some(json!({ "format": SMALL_NUMBERS })),
         (_, "enum" | "const" | "minimum" | "maximum" | "exclusiveMinimum" | "exclusiveMaximum")
             if has_large_number(keyword_value) =>
@@ -37,12 +40,12 @@ pub(super) fn predictable_values(dialect: Dialect, keyword: &str, keyword_value:
                 INHERITED_MEMBERS.split(' ').filter(|name| mentions(keyword_value, name)).collect();
             if inherited.is_empty() { None } else { Some(json!({ "required": inherited })) }
         }
-        // `1.0` is an integer to our validator, but not in draft 4.
+        // `1.0` is an integer to our validator, but not in draft 4. The custom format `NO_WHOLE_FLOAT` excludes it.
         (Dialect::Python(Draft::V4), "type") if mentions(keyword_value, "integer") => {
             Some(json!({ "format": NO_WHOLE_FLOAT }))
         }
-        // In this draft, `jsonschema` has rules of its own for which members and items have been evaluated. No content
-        // is predictable, which the schema `false` expresses.
+        // In this draft, the Python SDK's validator has rules of its own for which members and items have been
+        // evaluated. No content is predictable, which the schema `false` expresses.
         (Dialect::Python(Draft::V2019), "unevaluatedItems" | "unevaluatedProperties") => Some(Value::Bool(false)),
         _ => None,
     }

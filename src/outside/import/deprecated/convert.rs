@@ -74,6 +74,7 @@ impl From<&task::Call> for Call {
     fn from(call: &task::Call) -> Self {
         let end = |outcome| match outcome {
             Outcome::Status(status) => End::Answered(status),
+            // An error message gets an invented status: 400 if it is worded like a refusal, and otherwise 500.
             Outcome::Declined => End::Answered(400),
             Outcome::Failed | Outcome::AmbiguousError | Outcome::Unconfirmed => End::Answered(500),
             Outcome::TimedOut => End::TimedOut,

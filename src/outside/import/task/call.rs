@@ -64,8 +64,8 @@ pub(in crate::import) enum Outcome {
     Reset,
     /// No connection was made.
     NotSent,
-    /// An error message that is worded like a refusal. It counts as no effect. If the same call then succeeds, its
-    /// arguments were not the reason, so the importer revises this to `AmbiguousError`.
+    /// An error message that is worded like a refusal, such as "template not found". It counts as no effect. If the
+    /// same call then succeeds, its arguments were not the reason, so the importer revises this to `AmbiguousError`.
     Declined,
     /// An error message without a known cause, such as "something went wrong". It counts as no effect. If the agent
     /// repeats the call instead of correcting it, the importer revises this to `AmbiguousError`.
@@ -77,7 +77,9 @@ pub(in crate::import) enum Outcome {
 }
 
 impl Outcome {
+    /// A success, with an invented status: the log need not contain a 200.
     pub(in crate::import) const SUCCESS: Self = Self::Status(200);
+    /// A refusal with no effect, such as a rate limit, with an invented status. Unlike `Declined`, it is never revised.
     pub(in crate::import) const REJECTED: Self = Self::Status(400);
 
     /// The HTTP status, or `None` if there was no response. An error message gets the nearest status, because a

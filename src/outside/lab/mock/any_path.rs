@@ -26,7 +26,7 @@ pub(super) struct AnyPath {
 }
 
 impl AnyPath {
-    /// `None` unless the options ask for it.
+    /// `None` unless the user passed `--any-path`.
     pub(super) fn new(engine: &Engine) -> Option<Self> {
         engine.options().any_path.as_ref()?;
         Some(Self { engine: engine.clone(), buffer: RequestBuffer::default() })
@@ -50,7 +50,7 @@ impl AnyPath {
             }
         };
 
-        let call = self.call_if_write(head, &body);
+        let call = self.describe_write_or_count_unmatched(head, &body);
         attempt.set_body(&body, call.is_some());
         let Some(call) = call else { return Ok(into_reply(self.success(None))) };
         if let Some(vendor) = VendorRule::of(&self.engine.setup().scenario.contract)
@@ -94,21 +94,24 @@ impl AnyPath {
             .any(|pattern| pattern.matches_route(&head.method, head.uri.path()) && pattern.matches_body(&body))
     }
 
-    /// Describes a write for the engine. Any other request is only counted.
-    fn call_if_write(&self, head: &Parts, body: &Bytes) -> Option<Call> {
+    /// Returns `None` for a request that is not a write, after counting it for the report's warnings.
+    fn describe_write_or_count_unmatched(&self, head: &Parts, body: &Bytes) -> Option<Call> {
         let options = self.engine.options();
         let has_match_option = !options.any_path_writes.is_empty();
         if !self.is_write(head, body) {
             if !has_match_option && matches!(head.method, Method::PUT | Method::DELETE) {
-                // The report warns of these requests, because the user may have meant to test them.
+                // A PUT or DELETE changes data, but is not tested by default. It gets a warning of its own in the
+                // report, because the user may have meant to test it.
                 self.engine.record_unmatched_write();
             }
+            // This total covers every request that is not a write, including such a PUT or DELETE.
             self.engine.record_unmatched();
             return None;
         }
 
-        let rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
-        let mut call = Call::http(head, body, options.key.as_deref(), &rule);
+        let key_rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
+        let mut call = Call::http(head, body, options.key.as_deref(), &key_rule);
+        // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.
         call.identity = call.identity.with_declared_write(has_match_option);
         // Lets the engine recognise a repeated PUT that only overwrites, and so is no second effect.
         call.url_write = Some(UrlWrite::of(head, body));
@@ -123,6 +126,7 @@ impl AnyPath {
     /// Responds with the body that the user passed to `--any-path`, or else with a default.
     fn success(&self, effect: Option<ChargeId>) -> BufferedResponse {
         let body = match self.engine.options().any_path.as_deref() {
+            // The option holds the response body, which is empty if `--any-path` was passed without a value.
             Some("") | None => json!({ "ok": true, "id": effect.map(|id| id.to_string()) }).to_string(),
             Some(body) => body.to_owned(),
         };

@@ -148,8 +148,9 @@ fn inherit_ending(node: &mut CallNode, request: &Request, wrapper: &Request, wra
     } else {
         // The tool failed after its request took effect. The call must not get an outcome that means "no effect".
         match failure {
-            // These would deny the effect, so the call keeps its success.
+            // A refusal or an unsent request would deny the effect, so the call keeps its success.
             Outcome::Status(..500) | Outcome::Declined | Outcome::NotSent => return,
+            // `Failed`, an error without a known cause, also counts as no effect. `AmbiguousError` allows for one.
             Outcome::Failed => Outcome::AmbiguousError,
             other => other,
         }

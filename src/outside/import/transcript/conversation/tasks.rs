@@ -152,8 +152,8 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
         let route = Fingerprint::of(&write.operation);
         let mut call = LoggedCall { name: write.task_name, turn, ..write.call.grouping_facts(route) };
 
-        // Missing arguments count as unknown, so any later call could be the retry. But if such a call was declined,
-        // its arguments were really empty.
+        // Missing arguments count as unknown, so any later call could be the retry. But if the tool's error is worded
+        // like a refusal (`Declined`), the call's arguments were really empty.
         if write.call.outcome() == Some(Outcome::Declined) {
             call.arguments.get_or_insert(&empty_arguments);
         }
