@@ -18,7 +18,7 @@ pub mod advise {
 
 pub mod assumption {
     pub use crate::search::assumption::{
-        Assumption, AssumptionKind, PERSON_WAITS, of, proviso, shown_by, wrongly_assumed,
+        Assumption, AssumptionKind, PERSON_WAITS, contradicted_by, of, proviso, wrongly_assumed,
     };
     pub use crate::search::culprit::Culprit;
     pub use crate::search::safety::assumed::{Assumptions, FailedAssumption, harm_of};

@@ -117,7 +117,7 @@ pub fn of(spec: &RunSpec) -> Vec<Assumption> {
 }
 
 /// The assumptions that a simulated run contradicts, beginning with the cause of its first harm.
-pub fn shown_by(run: &Trace) -> Vec<Assumption> {
+pub fn contradicted_by(run: &Trace) -> Vec<Assumption> {
     let causes = cause::causes_of_harm(run, run.worst(), &of(run.spec()));
     causes.into_iter().map(|cause| cause.assumption).collect()
 }

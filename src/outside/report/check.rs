@@ -201,7 +201,7 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     if let Some(culprit) = assumption::Culprit::of(run, run.worst()) {
         report.line(format!("Cause: {}.", culprit.describe(spec)));
     }
-    report.lines(assumption::wrongly_assumed(&assumption::shown_by(run)));
+    report.lines(assumption::wrongly_assumed(&assumption::contradicted_by(run)));
     // If the spec is more than a scenario, `CheckResult::text` has already printed the setup.
     if spec.is_scenario_only() {
         report.line(format!("Setup: {}.", spec.setup()));

@@ -85,7 +85,7 @@ fn possible_causes(run: &Trace) -> &'static [&'static str] {
 fn a_wrong_run_names_its_first_cause_first_and_every_worker_and_lease_that_did_harm() {
     for file in incidents(3_000) {
         let run = read(&file).simulate().unwrap();
-        let shown = assumption::shown_by(&run);
+        let shown = assumption::contradicted_by(&run);
         let names: Vec<&str> = shown.iter().map(|assumption| assumption.kind.name()).collect();
         if run.worst().is_honest() {
             assert!(names.is_empty(), "{file}: {names:?}");
