@@ -13,76 +13,83 @@ use crate::search::{Bounds, Delays, FaultKind, Forbid};
 /// The faults that provoke a retry, but make no two requests overlap.
 const LOSSES: [FaultKind; 3] = [FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost];
 
-/// How many chunks (units of search work) run before the next check for a failure.
-const CHUNKS: usize = 32;
+/// A search splits its fault plans into chunks. This many are searched at a time, so that a failure ends it early.
+const CHUNKS_PER_STEP: usize = 32;
 
 /// A run of `retryscope explore` that the recommended policy passes.
 #[derive(Clone, Debug)]
 pub struct CiSearch {
     bounds: Bounds,
-    /// `false` stands for the option `--no-copies`.
-    allows_copies: bool,
+    /// `false` stands for the option `--no-copies`. `true` adds no copies of its own: `bounds` decides the faults.
+    keeps_any_copies: bool,
 }
 
 impl SpecAdvice {
     /// The widest search that the recommended policy passes with today's service. `None` if there is none.
     pub fn ci_search(&self) -> Option<CiSearch> {
+        // If the recommended policy is safe without a change to the service, no fault has to be left out.
         if self.results().is_recommendation_safe() {
-            return Some(CiSearch { bounds: self.bounds(), allows_copies: true });
+            return Some(CiSearch { bounds: self.bounds(), keeps_any_copies: true });
         }
 
-        let policy = self.recommended();
+        let recommended_run = self.recommended();
         let widest_first = [
-            self.search_avoiding_service_weaknesses(&policy),
+            self.search_avoiding_service_weaknesses(&recommended_run),
             // `LOSSES` has no copies, so this search needs no `--no-copies`.
-            CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, allows_copies: true },
+            CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, keeps_any_copies: true },
         ];
-        widest_first.into_iter().find(|search| search.is_passed_by(&policy))
+        widest_first.into_iter().find(|search| search.is_passed_by(&recommended_run))
     }
 
     /// The full search, minus any long delays and copies that this service cannot handle.
-    fn search_avoiding_service_weaknesses(&self, policy: &RunSpec) -> CiSearch {
-        let sends_once = policy.key().pin().is_some_and(Pin::sends_once);
-        let forgets_keys = self.changes().is_some_and(|changes| changes.service().contains(&ServiceChange::KeepKeys));
+    fn search_avoiding_service_weaknesses(&self, run: &RunSpec) -> CiSearch {
+        let never_resends = run.key().pin().is_some_and(Pin::sends_once);
+        let must_keep_keys_longer =
+            self.changes().is_some_and(|changes| changes.service().contains(&ServiceChange::KeepKeys));
 
-        let delays = match key_expiry_margin(policy.settings()) {
-            // If keys are kept for 24 h, the recipe resends for 23 h, which leaves a margin of 1 h. A resend that is
-            // delayed for longer can arrive after its key has expired, so the only delay to try is the margin itself.
-            Some(margin) if forgets_keys && !sends_once => Delays::Listed(vec![margin]),
+        let delays = match key_expiry_margin(run.settings()) {
+            // If keys are kept for 24 h, the recommended client resends for 23 h, which leaves a margin of 1 h. A
+            // resend that is delayed for longer can arrive after its key has expired, and take effect again. The client
+            // cannot stop a request in flight, so such delays would always fail CI. Try only the margin itself.
+            //
+            // A client that never resends needs no such limit: its one request takes effect once, however late.
+            Some(margin) if must_keep_keys_longer && !never_resends => Delays::Listed(vec![margin]),
             // Try every delay that changes the order of events.
             _ => Delays::Critical,
         };
 
-        // The recipe sends once if the service cannot be relied on to recognise a repeat, and a copy is a repeat too.
-        let allows_copies = !sends_once && !runs_repeats_concurrently(&policy.settings().contract);
-        CiSearch { bounds: Bounds { delays, ..self.bounds() }, allows_copies }
+        // A copy is harmless only if the service recognises it as a repeat, even while the original is running. The
+        // recommended client gives up resending if the service cannot be relied on to recognise repeats.
+        let keeps_any_copies = !never_resends && !runs_repeats_concurrently(&run.settings().contract);
+        CiSearch { bounds: Bounds { delays, ..self.bounds() }, keeps_any_copies }
     }
 }
 
 impl CiSearch {
-    fn is_passed_by(&self, policy: &RunSpec) -> bool {
-        let mut search = if self.allows_copies {
-            policy.exploration(self.bounds.clone(), ANY_HARM.to_vec())
+    fn is_passed_by(&self, run: &RunSpec) -> bool {
+        let mut search = if self.keeps_any_copies {
+            run.exploration(self.bounds.clone(), ANY_HARM.to_vec())
         } else {
-            policy.exploration_without_copies(self.bounds.clone(), ANY_HARM.to_vec())
+            run.exploration_without_copies(self.bounds.clone(), ANY_HARM.to_vec())
         };
         let never_cancelled = || false;
         let mut has_more_work = true;
         while has_more_work && search.failure().is_none() {
-            has_more_work = search.advance(CHUNKS, never_cancelled);
+            has_more_work = search.advance(CHUNKS_PER_STEP, never_cancelled);
         }
         if search.failure().is_some() {
             return false;
         }
 
-        // A pass does not count if a run had too many events, or if a circumstance could not be simulated.
-        search.findings().too_long == 0 && policy.unsimulated_circumstances().is_empty()
+        // Finding no failure proves nothing if part of the search was skipped: a run was cut off for having too many
+        // events (`too_long` counts those runs), or a circumstance could not be simulated.
+        search.findings().too_long == 0 && run.unsimulated_circumstances().is_empty()
     }
 
     /// The options of the command.
     pub fn options(&self) -> String {
         let mut options = vec![self.bounds.options()];
-        if !self.allows_copies {
+        if !self.keeps_any_copies {
             options.push("--no-copies".to_owned());
         }
         if let Delays::Listed(delays) = &self.bounds.delays {
@@ -100,7 +107,7 @@ impl CiSearch {
             ));
         }
         let mut left_out = Vec::new();
-        if !self.allows_copies {
+        if !self.keeps_any_copies {
             left_out.push("copied requests".to_owned());
         }
         if let Delays::Listed(delays) = &self.bounds.delays {

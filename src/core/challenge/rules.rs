@@ -1,13 +1,15 @@
 //! The rules of a challenge: its goal, and the moves that the player has.
 //!
-//! A *move* is a fault or a circumstance. For example, these rules allow two of three circumstances, and no fault:
+//! A *move* adds one fault (such as a lost message) or one circumstance (such as a restart) to a run. The game offers
+//! moves as *tricks*: `Lose`, `Hold` and `Copy` add a fault, and the other tricks add a circumstance. The move limit
+//! and the par count both kinds. For example, these rules allow two of three circumstances, and no fault:
 //!
 //! ```json
 //! { "moves": 2, "without": ["faults"], "circumstances": ["model-rewords", "agent-restarts", "second-worker"] }
 //! ```
 //!
-//! A challenge is called a *level* here only if it lists its tricks instead, as in `{ "tricks": ["lose", "crash"] }`.
-//! The player of a level chooses when a circumstance happens. In other challenges, the file decides that.
+//! A challenge can list its tricks instead, as in `{ "tricks": ["lose", "crash"] }`. The player then chooses when a
+//! circumstance happens. Without such a list, the file decides that.
 //!
 //! In a `break` challenge, the player makes the moves. In a `mend` challenge, the player submits a retry policy, the
 //! *fix*, and a search tests it with all the moves.
@@ -35,16 +37,16 @@ pub struct ChallengeRules {
     pub goal: Option<Goal>,
     /// The most faults and circumstances in one run.
     pub move_limit: u32,
-    /// The tricks of a level. Empty in any other challenge.
+    /// The tricks that the file lists. If it lists none, [`Self::offers_trick`] applies a default.
     pub tricks: Vec<Trick>,
     /// The *par*, the fewest moves that solve the challenge, if the file states it. Otherwise a search finds it.
     pub par: Option<usize>,
-    /// The circumstances that the player can choose, or with which a fix is tested. In a level, they come from its
-    /// tricks, as `agent-restarts` does from `crash`. They have default times, which a player's move replaces.
+    /// The circumstances that the player can choose, or with which a fix is tested. Listed tricks supply them,
+    /// as `crash` supplies `agent-restarts`. They have default times, which a player's move replaces.
     pub circumstances: Vec<Circumstance>,
-    /// The faults that do not count as a solution, and with which a fix is not tested.
+    /// Forbidden faults. A run that uses one does not solve a `break` challenge, and a fix is not tested with them.
     pub without: Vec<Exclusion>,
-    /// The faults that count as a solution, but do not earn the best mark.
+    /// Discouraged faults. A run that uses one can solve a `break` challenge, but does not get the best grade.
     pub best_without: Vec<Exclusion>,
     /// The lifetimes that a fix can give its pinned key.
     pub key_lifetimes: Vec<SimDuration>,
@@ -82,17 +84,19 @@ impl ChallengeRules {
         !self.tricks.is_empty()
     }
 
-    /// Whether the player may use this trick. Outside a level, the tricks are `Lose`, `Hold` and `Copy`, unless
-    /// `without` excludes them.
+    /// Whether the player may use this trick. If no tricks are listed, the default is `Lose`, `Hold` and `Copy`.
+    ///
+    /// Excluding `Faults` removes all three, and excluding `Copies` removes `Copy`. Excluding `LateRequests` leaves
+    /// `Hold`, because the player may still hold a response. The game itself then refuses to hold a request.
     pub fn offers_trick(&self, trick: Trick) -> bool {
         if self.lists_tricks() {
             return self.tricks.contains(&trick);
         }
-        let is_excluded = trick == Trick::Copy && self.without.contains(&Exclusion::Copies);
-        trick.is_fault() && self.allows_faults() && !is_excluded
+        let is_forbidden_copy = trick == Trick::Copy && self.without.contains(&Exclusion::Copies);
+        trick.is_fault() && self.allows_faults() && !is_forbidden_copy
     }
 
-    /// The circumstance that one of a level's tricks adds, with its default time.
+    /// The circumstance that a listed trick adds, with its default time.
     pub fn circumstance_of(&self, trick: Trick) -> Option<&Circumstance> {
         if !self.tricks.contains(&trick) {
             return None;
@@ -101,8 +105,10 @@ impl ChallengeRules {
         self.circumstances.iter().find(|circumstance| circumstance.kind() == kind)
     }
 
-    /// The player holds at most one message in each hand. Each held message needs a button for its release, so a level
-    /// with the full number of trick buttons allows only one hand.
+    /// How many messages the player can hold back at once. The game keeps each in a place that it calls a *hand*.
+    ///
+    /// A held message adds a button that releases it. With two hands and one message held, every trick can still be on
+    /// offer, so five tricks and that button would exceed `TRICK_BUTTONS_MAX`. With one hand, it replaces `Hold`.
     pub(super) fn usable_hands(&self) -> usize {
         if count_buttons(&self.tricks) < TRICK_BUTTONS_MAX { 2 } else { 1 }
     }
@@ -185,6 +191,7 @@ impl Exclusion {
         match self {
             Self::Faults => true,
             Self::LateRequests => kind == FaultKind::RequestLate,
+            // `Leased` makes copies too: a queue redelivers the request when its lease expires without a response.
             Self::Copies => matches!(kind, FaultKind::Copied | FaultKind::Leased),
         }
     }
@@ -193,6 +200,7 @@ impl Exclusion {
         let mut requests = plan.calls.iter().map(|call| call.request);
         match self {
             Self::Faults => !plan.is_empty(),
+            // `Delayed` has a fixed delay, and `Drawn` has a random one.
             Self::LateRequests => requests.any(|request| {
                 matches!(request, RequestDelivery::Once(MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. }))
             }),

@@ -231,15 +231,15 @@ impl Live {
             message_count: 0,
             scenario,
         };
-        live.classify_scenario_args();
+        live.register_scenario_args();
         live.load_existing_charges();
         live
     }
 
     /// A new trace has already numbered the scenario's own arguments. The interner must use the same numbers.
-    fn classify_scenario_args(&mut self) {
+    fn register_scenario_args(&mut self) {
         for n in 0..self.journal.trace.args_known() {
-            self.interner.classify_args(self.journal.trace.args(ArgsId(n)), ArgsId(n));
+            self.interner.register_args(self.journal.trace.args(ArgsId(n)), ArgsId(n));
         }
     }
 

@@ -1,5 +1,7 @@
-//! The JSON Schema of the files that contain a scenario. It adds what the type `Scenario` cannot hold: `whatIf`, and
-//! the keys `pinned` and `hashed`. A test writes it to `assets`.
+//! The JSON Schema of the files that contain a scenario. A test writes it to `assets`.
+//!
+//! A file can say more than the type `Scenario` can hold, so this module extends the derived schema. It adds the field
+//! `whatIf`, and two more ways to choose an idempotency key: `pinned` and `hashed`.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};
@@ -23,9 +25,16 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
     // A strategy is a preset's name (alternative 0) or an object. Files also accept `pinned-key` and `hashed-key`.
     root["$defs"]["StrategyByName"]["anyOf"][0]["enum"] = json!(Policy::names());
 
-    let keys = root["$defs"]["KeyPolicy"]["oneOf"].as_array_mut().expect("the keys are a list of words");
-    keys.push(word("hashed", "A hash of the tool and the arguments of each call, without the operation ID."));
-    keys.push(word("pinned", "A key that is saved with the first arguments under the operation ID, as `once` does."));
+    // The derived schema of `KeyPolicy` has one alternative for each string that it accepts.
+    let key_policies = root["$defs"]["KeyPolicy"]["oneOf"].as_array_mut().expect("the keys are a list of words");
+    key_policies.push(string_constant_schema(
+        "hashed",
+        "A hash of the tool and the arguments of each call, without the operation ID.",
+    ));
+    key_policies.push(string_constant_schema(
+        "pinned",
+        "A key that is saved with the first arguments under the operation ID, as `once` does.",
+    ));
 
     let strategy = &mut root["$defs"]["Strategy"]["properties"];
     strategy["keyLifetime"] = json!({
@@ -54,6 +63,6 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
     Schema::try_from(root).expect("an object")
 }
 
-fn word(word: &str, description: &str) -> Value {
-    json!({ "type": "string", "const": word, "description": description })
+fn string_constant_schema(value: &str, description: &str) -> Value {
+    json!({ "type": "string", "const": value, "description": description })
 }

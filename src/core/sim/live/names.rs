@@ -1,7 +1,11 @@
 //! Interns the keys, arguments and customers that clients send.
 //!
-//! The simulator compares numbers, so each distinct value gets one. Arguments get two more numbers. Equal arguments
-//! share a *fingerprint*. Arguments share a *look-alike class* if they agree in the fields that a lookup compares.
+//! The simulator compares numbers, so each distinct value gets one. A set of arguments has three numbers:
+//!
+//! - Its `ArgsId` says where the trace stores it. A new trace numbers the scenario's own arguments before any client
+//!   calls, and can give two ids to the equal arguments of two tasks. So different ids do not prove a difference.
+//! - Its *fingerprint* is the same for all equal arguments: it is the first of their ids.
+//! - Its *look-alike class* is the same for all arguments that agree in the fields that a lookup compares.
 //!
 //! For example, two charges of $49.00 to `acme` with different descriptions have two fingerprints, but one class.
 
@@ -49,12 +53,12 @@ pub struct Newest {
 pub(super) struct Interner {
     /// How the service tells the arguments apart.
     pub(super) classes: ArgsClasses,
-    /// Says which arguments look alike.
+    /// The kind of write that the service performs, such as a charge. It decides which fields a lookup compares.
     effect: Effect,
-    /// Arguments by their canonical JSON.
+    /// The first id of each distinct set of arguments, by its canonical JSON.
     args: BTreeMap<String, ArgsId>,
     latest_args: Option<ArgsId>,
-    /// Look-alike classes, by the canonical form of their shared fields.
+    /// Look-alike classes, by the canonical form of the fields that a lookup compares.
     look_alikes: BTreeMap<String, u32>,
     customers: BTreeMap<String, u32>,
     pub(super) keys: BTreeMap<String, KeyId>,
@@ -102,13 +106,13 @@ impl Interner {
         }
         self.args_bytes += canonical.len();
         let id = trace.learn_args(args);
-        self.classify_args(trace.args(id), id);
+        self.register_args(trace.args(id), id);
         id
     }
 
-    /// Registers the fingerprint and look-alike class of these arguments.
-    pub(super) fn classify_args(&mut self, args: &Args, id: ArgsId) {
-        // Equal arguments of two tasks can have two ids. The first of those ids is the fingerprint of both.
+    /// Adds arguments that the trace has already numbered to `self.args`, and records their fingerprint and class.
+    pub(super) fn register_args(&mut self, args: &Args, id: ArgsId) {
+        // If equal arguments are already registered, their id stays and serves as the fingerprint.
         let ArgsId(fingerprint) = *self.args.entry(key::canonical(&args.to_value())).or_insert(id);
         let look_alike = self.intern_look_alike(args);
         self.classes.learn(ArgsClass { look_alike, fingerprint });
@@ -118,18 +122,21 @@ impl Interner {
     pub(super) fn intern_look_alike(&mut self, args: &Args) -> u32 {
         let customer = args.customer().map_or_else(String::new, |customer| customer.to_string());
         let customer = intern(&mut self.customers, customer);
-        let fields = self.shared_fields(args);
+        let fields = self.canonical_lookup_fields(args);
         let look_alike = intern(&mut self.look_alikes, fields);
         self.classes.learn_customer(look_alike, customer);
         look_alike
     }
 
-    /// The canonical form of the fields that look-alikes share.
-    fn shared_fields(&self, args: &Args) -> String {
-        let alike = self.effect.alike(args).into_iter();
-        key::canonical(&alike.map(|(name, value)| (name, value.clone())).collect())
+    /// The canonical JSON of only those arguments that a lookup compares.
+    fn canonical_lookup_fields(&self, args: &Args) -> String {
+        let compared_fields = self.effect.alike(args).into_iter();
+        key::canonical(&compared_fields.map(|(name, value)| (name, value.clone())).collect())
     }
 
+    /// Translates a client's query into the simulator's numbers, without interning anything.
+    ///
+    /// For a page (`Newest`), only the customer is translated. The caller filters the matches by `object` and `after`.
     pub(super) fn lookup_for(&self, query: &Query) -> LookupQuery {
         match query {
             Query::All | Query::Newest(Newest { customer: None, .. }) => LookupQuery::All,
@@ -140,7 +147,7 @@ impl Interner {
                 LookupQuery::Customer(known.copied().unwrap_or(UNKNOWN_ID))
             }
             Query::Like(args, since) => {
-                let class = self.look_alikes.get(&self.shared_fields(args)).copied().unwrap_or(UNKNOWN_ID);
+                let class = self.look_alikes.get(&self.canonical_lookup_fields(args)).copied().unwrap_or(UNKNOWN_ID);
                 // Time zero means no limit. `Some` would exclude the charges from before the run.
                 let since = if *since == Time::ZERO { None } else { Some(*since) };
                 LookupQuery::LookAlike { class, since }
