@@ -184,7 +184,7 @@ impl Comparison {
     }
 
     /// Whether two responses are equal, apart from the fields that change on every retry.
-    pub(super) fn has_same_content(&self, one: &Reply, other: &Reply) -> bool {
+    pub(super) fn is_equal_ignoring_retry_changes(&self, one: &Reply, other: &Reply) -> bool {
         if one.has_same_content(other) {
             return true;
         }

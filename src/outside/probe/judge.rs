@@ -91,8 +91,8 @@ fn fail(defect: Defect, summary: impl Into<String>) -> Finding {
 }
 
 /// `Err` means "decided early", and not "failed". For example, `self.ensure_no_duplicate()?` skips the later rules if
-/// it finds a duplicate. A whole check returns a `Rule<Finding>`, whose finding counts the same in `Ok` and in `Err`.
-type Rule<T = ()> = Result<T, Finding>;
+/// it finds a duplicate. A whole check returns `OrFinding<Finding>`, which means the same in `Ok` and in `Err`.
+type OrFinding<T = ()> = Result<T, Finding>;
 
 /// The result of a check.
 pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
@@ -160,7 +160,7 @@ struct Judge<'a> {
 }
 
 impl Judge<'_> {
-    fn decide(&self, check: Check, control: Option<&Trial>) -> Rule<Finding> {
+    fn decide(&self, check: Check, control: Option<&Trial>) -> OrFinding<Finding> {
         self.ensure_trial_was_carried_out()?;
         match check {
             Check::Replay => self.replay().map_err(|finding| self.explain_replay(finding)),
@@ -182,7 +182,7 @@ impl Judge<'_> {
         }
     }
 
-    fn ensure_trial_was_carried_out(&self) -> Rule {
+    fn ensure_trial_was_carried_out(&self) -> OrFinding {
         if let Some(problem) = &self.trial.problem {
             return Err(unknown(problem));
         }
@@ -202,7 +202,7 @@ impl Judge<'_> {
     }
 
     /// The response to the trial's first request, which must be a new, successful operation.
-    fn require_first_success(&self) -> Rule<&Reply> {
+    fn require_first_success(&self) -> OrFinding<&Reply> {
         let first = self.trial.first();
         match first.success() {
             None => Err(self.not_accepted_finding()),

@@ -1,5 +1,5 @@
-//! Reads a response in free text. Only its first and last lines can report a failure, so a timeout in the middle of a
-//! returned log does not count.
+//! Reads a response in free text. Its first and last lines decide whether it is a failure, so a timeout in the middle
+//! of a returned log does not count. Once they show a failure, [`error::read`] may use the whole text to classify it.
 //!
 //! An error is *reported* if the protocol flags it, or if the text opens like an error. In any other text, a timeout is
 //! only a *guess*, because the words may be stored data.
@@ -10,7 +10,8 @@
 //! | "Payment API timed out" | `Neutral` | A guessed timeout |
 //! | "Created ticket: Login timed out" | `Confirmation` | A success |
 //!
-//! Readings and rules are ordered from success to unknown outcome, so `max` picks the worse one.
+//! A [`Rule`] names what was recognised, such as a timeout. A [`Reading`] is a rule plus whether it was reported
+//! or guessed. Both are ordered from success to unknown outcome, so `max` picks the worse one.
 
 use super::content::ContentReader;
 use super::lines::{END_BYTES, Lines, Quotes, only_closes_brackets, without_quotes};
@@ -52,10 +53,12 @@ fn read_message(text: &str, reader: ContentReader<'_>) -> Reading {
     if reader.is_inside_error {
         return error::read(text, reader).into();
     }
+    // `Lines` removes echoes of the call's arguments, so that the caller's own words are not read as a failure.
     let lines = Lines::new(text, reader.arguments, END_BYTES);
     if opening(&lines.first) == Opening::Error {
         let reading = Reading::from(error::read(text, reader));
-        // The table heading `id,status,error` only seems to open like an error.
+        // A data row, such as the table heading `id,status,error`, may open like an error by chance. It is still read
+        // as an error, but an unknown outcome is then only a guess.
         return if is_data_row(&lines.first) { reading.into_guess() } else { reading };
     }
     Reading::from(read_unreported(text, &lines, reader)).into_guess()
@@ -89,12 +92,7 @@ fn starts_with_timestamp(line: &str) -> bool {
 fn read_unreported(text: &str, lines: &Lines, reader: ContentReader<'_>) -> Rule {
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
-
-    // The first sentence always counts. Later text counts if it may be a status: "Message saved. Delivery timed out."
-    let later_statuses =
-        [after_first_sentence, last_line].into_iter().filter(|part| is_short(part) || opening(part) == Opening::Error);
-    let worst_failure = later_statuses.chain([first_sentence]).filter_map(stated_failure).max();
-    if let Some(failure) = worst_failure {
+    if let Some(failure) = worst_stated_failure(first_sentence, after_first_sentence, last_line) {
         // A timeout leaves the outcome unknown, whatever else the text says. After a milder failure, such as
         // "HTTP 404", the whole text is read again as an error message.
         return if failure.is_ambiguous() { failure } else { error::read(text, reader) };
@@ -106,6 +104,13 @@ fn read_unreported(text: &str, lines: &Lines, reader: ContentReader<'_>) -> Rule
         return Rule::StillRunning;
     }
     if opening(&lines.first) == Opening::Confirmation { Rule::Confirmed } else { Rule::NoError }
+}
+
+fn worst_stated_failure(first_sentence: &str, after_first_sentence: &str, last_line: &str) -> Option<Rule> {
+    // The first sentence always counts. Later text counts if it may be a status: "Message saved. Delivery timed out."
+    let later_statuses =
+        [after_first_sentence, last_line].into_iter().filter(|part| is_short(part) || opening(part) == Opening::Error);
+    later_statuses.chain([first_sentence]).filter_map(stated_failure).max()
 }
 
 fn is_short(sentence: &str) -> bool {
@@ -164,6 +169,7 @@ fn stated_failure(sentence: &str) -> Option<Rule> {
     // "Request timeout set to 30" reports no timeout.
     matches.remove_overlaps(List::Setting, &[List::Timeout, List::BareTimeout]);
     let explicit = error::explicit_failure(&matches);
+    // `Timeout` lists phrases such as "timed out". `BareTimeout` is the noun nearly alone, as in "Operation timeout".
     let bare_timeout = matches.has(List::BareTimeout).then_some(Rule::Timeout);
     [explicit, bare_timeout].into_iter().flatten().max()
 }
@@ -171,15 +177,17 @@ fn stated_failure(sentence: &str) -> Option<Rule> {
 /// Reads the *label* of a line: its first few words, up to a colon.
 fn opening(line: &str) -> Opening {
     let line = without_quotes(line, Quotes::All);
-    // Positions in `Matches` count `RuntimeException` as two words.
+    // `Matches` gives positions in words, and splits `RuntimeException` into two. The label is measured in the same
+    // way, so that a phrase starts in the label if its position is below `label_word_count`.
     let label = before_colon(&line).split_whitespace().take(OPENING_WORDS);
-    let label_end: usize = label.map(|word| words::split(word).len()).sum();
+    let label_word_count: usize = label.map(|word| words::split(word).len()).sum();
 
     // The whole line is matched, because later words may deny the label, as in `error: null`.
     let matches = Matches::new(&line);
-    let position_in_label = |list| matches.ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_end);
+    let position_in_label =
+        |list| matches.ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_word_count);
     let error_at = position_in_label(List::ErrorOpening);
-    // "Not created" confirms nothing.
+    // A confirmation counts only if no negation comes before it: "Not created" confirms nothing.
     let confirmation_at = position_in_label(List::Confirmation)
         .filter(|at| position_in_label(List::Negation).is_none_or(|negation_at| negation_at > *at));
 

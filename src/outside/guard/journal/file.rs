@@ -25,6 +25,7 @@ const HEADER_BYTES: u64 = 100;
 /// Saving a record uses a different `UPDATE` statement for each set of changed columns, so the cache must be large.
 const CACHED_STATEMENTS_MAX: usize = 64;
 /// `secure_delete` overwrites deleted arguments, and macOS only flushes to the disk with `fullfsync`.
+/// `journal_size_limit` shrinks the write-ahead log to at most 8 MiB when the log is reset.
 const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA fullfsync = ON; PRAGMA journal_size_limit = 8388608;";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,7 +36,7 @@ enum Contents {
 }
 
 pub(super) fn open(path: &Path, lock_timeout: Duration) -> Result<Connection> {
-    create_if_missing(path)?;
+    ensure_database_file(path)?;
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let mut connection = Connection::open_with_flags(path, flags)?;
     connection.busy_timeout(lock_timeout)?;
@@ -53,9 +54,9 @@ pub(super) fn open(path: &Path, lock_timeout: Duration) -> Result<Connection> {
     Ok(connection)
 }
 
-/// Creates an empty file that only its owner can read. `SQLite` gives its `-wal` and `-shm` files the same permissions.
-/// Fails if the path names something that cannot be a database.
-fn create_if_missing(path: &Path) -> Result<()> {
+/// If the file is missing, creates an empty one that only its owner can read. `SQLite` gives its `-wal` and `-shm`
+/// files the same permissions. Fails if the path names something that cannot be a database.
+fn ensure_database_file(path: &Path) -> Result<()> {
     if !path.exists() {
         if let Some(directory) = path.parent() {
             files::create_private_dirs(directory)?;
@@ -81,7 +82,7 @@ fn create_if_missing(path: &Path) -> Result<()> {
 
 /// Fails if the database is corrupt, belongs to another program or has a newer format.
 fn inspect(connection: &Connection) -> Result<Contents> {
-    if is_empty(connection)? {
+    if needs_initial_schema(connection)? {
         return Ok(Contents::Empty);
     }
     let contents = if (1..VERSION).contains(&version(connection)?) {
@@ -94,8 +95,8 @@ fn inspect(connection: &Connection) -> Result<Contents> {
     if integrity == "ok" { Ok(contents) } else { Err(JournalError::Corrupt) }
 }
 
-/// Fails if the database is neither empty nor a journal.
-fn is_empty(connection: &Connection) -> Result<bool> {
+/// `true` for an empty database and `false` for a journal. Fails for the database of another program.
+fn needs_initial_schema(connection: &Connection) -> Result<bool> {
     let query = "SELECT application_id, user_version, (SELECT count(*) FROM sqlite_schema) \
         FROM pragma_application_id, pragma_user_version";
     let (application_id, version, schema_entries) =
@@ -134,7 +135,7 @@ fn enable_write_ahead_log(connection: &Connection, lock_timeout: Duration) -> Re
 fn update_schema(connection: &mut Connection) -> Result<()> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
     // Check again under the lock, because another process may have created or upgraded the table in the meantime.
-    if is_empty(&transaction)? {
+    if needs_initial_schema(&transaction)? {
         transaction.execute_batch(include_str!("schema.sql"))?;
         transaction.pragma_update(None, "application_id", APPLICATION_ID)?;
         transaction.pragma_update(None, "user_version", VERSION)?;

@@ -9,7 +9,7 @@ use crate::import::transcript::unread::{CALL_KEYS, has_call_keys};
 /// The members that hold OTLP resources and scopes.
 const GROUP_KEYS: &str = "resourceSpans resource_spans batches scopeSpans scope_spans instrumentationLibrarySpans \
     instrumentation_library_spans";
-/// The members under which other formats keep their records.
+/// The members under which other formats keep their records. Both lists are separated by spaces.
 const CONTAINER_KEYS: &str = "data result results log trace traces observations runs post patch messages traj \
     trajectory trajectories simulations input output items history contents conversation conversations request body";
 
@@ -87,11 +87,15 @@ pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordK
     }
 
     // The remaining signs of a message are weak. `{"type": "chat", "messages": [...]}` is still a container.
+    // `CONTAINER_KEYS` is too broad for this test, because a message may have an `input` or a `result` too.
     let holds_records =
         has_any(&["messages", "traj", "trajectory", "history", "conversation", "observations", "spans"]);
     if holds_records {
         return None;
     }
+
+    // `has_call_keys` finds an object that is a call, as `{"tool": ..., "args": ...}` is. `CALL_KEYS` finds an object
+    // that holds calls, as `{"tool_calls": [...]}` does.
     let resembles_message = has_any(&["role", "type", "jsonrpc"])
         || has_call_keys(keys.iter())
         || (has("name") && has("arguments"))

@@ -4,9 +4,9 @@
 //! example, it sends A, abandons B, retries A and retries B. That must give two effects, and A's first result twice.
 //!
 //! A retry is *answered* if it gets the result, or the refusal that this service gives to every completed repeat. A
-//! `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
+//! rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
-use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
+use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, OrFinding, fail, pass, unknown, warn};
 use crate::probe::comparison::Relation;
 use crate::probe::trial::{Ending, Role, Trial};
 
@@ -28,7 +28,7 @@ impl Judge<'_> {
     }
 
     /// Applies the rules in the order of the harm that they find.
-    fn audit(&self, operations: &[Trial]) -> Rule<Finding> {
+    fn audit(&self, operations: &[Trial]) -> OrFinding<Finding> {
         self.ensure_no_operation_ran_twice(operations)?;
         self.ensure_new_keys_are_accepted()?;
         self.ensure_no_key_is_stuck(operations)?;
@@ -37,7 +37,7 @@ impl Judge<'_> {
         Ok(self.harmless_history(operations))
     }
 
-    fn ensure_no_operation_ran_twice(&self, operations: &[Trial]) -> Rule {
+    fn ensure_no_operation_ran_twice(&self, operations: &[Trial]) -> OrFinding {
         if let Some(effects) = self.effects
             && effects > operations.len() as u64
         {
@@ -47,7 +47,7 @@ impl Judge<'_> {
     }
 
     /// A history ends at the first key that gets no answer, so only the last key can be stuck.
-    fn ensure_no_key_is_stuck(&self, operations: &[Trial]) -> Rule {
+    fn ensure_no_key_is_stuck(&self, operations: &[Trial]) -> OrFinding {
         if self.retry_is_answered() {
             return Ok(());
         }
@@ -58,7 +58,7 @@ impl Judge<'_> {
         }
     }
 
-    fn ensure_no_operation_was_lost(&self, operations: &[Trial]) -> Rule {
+    fn ensure_no_operation_was_lost(&self, operations: &[Trial]) -> OrFinding {
         if self.shares_a_result(operations) {
             return Err(fail(Defect::WrongReplay, "requests with different keys got the same result"));
         }
@@ -71,7 +71,7 @@ impl Judge<'_> {
         Ok(())
     }
 
-    fn ensure_every_effect_is_proven(&self, operations: &[Trial]) -> Rule {
+    fn ensure_every_effect_is_proven(&self, operations: &[Trial]) -> OrFinding {
         if self.trial.exchanges.iter().any(|exchange| matches!(exchange.ending, Ending::TimedOut)) {
             return Err(unknown("a request timed out and may still take effect; raise --timeout"));
         }

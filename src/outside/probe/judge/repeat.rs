@@ -5,7 +5,7 @@
 //!
 //! `self.effects` is the number of effects counted in the trial, or `None` if the probe has no reliable count.
 
-use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
+use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, OrFinding, fail, pass, unknown, warn};
 use crate::probe::Check;
 use crate::probe::catalog::COPIES;
 use crate::probe::comparison::Relation;
@@ -15,7 +15,7 @@ use crate::probe::trial::{Ending, Exchange, Role, Trial};
 impl Judge<'_> {
     /// Judges plain retries, which resend a completed request unchanged. Here and below, a retry is *answered* if it
     /// gets the result, or the refusal that this service gives to every completed repeat.
-    pub(super) fn replay(&self) -> Rule<Finding> {
+    pub(super) fn replay(&self) -> OrFinding<Finding> {
         let original = self.require_first_success()?;
         self.ensure_no_duplicate()?;
         self.ensure_retry_is_answered("of a completed request")?;
@@ -115,7 +115,7 @@ impl Judge<'_> {
 
     /// Judges the retry of a completed request under `circumstances` such as "after the restart". Harmless deviations,
     /// such as another status, are left to `replay`.
-    pub(super) fn later_retry(&self, circumstances: &str) -> Rule<Finding> {
+    pub(super) fn later_retry(&self, circumstances: &str) -> OrFinding<Finding> {
         self.require_first_success()?;
         self.ensure_no_duplicate()?;
         self.ensure_retry_is_answered(circumstances)?;
@@ -130,7 +130,7 @@ impl Judge<'_> {
         Ok(pass(format!("1 effect for a retry {circumstances}")))
     }
 
-    pub(super) fn reordered_json(&self) -> Rule<Finding> {
+    pub(super) fn reordered_json(&self) -> OrFinding<Finding> {
         self.require_first_success()?;
         self.ensure_no_duplicate()?;
         let retry = self.trial.last();
@@ -144,7 +144,7 @@ impl Judge<'_> {
     }
 
     /// `control` sends a new key to the second instance, to show that it works and that its effects are counted.
-    pub(super) fn second_instance(&self, control: Option<&Trial>) -> Rule<Finding> {
+    pub(super) fn second_instance(&self, control: Option<&Trial>) -> OrFinding<Finding> {
         // The check has one trial with a single retry, and then several rounds of simultaneous copies.
         if self.trial.first().role == Role::Copy {
             return self.concurrent();
@@ -167,7 +167,7 @@ impl Judge<'_> {
     }
 
     /// Judges one round of simultaneous copies, and the retry that follows them.
-    pub(super) fn concurrent(&self) -> Rule<Finding> {
+    pub(super) fn concurrent(&self) -> OrFinding<Finding> {
         self.ensure_no_duplicate().map_err(|finding| self.explain_race(finding))?;
         let original = self.observations.results(self.trial).next().ok_or_else(|| self.not_accepted_finding())?;
         if !self.retry_is_answered() {
@@ -217,12 +217,12 @@ impl Judge<'_> {
         finding
     }
 
-    pub(super) fn disconnect(&self) -> Rule<Finding> {
+    pub(super) fn disconnect(&self) -> OrFinding<Finding> {
         if self.trial.first().role == Role::Truncated { self.truncated_request() } else { self.hang_up() }
     }
 
     /// Judges a request that was cut off in the middle of its body, and its complete retry.
-    fn truncated_request(&self) -> Rule<Finding> {
+    fn truncated_request(&self) -> OrFinding<Finding> {
         self.ensure_no_duplicate().map_err(|finding| finding.with_cause(Cause::IncompleteBody))?;
         if self.truncated_request_took_effect() {
             let status = self.trial.last().describe_status();
@@ -244,7 +244,7 @@ impl Judge<'_> {
     }
 
     /// Judges a request whose response the probe did not wait for, and its retry.
-    fn hang_up(&self) -> Rule<Finding> {
+    fn hang_up(&self) -> OrFinding<Finding> {
         self.ensure_no_duplicate()?;
         self.ensure_new_keys_are_accepted()?;
         if !self.retry_is_answered() {

@@ -4,9 +4,9 @@
 //! *result*, a success that reports the finished operation: "201, order 7". If the probe has a reliable count of the
 //! orders, `effects` must be `Some(1)`. Otherwise it is `None`, and the responses are the only evidence.
 //!
-//! A `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
+//! A rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
-use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, unknown, warn};
+use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, OrFinding, fail, unknown, warn};
 use crate::evidence;
 use crate::probe::Check;
 use crate::probe::comparison::Relation;
@@ -15,7 +15,7 @@ use crate::probe::trial::{Ending, Exchange};
 
 impl Judge<'_> {
     /// One key must have at most one effect and one result. Without a count, a second result shows a second effect.
-    pub(super) fn ensure_no_duplicate(&self) -> Rule {
+    pub(super) fn ensure_no_duplicate(&self) -> OrFinding {
         let requests = self.trial.exchanges.len();
         match self.effects {
             Some(effects @ 2..) => {
@@ -63,7 +63,7 @@ impl Judge<'_> {
     }
 
     /// Requires positive evidence: a count, replay markers, or equal responses that identify the operation.
-    pub(super) fn ensure_one_effect_is_proven(&self) -> Rule {
+    pub(super) fn ensure_one_effect_is_proven(&self) -> OrFinding {
         if let Some(effects) = self.effects {
             return if effects == 0 { Err(unknown(NO_EFFECT)) } else { Ok(()) };
         }
@@ -101,7 +101,7 @@ impl Judge<'_> {
     }
 
     /// If the service gives each result an id, a successful last retry must have one too, unlike a bare `{"ok": true}`.
-    pub(super) fn ensure_retry_has_id(&self) -> Rule {
+    pub(super) fn ensure_retry_has_id(&self) -> OrFinding {
         let Some(retry) = self.trial.last().success() else { return Ok(()) };
         let Some(first) = self.observations.results(self.trial).next() else { return Ok(()) };
         let original = self.observations.results(self.trial).find(|reply| reply.names_object()).unwrap_or(first);
@@ -115,13 +115,13 @@ impl Judge<'_> {
     }
 
     /// Warns about harmless differences between a replay and the original response.
-    pub(super) fn ensure_same_response(&self, reply: &Reply, original: &Reply) -> Rule {
+    pub(super) fn ensure_same_response(&self, reply: &Reply, original: &Reply) -> OrFinding {
         let deviation =
             if original.location_fingerprint.is_some() && reply.location_fingerprint != original.location_fingerprint {
                 "lost the original Location header".to_owned()
             } else if reply.status != original.status {
                 format!("got {} instead of {}", reply.describe_status(), original.describe_status())
-            } else if !self.comparison.has_same_content(reply, original) {
+            } else if !self.comparison.is_equal_ignoring_retry_changes(reply, original) {
                 "got a different body".to_owned()
             } else if !reply.is_readable() && reply.location.is_none() {
                 "got a body that could not be decoded and compared".to_owned()
@@ -132,7 +132,7 @@ impl Judge<'_> {
     }
 
     /// A refused retry says nothing about the key if the service refuses the payload under any key.
-    pub(super) fn ensure_new_keys_are_accepted(&self) -> Rule {
+    pub(super) fn ensure_new_keys_are_accepted(&self) -> OrFinding {
         if !self.observations.accepts_new_operations() {
             return Err(unknown("the service refuses this payload under any new key; put {{unique}} in --data"));
         }
@@ -146,7 +146,7 @@ impl Judge<'_> {
 
     /// The retry of a request that is known to have succeeded must get a final answer. `circumstances` is for the
     /// message, such as "after the restart".
-    pub(super) fn ensure_retry_is_answered(&self, circumstances: &str) -> Rule {
+    pub(super) fn ensure_retry_is_answered(&self, circumstances: &str) -> OrFinding {
         let retry = self.trial.last();
         if self.retry_is_answered() {
             Ok(())

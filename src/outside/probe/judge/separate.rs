@@ -10,9 +10,9 @@
 //! `self.effects` is the number of effects in the whole trial: normally 2 if both requests ran, and 1 if the second was
 //! replayed or refused. It is `None` without a reliable `--count`, and the responses alone must then decide.
 //!
-//! In a `Rule<Finding>`, both `Ok` and `Err` hold the trial's result. `Err` only lets a helper end the check with `?`.
+//! In `OrFinding<Finding>`, `Ok` and `Err` hold the trial's result. `Err` only lets a helper end the check with `?`.
 
-use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
+use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, OrFinding, fail, pass, unknown, warn};
 use crate::probe::Check;
 use crate::probe::comparison::Relation;
 use crate::probe::observations::Counting;
@@ -34,7 +34,8 @@ enum Handling {
 }
 
 impl Judge<'_> {
-    pub(super) fn new_key(&self) -> Rule<Finding> {
+    /// The check sends one payload under two keys, and expects both requests to be carried out.
+    pub(super) fn new_key(&self) -> OrFinding<Finding> {
         let second = self.trial.last();
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
@@ -42,9 +43,12 @@ impl Judge<'_> {
         let original = self.trial.first().success().ok_or_else(|| self.not_accepted_finding())?;
         let reply = second.success().ok_or_else(|| self.not_accepted_finding())?;
 
+        // The ids differ or, without ids, only the numbers in the bodies do, as in "order 1" and "order 2".
         let are_results_distinct = reply.evidence.is_distinct_from(&original.evidence);
-        // If every request has the same payload, a service that deduplicates by payload writes only once, so the count
-        // seems to have stalled. An equal id then shows the replay, unless the status is only 202 (Accepted).
+
+        // A service that deduplicates by payload writes only once for all requests with this payload. The count then
+        // stops rising and is considered unreliable, so the evidence of a replay is that both responses have one id.
+        // An id in a 202 (Accepted) response does not count.
         let is_replay_by_payload = self.observations.counting == Counting::StoppedRising
             && reply.status != Some(202)
             && reply.names_same_object(original);
@@ -63,6 +67,7 @@ impl Judge<'_> {
         })
     }
 
+    /// The check sends one request without a key, and expects a success, or a 400 without an effect.
     pub(super) fn missing_key(&self) -> Finding {
         let request = self.trial.first();
         let status = request.describe_status();
@@ -87,8 +92,9 @@ impl Judge<'_> {
         }
     }
 
-    /// Two different requests without a key are separate operations. A service may store both under one empty key.
-    pub(super) fn two_missing_keys(&self, control: Option<&Trial>) -> Rule<Finding> {
+    /// The check sends two payloads without a key, and expects both to be carried out. A faulty service treats a
+    /// missing key as the key "", and so replays the first response to the second request.
+    pub(super) fn two_missing_keys(&self, control: Option<&Trial>) -> OrFinding<Finding> {
         // The first request need not have an effect, because an earlier probe may have stored the empty key already.
         let original = self.trial.first().success().ok_or_else(|| self.not_accepted_finding())?;
         let second = self.trial.last();
@@ -109,26 +115,10 @@ impl Judge<'_> {
         }
 
         let handling = self.handling_of_second(original, "--other-data", control)?;
-        if handling == Handling::Replayed {
-            // A service that deduplicates by payload may replay an earlier request with `--other-data`. That is the
-            // right result for this payload, so no write was lost.
-            let has_own_result = second.raised_count()
-                || second
-                    .success()
-                    .is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
-            if has_own_result {
-                return Ok(match self.effects {
-                    // Two effects have passed above, so the count shows fewer effects than there are results.
-                    Some(_) => unknown(NO_EFFECT),
-                    None => pass("a key is optional: two requests without one got their own results"),
-                });
-            }
-            if second.success().is_some() {
-                return Ok(fail(
-                    Defect::WrongReplay,
-                    "a second, different request without a key got a success response, but was not carried out",
-                ));
-            }
+        if handling == Handling::Replayed
+            && let Some(finding) = self.keyless_replay_finding(original)
+        {
+            return Ok(finding);
         }
 
         Ok(if self.effects == Some(0) {
@@ -140,7 +130,31 @@ impl Judge<'_> {
         })
     }
 
-    pub(super) fn changed_body(&self, control: Option<&Trial>) -> Rule<Finding> {
+    /// Judges a second request without a key that seems replayed. `None` if it neither succeeded nor raised the count.
+    fn keyless_replay_finding(&self, original: &Reply) -> Option<Finding> {
+        let second = self.trial.last();
+        // A service that deduplicates by payload may replay an earlier request with `--other-data`. That is the
+        // right result for this payload, so no write was lost.
+        let has_own_result = second.raised_count()
+            || second.success().is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
+        if has_own_result {
+            return Some(match self.effects {
+                // The caller has already passed a success with two effects, so the count has missed a result.
+                Some(_) => unknown(NO_EFFECT),
+                None => pass("a key is optional: two requests without one got their own results"),
+            });
+        }
+        if second.success().is_some() {
+            return Some(fail(
+                Defect::WrongReplay,
+                "a second, different request without a key got a success response, but was not carried out",
+            ));
+        }
+        None
+    }
+
+    /// The check sends two payloads under one key, and expects the second to be refused with 422.
+    pub(super) fn changed_body(&self, control: Option<&Trial>) -> OrFinding<Finding> {
         let second = self.trial.last();
         let original = self.require_first_success()?;
         let handling = self.handling_of_second(original, "--other-data", control)?;
@@ -154,7 +168,7 @@ impl Judge<'_> {
             // A second `PUT /orders/ID` may update the order, which changes the response but adds no row.
             let may_be_update = self.observations.has_unique_paths
                 && !reply.is_marked_replay
-                && !self.comparison.has_same_content(reply, original);
+                && !self.comparison.is_equal_ignoring_retry_changes(reply, original);
             return Ok(if may_be_update {
                 warn("a different payload to the same path was accepted, and may have updated the resource")
             } else {
@@ -169,8 +183,9 @@ impl Judge<'_> {
         })
     }
 
+    /// The check reuses a key as another user or at another endpoint, and expects a new operation or a refusal.
     /// Judges `user-scope` or `route-scope`. `part` is "user" or "endpoint", and `option` is the flag that changes it.
-    pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> Rule<Finding> {
+    pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> OrFinding<Finding> {
         let status = self.trial.last().describe_status();
         let original = self.require_first_success()?;
         let reveals_id = self.trial.last().reply().is_some_and(|reply| self.is_same_result(reply, original));
@@ -187,7 +202,7 @@ impl Judge<'_> {
     }
 
     /// What became of the second request. `option` names the part that changed, for the messages.
-    fn handling_of_second(&self, original: &Reply, option: &str, control: Option<&Trial>) -> Rule<Handling> {
+    fn handling_of_second(&self, original: &Reply, option: &str, control: Option<&Trial>) -> OrFinding<Handling> {
         let second = self.trial.last();
         if second.reply().is_some_and(|reply| self.is_replay_of(original, reply)) {
             return Ok(Handling::Replayed);
@@ -237,7 +252,8 @@ impl Judge<'_> {
         }
 
         // Separate tables can issue the same id, so the content must match too.
-        let has_original_content = self.comparison.has_same_content(reply, original) || reply.quotes(original);
+        let has_original_content =
+            self.comparison.is_equal_ignoring_retry_changes(reply, original) || reply.quotes(original);
         let has_same_id = self.comparison.relation(reply, original) == Relation::Same;
         if !has_original_content || !has_same_id {
             return false;
@@ -251,7 +267,7 @@ impl Judge<'_> {
     }
 
     /// What became of a second request that got an error or no response.
-    fn handling_of_unsuccessful_second(&self, option: &str) -> Rule<Handling> {
+    fn handling_of_unsuccessful_second(&self, option: &str) -> OrFinding<Handling> {
         let second = self.trial.last();
         if self.second_has_effect() {
             Err(fail(Defect::RefusedWrite, format!("{option} got {}, but took effect", second.describe_status())))
@@ -274,6 +290,8 @@ impl Judge<'_> {
             // No id decides. "Sent to Bob" after "Sent to Ann" is a new result, but "Sent at 12" after "Sent at 11"
             // may be a replay.
             Relation::Unclear => {
+                // Without ids, `is_distinct_from` means "the same words with other numbers". `new_key` accepts that as
+                // two results. This rule is stricter, because the numbers may be times.
                 let only_numbers_differ = reply.evidence.is_distinct_from(&original.evidence);
                 let has_other_words = !reply.has_same_content(original) && !only_numbers_differ;
                 has_other_words || !reply.fields.has_same_paths(&original.fields)
@@ -283,7 +301,8 @@ impl Judge<'_> {
     }
 }
 
-/// A service may show each user only their own effects, so `user-scope` also counts as the other user.
+/// Whether the count rose when read with the other user's credentials. `user-scope` takes this second count because
+/// a service may hide Bob's orders from Ann.
 fn raised_other_users_count(trial: &Trial) -> bool {
     trial.counted_as_other_user.is_some_and(|increase| increase > 0)
 }

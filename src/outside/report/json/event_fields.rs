@@ -21,10 +21,12 @@ impl EventJson {
             // Only one end of this message was observed.
             EventKind::Sent(message) if trace.is_unseen(message.id) => "unseen",
             EventKind::Sent(Message { delivery: Delivery::Lost, .. }) => "lost",
+            // Every other kind is named after its variant.
             other => other.into(),
         };
 
         let message = event.what.message().map_or(Value::Null, |id| message_json(trace, id));
+        // `until()` is the future time that the event schedules: an arrival, a deadline or the end of a wait.
         let until_field = if let EventKind::Sent(_) = event.what { "arrivesAtMs" } else { "untilMs" };
         let details =
             merge_non_null([message, fields_of_kind(trace, event.what), json!({ until_field: event.what.until() })]);
@@ -39,9 +41,11 @@ fn fields_of_kind(trace: &Trace, what: EventKind) -> Value {
         EventKind::Committed { charge, key, .. } => {
             json!({ "charge": charge.to_string(), "key": key_text(trace, key) })
         }
+        // The charge existed before the run started.
         EventKind::Stood { charge } => json!({ "charge": charge.to_string() }),
         EventKind::Replayed { charge, .. } => json!({ "charge": charge.map(|charge| charge.to_string()) }),
         EventKind::Refused { refusal, .. } => json!({ "refusal": refusal.to_string() }),
+        // The service read its ledger for a lookup.
         EventKind::Read { found, lag, .. } => {
             let lag = (!lag.is_zero()).then(|| lag.as_ms());
             json!({ "charge": found.map(|charge| charge.to_string()), "lagMs": lag })

@@ -1,4 +1,5 @@
-//! Inputs that would take exponential time or memory without the limits. None may be read as harmless.
+//! Tests the reader's limits on nesting depth and line length, which bound its time and memory. An error beyond a
+//! limit must be read as an unknown outcome, because the unread part may report a timeout.
 
 use super::super::content::DEPTH_MAX;
 use super::super::error::LINE_BYTES_MAX;
@@ -45,7 +46,7 @@ fn a_timeout_is_ambiguous_at_every_depth_of_nested_strings() {
 fn an_ordinary_error_stays_ordinary_within_the_limit() {
     let nest = |levels: usize| format!("{}\"no\"{}", r#"{"error":"#.repeat(levels), "}".repeat(levels));
     assert_eq!(read_logged(&nest(DEPTH_MAX - 1), Unflagged), Rule::OtherError);
-    // The parser has a limit of its own.
+    // 127 and 129 are on either side of the JSON parser's own limit of 128 levels.
     for levels in [DEPTH_MAX, 127, 129, 10_000] {
         assert_eq!(read_logged(&nest(levels), Unflagged), Rule::OverLimit, "{levels}");
     }
