@@ -10,13 +10,16 @@
 //! [`Trace::key_text`] turns the [`Key`] of the first agent's second attempt into `task-42-retry2`.
 #![warn(missing_docs)]
 
+mod agents;
 pub mod cause;
 mod deprecated;
+mod derived;
 pub mod divergence;
 pub mod event;
 mod expectations;
 pub mod feed;
 pub mod idle;
+mod ids;
 pub mod judgement;
 pub(crate) mod key_miss;
 mod label;
@@ -55,13 +58,11 @@ use std::sync::{Arc, OnceLock};
 use crate::model::fault::RequestDelivery;
 use crate::model::participants::NamedArgs;
 use crate::model::spec::{HasSpec, KeySource, RunSpec};
-use crate::model::task::Args;
-use crate::model::{AgentId, ArgsId, Effect, Scenario, SimDuration, Strategy, Task, TaskId, Text, Time};
+use crate::model::{Scenario, SimDuration, TaskId, Text, Time};
 pub use log::work;
 use log::{Log, count_work};
 use steps::HarnessStep;
 use timeline::Timeline;
-use world::Charge;
 
 /// A scenario and the events of its run, in time order.
 ///
@@ -74,6 +75,7 @@ pub struct Trace {
     /// The text of each [`Key::Given`], indexed by [`KeyId`]. The text of any other key is computed when needed.
     given_keys: Vec<Text>,
     log: Log,
+    /// What a simulated harness did between the events, such as saving a key.
     steps: Vec<HarnessStep>,
     /// Present if the run was observed on real systems rather than simulated.
     observed: Option<Arc<Observed>>,
@@ -84,7 +86,7 @@ pub struct Trace {
 
 #[derive(Clone, Debug)]
 struct IdTables {
-    /// Indexed by [`ArgsId`].
+    /// Indexed by `ArgsId`.
     args: Vec<NamedArgs>,
     task_by_agent: Vec<TaskId>,
 }
@@ -140,8 +142,6 @@ impl Trace {
     pub fn scenario(&self) -> &Scenario {
         self.spec.settings()
     }
-
-    // ── Events and messages ──────────────────────────────────────────────────────────────────────
 
     /// All events, in time order. They count as [`work`], by which tests measure the cost of drawing a frame.
     pub fn events(&self) -> &[Event] {
@@ -230,237 +230,6 @@ impl Trace {
         let index = self.log.event_count_before(at).checked_sub(1)?;
         Some(self.log.events[index].at)
     }
-
-    // ── Derived data ─────────────────────────────────────────────────────────────────────────────
-
-    fn timeline(&self) -> &Timeline {
-        self.timeline.get_or_init(|| {
-            let mut timeline = Timeline::new(&self.id_tables().task_by_agent, self.knows_ledger());
-            timeline.catch_up(&self.log, &self.scenario().contract, self.scenario().network.latency);
-            Box::new(timeline)
-        })
-    }
-
-    /// All charges in commit order, including pre-existing ones.
-    pub fn ledger(&self) -> &[Charge] {
-        &self.timeline().ledger
-    }
-
-    /// An agent's actions up to and including `until`.
-    pub fn agent_actions(&self, agent: AgentId, until: Time) -> &[Action] {
-        timeline::up_to(&self.timeline().agent_actions[agent.index()], until, |action| action.at)
-    }
-
-    /// Whether any request of an agent carries a key.
-    pub fn has_keys(&self, agent: AgentId) -> bool {
-        // An agent's action needs an extra line only to show a key.
-        self.agent_actions(agent, self.end()).last().is_some_and(|last| last.extra_lines_so_far() > 0)
-    }
-
-    /// The service's actions up to and including `until`.
-    pub fn service_actions(&self, until: Time) -> &[Action] {
-        timeline::up_to(&self.timeline().service_actions, until, |action| action.at)
-    }
-
-    /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`. A *belief* is what the agent
-    /// can conclude from what it has seen, such as `Unknown` after a timeout.
-    pub fn beliefs(&self, agent: AgentId, until: Time) -> &[(Time, (Belief, bool))] {
-        timeline::up_to(&self.timeline().beliefs[agent.index()], until, |(since, _)| *since)
-    }
-
-    /// Each change of the ledger's status up to `until`.
-    pub fn ledger_statuses(&self, until: Time) -> &[(Time, LedgerStatus)] {
-        timeline::up_to(&self.timeline().ledger_statuses, until, |(since, _)| *since)
-    }
-
-    /// The keys and locks that expire up to `until` or the end of the run, whichever is earlier.
-    pub fn expiries(&self, until: Time) -> &[(Time, Expiry)] {
-        timeline::up_to(&self.timeline().expiries.in_order, until.min(self.end()), |(at, _)| *at)
-    }
-
-    /// Messages that were lost or did not take exactly the network latency, in sending order.
-    pub fn irregular_messages(&self) -> &[MessageId] {
-        &self.timeline().irregular_messages
-    }
-
-    /// The longest periods without events.
-    pub fn idle(&self) -> &IdlePeriods {
-        &self.timeline().idle
-    }
-
-    /// The run's counts. For an observed run, `by_task[0]` counts the charges of its worst task.
-    pub fn tally(&self) -> Tally {
-        let mut tally = self.timeline().tally;
-        // If three observed tasks have 1, 1 and 0 charges, the worst count is 0. The timeline says 1, because it sees
-        // only the tasks that have a commit event.
-        let worst_task_charges = &mut tally.by_task[0];
-        if *worst_task_charges == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
-            *worst_task_charges = 0;
-        }
-        tally
-    }
-
-    // ── Resolving ids ────────────────────────────────────────────────────────────────────────────
-
-    fn id_tables(&self) -> &IdTables {
-        self.id_tables.get_or_init(|| IdTables {
-            args: self.spec.arguments(),
-            task_by_agent: self.spec.participants().agents().map(|agent| agent.task).collect(),
-        })
-    }
-
-    /// The idempotency key as it is sent to the service.
-    pub fn key_text(&self, key: Key) -> String {
-        match key {
-            Key::Intent(args) => self.id_tables().args[args.index()].key().to_owned(),
-            Key::Attempt(agent, n) => format!("{}-retry{n}", self.generated_key_prefix(agent)),
-            Key::Run(agent, n) => format!("{}-run{n}", self.generated_key_prefix(agent)),
-            Key::Given(id) => self.given_keys[id.index()].to_string(),
-        }
-    }
-
-    /// The prefix of generated keys: the task id and, except for the first agent, the agent's number.
-    fn generated_key_prefix(&self, agent: AgentId) -> String {
-        let id = &self.task_of(agent).id;
-        match agent.index() {
-            0 => id.to_string(),
-            n => format!("{id}-agent{}", n + 1),
-        }
-    }
-
-    /// The ids of all agents.
-    pub fn agents(&self) -> impl ExactSizeIterator<Item = AgentId> {
-        let agents = (1 + self.scenario().others.len()).min(Scenario::AGENTS_MAX);
-        (0..u8::try_from(agents).unwrap_or(u8::MAX)).map(AgentId)
-    }
-
-    /// The id of an agent's task.
-    pub fn task_id_of(&self, agent: AgentId) -> TaskId {
-        self.id_tables().task_by_agent[agent.index()]
-    }
-
-    /// An agent's task.
-    pub fn task_of(&self, agent: AgentId) -> &Task {
-        let (task, ..) = self.scenario().agent_settings(agent.index());
-        task
-    }
-
-    /// Whether a real client was charged for more tasks than the scenario lists.
-    pub fn has_more_tasks(&self) -> bool {
-        let tally = self.tally();
-        let charges_of_listed_tasks: u32 = tally.by_task.iter().map(|charges| u32::from(*charges)).sum();
-        tally.charges > charges_of_listed_tasks
-    }
-
-    /// Describes the belief of an agent that has succeeded: `one charge`, `one charge each` or `more than one charge`.
-    pub fn believed_done(&self, agent: AgentId, belief: Belief) -> String {
-        let each = if self.has_more_tasks() { " each" } else { "" };
-        let more = if belief == Belief::Several { "more than " } else { "" };
-        format!("{more}one {}{each}", self.task_of(agent).effect().noun)
-    }
-
-    /// The first agent's strategy name, or the source of an observed run.
-    pub fn client_name(&self) -> String {
-        self.observed().map_or_else(|| self.scenario().strategy.title(), |observed| observed.source.to_string())
-    }
-
-    /// The tool and arguments of an agent's task or, in an observed run, of its first request.
-    pub fn tool_call_of(&self, agent: AgentId) -> (String, &Args) {
-        let task = self.task_of(agent);
-        if self.observed().is_some()
-            && let Some(first) = self.timeline().attempts.iter().find(|attempt| attempt.agent == agent)
-            && let Some(id) = first.args
-        {
-            // Observed runs store the tool's name among the arguments.
-            let args = self.args(id);
-            let tool_name = match args.map().get("tool") {
-                Some(value) => Effect::whole("tool", value),
-                None => task.tool.to_string(),
-            };
-            return (tool_name, args);
-        }
-        (task.tool.to_string(), &task.args)
-    }
-
-    /// An agent's retry strategy.
-    pub fn strategy_of(&self, agent: AgentId) -> &Strategy {
-        let (_, strategy, _) = self.scenario().agent_settings(agent.index());
-        strategy
-    }
-
-    /// The arguments with this id.
-    pub fn args(&self, args: ArgsId) -> &Args {
-        &self.id_tables().args[args.index()].args
-    }
-
-    /// The arguments of a charge. Those of a pre-existing charge come from the contract.
-    pub fn args_of(&self, charge: &Charge) -> &Args {
-        let is_pre_existing = charge.task.is_none();
-        match self.scenario().contract.ledger.get(charge.id.index()) {
-            Some(prior) if is_pre_existing => &prior.0,
-            _ => self.args(charge.args),
-        }
-    }
-
-    /// The number of registered argument sets.
-    pub fn args_known(&self) -> u32 {
-        u32::try_from(self.id_tables().args.len()).unwrap_or(u32::MAX)
-    }
-
-    /// The idempotency keys sent by real clients, or the hashed keys of a simulated run, indexed by [`KeyId`].
-    pub fn given_keys(&self) -> &[Text] {
-        &self.given_keys
-    }
-
-    // ── What is known about an observed run ──────────────────────────────────────────────────────
-
-    /// The limits of the evidence for an observed run. `None` for a simulated run.
-    pub fn observed(&self) -> Option<&Observed> {
-        self.observed.as_deref()
-    }
-
-    /// Marks the run as observed, replacing any earlier description.
-    pub fn observe(&mut self, observed: Observed) {
-        self.observed = Some(Arc::new(observed));
-        self.timeline = OnceLock::new();
-    }
-
-    /// Edits the description of an observed run, creating it if needed.
-    pub fn amend(&mut self, change: impl FnOnce(&mut Observed)) {
-        let mut observed = self.observed().cloned().unwrap_or_else(|| Observed::whole(Text::new("a record")));
-        change(&mut observed);
-        self.observe(observed);
-    }
-
-    /// Whether the whole ledger is known. Always true for a simulated run.
-    pub fn knows_ledger(&self) -> bool {
-        self.observed().is_none_or(|observed| observed.ledger_known)
-    }
-
-    /// Whether a report from the client would have been observed.
-    pub fn knows_report(&self) -> bool {
-        self.observed().is_none_or(|observed| observed.report_known)
-    }
-
-    /// Whether the service's contract is known.
-    pub fn knows_contract(&self) -> bool {
-        self.observed().is_none_or(|observed| observed.promise_known)
-    }
-
-    /// The scenario's [warnings](Scenario::warnings). Empty if its settings were only inferred from observations.
-    pub fn warnings(&self) -> Vec<String> {
-        if self.knows_contract() { self.spec.warnings() } else { Vec::new() }
-    }
-
-    /// Whether this is an observed run without a report. The client may have reported somewhere else.
-    pub fn misses_report(&self) -> bool {
-        self.observed().is_some() && self.tally().report().is_none()
-    }
-
-    /// Whether only one end of a message was observed.
-    pub fn is_unseen(&self, id: MessageId) -> bool {
-        self.observed().is_some_and(|observed| observed.unseen.binary_search(&id).is_ok())
-    }
 }
 
 impl Recorder for Trace {
@@ -469,16 +238,6 @@ impl Recorder for Trace {
         self.log.push(event);
         if let Some(timeline) = self.timeline.get_mut() {
             timeline.catch_up(&self.log, &self.spec.settings().contract, self.spec.settings().network.latency);
-        }
-    }
-}
-
-impl Action {
-    /// The underlying event, unless this is an attempt or a lookup.
-    pub fn event(self, trace: &Trace) -> Option<&Event> {
-        match self.done {
-            ActionSubject::Other(index) => trace.event(index),
-            ActionSubject::Attempt(_) | ActionSubject::Lookup(_) => None,
         }
     }
 }

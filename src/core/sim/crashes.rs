@@ -76,7 +76,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.agent.wait(Phase::Down, until);
         // A run has `rules` if it has a circumstance, or a pinned or hashed key. Only such a run can call `once`.
         if self.rules.is_some() {
-            self.end_once_call(StepKind::Restarts);
+            self.end_invocation(StepKind::Restarts);
         }
         self.log_event(self.agent_id, EventKind::HarnessCrashed { until });
     }

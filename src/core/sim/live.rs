@@ -6,7 +6,7 @@
 //!
 //! A *call* is one request of a client, numbered from 1. It goes to the mock service, or to a real one, the *upstream*.
 //! Real clients do not say which calls are retries, so the run groups calls into tasks. By default, the mock service
-//! takes two charges of the customer `acme` for one task that was charged twice.
+//! treats two charges of the customer `acme` as one task that was charged twice.
 //!
 //! For example, an HTTP server passes a client's request to [`Live::request`], and keeps the connection open. It calls
 //! [`Live::advance`] at each [`Live::next_wake`], until [`Live::take_outgoing`] returns the call's response or loss.
@@ -20,6 +20,7 @@ use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, Participants, Scenario, SimDuration, TaskId, Text, Time};
 use crate::trace::{ChargeId, Event, EventKind, Key, MessageId, Observed, Payload, Recorder, Report, Response, Trace};
 
+mod arrivals;
 mod clock;
 mod deprecated;
 mod faults;
@@ -27,6 +28,7 @@ pub(crate) mod gateway;
 mod input;
 mod intents;
 mod journal;
+mod lookups;
 mod names;
 pub(crate) mod overwrites;
 mod tasks;
@@ -178,9 +180,8 @@ pub struct Live {
     open_calls: BTreeMap<u32, OpenCall>,
     open_lookups: BTreeMap<MessageId, OpenLookup>,
     outgoing: VecDeque<Outgoing>,
-    /// `None` if the mock service handles the calls of this run. With an upstream, it maps the message number of each
-    /// request to its call number, from [`Outgoing::Work`] until the upstream responds.
-    upstream: Option<BTreeMap<u32, u32>>,
+    /// `None` if the mock service handles the calls of this run.
+    upstream: Option<upstream::Upstream>,
     /// The latest upstream charge of each task under each key.
     upstream_charges: BTreeMap<(TaskId, Option<Key>), ChargeId>,
     /// The state of the deprecated methods, which guess which request caused which effect upstream.
@@ -189,8 +190,6 @@ pub struct Live {
     assigned_tasks: Vec<Option<usize>>,
     /// The number of tasks, if it is known. Once that many have a charge, any further charge is a duplicate.
     tasks_max: Option<usize>,
-    /// Set while a further item of a bulk request is charged, so that it does not count as a duplicate of the first.
-    is_next_charge_separate: bool,
     faulted_calls: BTreeSet<u32>,
     /// The payment intents, as in Stripe's API, that are charged or cancelled.
     closed_intents: BTreeMap<String, intents::ClosedIntent>,
@@ -222,7 +221,6 @@ impl Live {
             heuristics: deprecated::Heuristics::default(),
             assigned_tasks: Vec::new(),
             tasks_max: None,
-            is_next_charge_separate: false,
             faulted_calls: BTreeSet::new(),
             closed_intents: BTreeMap::new(),
             resources: overwrites::Resources::default(),
@@ -246,7 +244,9 @@ impl Live {
     /// Stores the charges that stood in the ledger before the run, so that lookups can find them.
     fn load_existing_charges(&mut self) {
         for n in 0..self.scenario.contract.ledger.len() {
-            let look_alike = Some(self.interner.intern_look_alike(&self.scenario.contract.ledger[n].0));
+            let args = &self.scenario.contract.ledger[n].0;
+            // Charges that a lookup cannot tell apart share this number.
+            let look_alike = Some(self.interner.intern_look_alike(args));
             let charge = self.state.store.commit(LedgerRow { look_alike, at: None, key: None });
             self.log_event(AgentId(0), EventKind::Stood { charge });
         }
@@ -286,26 +286,6 @@ impl Live {
         }
         let entry = self.journal.charges.get(id.index() - existing_charges.len())?;
         Some(ChargeRef { args: self.call_args(entry.call as usize), key: entry.key, at: entry.at })
-    }
-
-    /// Runs a query against the first `visible_count` charges. The service's read lag still hides the later ones.
-    fn run_query(&self, query: &Query, visible_count: u32) -> Found {
-        let lookup = self.interner.lookup_for(query);
-        let mut matches: Vec<_> =
-            self.state.store.matching_charges(&self.interner.classes, visible_count, lookup).collect();
-
-        if let Query::Newest(Newest { object: object_type, after, .. }) = query {
-            // Pages go from newest to oldest, so the charges after the previous page have lower ids.
-            if let Some(after) = after {
-                matches.retain(|id| id < after);
-            }
-            matches.retain(|id| {
-                let Some(charge) = self.charge_ref(*id) else { return false };
-                object_type.is_none_or(|wanted| charge.args.map().get("object").is_some_and(|actual| actual == wanted))
-            });
-            matches.reverse();
-        }
-        Found { count: matches.len(), first: matches.into_iter().take(LIST_MAX).collect() }
     }
 
     /// The number of requests that clients have sent.
@@ -375,11 +355,14 @@ impl Live {
     /// |---|---|---|
     /// | The request is sent | no loss | Its arrival is in the queue. |
     /// | The request arrives | a charge, and the lost response | Nothing is in flight, so `Lost` is emitted. |
-    #[expect(clippy::disallowed_methods, reason = "a live run is always a plain scenario")]
     fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
-        let participants = Participants::new(&self.scenario);
         // The journal counts a charge as it happens, so it needs the task in advance. Most steps charge nothing.
-        let task = self.task_of_next_charge(call);
+        self.run_step_for_task(call, self.task_of_next_charge(call), action)
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "a live run is always a plain scenario")]
+    fn run_step_for_task<T>(&mut self, call: u32, task: TaskId, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
+        let participants = Participants::new(&self.scenario);
         let charges_before = self.charges().len();
         self.journal.begin_step(call, task);
 
@@ -410,13 +393,6 @@ impl Live {
             }
         }
         result
-    }
-
-    /// Call this right after the lookup's step, because the next step clears `has_lost_message`.
-    fn emit_if_lookup_lost(&mut self, lookup: MessageId) {
-        if self.journal.has_lost_message && self.open_lookups.contains_key(&lookup) {
-            self.outgoing.push_back(Outgoing::LookupLost { lookup });
-        }
     }
 
     fn log_event(&mut self, agent: AgentId, what: EventKind) {

@@ -78,7 +78,7 @@ impl<R: Recorder> Run<'_, R> {
             self.active_agents += 1;
         }
         // The agent starts over with all its attempts.
-        self.end_once_call(StepKind::RunsAgain);
+        self.end_invocation(StepKind::RunsAgain);
         self.agent.forgotten_attempts = self.agent.attempt;
         // The report cancelled the crashes that cannot harm a finished agent. They can interrupt the new call.
         self.agent.crashes_at = self.agent.crashes_at.min(self.next_crash());

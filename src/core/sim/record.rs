@@ -1,5 +1,7 @@
 //! The record that a pinning harness keeps of one operation.
 //!
+//! A *call* here is an [`Invocation`] of `once`. It spans an agent's retries, until the agent reports or restarts.
+//!
 //! For example, a first call saves a key (the state is `Ready`), sends it (`Sending`) and times out (`Unknown`). A
 //! second call sends the same key again or, if the service may have forgotten it, is blocked. A person can then resolve
 //! the record as `Completed` or `Failed`.
@@ -43,12 +45,18 @@ pub(super) struct PendingAttempt {
     pub(super) in_flight_until: Time,
 }
 
-/// One call of `once`, which lasts until its agent reports or restarts.
+/// One call of `once`.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct OnceCall {
-    pub(super) called_at: Time,
+pub(super) struct Invocation {
+    pub(super) started_at: Time,
     /// The key that this call has sent or waited for.
     pub(super) known_key: Option<Key>,
+}
+
+impl Invocation {
+    pub(super) const fn starting_at(started_at: Time) -> Self {
+        Self { started_at, known_key: None }
+    }
 }
 
 /// The record's answer to a call that wants to make an attempt.
@@ -58,9 +66,9 @@ pub(super) enum RecordDecision {
     /// The call asks again at this time, or when the record changes.
     Wait(Time),
     /// The record is completed or failed, so the call reports that and sends nothing.
-    Answer,
+    ReturnStoredResult,
     /// The service may have forgotten the key, so a resend could charge again. The call reports unknown.
-    Block,
+    KeyExpired,
 }
 
 /// What an attempt has proved.
@@ -105,7 +113,7 @@ impl Record {
     }
 
     /// Whether a call must pin a new key (S2). `is_same_write` means that the call has the record's material arguments.
-    pub(super) fn needs_new_key(&self, call: OnceCall, is_same_write: bool) -> bool {
+    pub(super) fn needs_new_key(&self, call: Invocation, is_same_write: bool) -> bool {
         match self.state {
             // Under the old key, the service may replay its rejection, so a new call needs a new key. A call that has
             // sent or waited for the old key is not new, and gets the failure as its answer.
@@ -119,14 +127,14 @@ impl Record {
     /// Whether a call answers from the record (S4), is blocked by an expired key (S6), waits (S7) or sends (S5, S8).
     pub(super) fn decide(
         &self,
-        call: OnceCall,
+        call: Invocation,
         lifetime: SimDuration,
         patience: SimDuration,
         now: Time,
     ) -> RecordDecision {
         match self.state {
-            RecordState::Completed | RecordState::Failed => return RecordDecision::Answer, // S4
-            RecordState::Ready => return RecordDecision::Send,                             // S5
+            RecordState::Completed | RecordState::Failed => return RecordDecision::ReturnStoredResult, // S4
+            RecordState::Ready => return RecordDecision::Send,                                         // S5
             RecordState::Sending | RecordState::Unknown => {}
         }
 
@@ -135,7 +143,7 @@ impl Record {
             // S6: a resend could take effect again, so only an attempt in flight can still settle the outcome.
             return match self.in_flight(now).map(|attempt| attempt.in_flight_until).max() {
                 Some(until) => RecordDecision::Wait(until),
-                None => RecordDecision::Block,
+                None => RecordDecision::KeyExpired,
             };
         }
 
@@ -143,7 +151,7 @@ impl Record {
         if let Some(newest_start) = self.in_flight(now).map(|attempt| attempt.started_at).max() {
             // With a patience of 10 s, a call at 00:04 waits until 00:10 for an attempt from 00:00. If newer attempts
             // start meanwhile, it waits until 00:14 at most, which is 10 s after the call itself.
-            let until = newest_start.min(call.called_at) + patience;
+            let until = newest_start.min(call.started_at) + patience;
             let leaves_time_to_send = until + SENDING_MARGIN < expires_at;
             if now < until && leaves_time_to_send {
                 return RecordDecision::Wait(until);

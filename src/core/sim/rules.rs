@@ -6,7 +6,7 @@
 
 use super::Run;
 use super::agent::Phase;
-use super::record::{OnceCall, Record, Version};
+use super::record::{Invocation, Record, Version};
 use crate::model::participants::rules::RunRules;
 use crate::model::spec::KeySource;
 use crate::model::strategy::KeyPolicy;
@@ -20,7 +20,7 @@ pub(super) struct DurableState {
     /// Indexed by task.
     pub(super) operations: Vec<Operation>,
     /// Each agent's current call of `once`, the code that pins keys. One such call spans all the agent's retries.
-    once_calls: Vec<Option<OnceCall>>,
+    invocations: Vec<Option<Invocation>>,
     has_repeated_turn: bool,
     pub(super) steps: Vec<HarnessStep>,
 }
@@ -41,8 +41,8 @@ impl DurableState {
         // Each agent has one task, so there are at most as many operations as agents.
         self.operations.clear();
         self.operations.resize_with(agents, Operation::default);
-        self.once_calls.clear();
-        self.once_calls.resize(agents, None);
+        self.invocations.clear();
+        self.invocations.resize(agents, None);
         self.has_repeated_turn = false;
         self.steps.clear();
     }
@@ -93,7 +93,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     #[cold]
     pub(super) fn repeat_turn(&mut self) {
         self.state.durable.has_repeated_turn = true;
-        self.end_once_call(StepKind::RepeatsTurn);
+        self.end_invocation(StepKind::RepeatsTurn);
         // The report cancelled the crashes that cannot harm a finished agent. They can interrupt the new turn.
         self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, self.now);
@@ -107,8 +107,8 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// The agent forgets its call of `once`, but the record stays.
     #[cold]
-    pub(super) fn end_once_call(&mut self, why: StepKind) {
-        *self.once_call() = None;
+    pub(super) fn end_invocation(&mut self, why: StepKind) {
+        *self.invocation() = None;
         self.log_step(why);
     }
 
@@ -116,8 +116,8 @@ impl<'a, R: Recorder> Run<'a, R> {
         &mut self.state.durable.operations[self.spec.task.index()]
     }
 
-    pub(super) fn once_call(&mut self) -> &mut Option<OnceCall> {
-        &mut self.state.durable.once_calls[self.agent_id.index()]
+    pub(super) fn invocation(&mut self) -> &mut Option<Invocation> {
+        &mut self.state.durable.invocations[self.agent_id.index()]
     }
 
     /// Logs a step of the harness, which the trace keeps beside its events.

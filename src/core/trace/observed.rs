@@ -1,7 +1,10 @@
 //! The limits of the evidence for a run that was observed rather than simulated.
 
+use std::sync::{Arc, OnceLock};
+
 use serde::{Deserialize, Serialize};
 
+use super::Trace;
 use super::event::MessageId;
 use crate::model::Text;
 use crate::model::by_name::is_default;
@@ -23,7 +26,7 @@ pub struct Observed {
     /// How many of the run's tasks are known to have had no effect.
     #[serde(default, skip_serializing_if = "is_default")]
     pub tasks_missing: usize,
-    /// The messages of which only one end was observed, in sending order.
+    /// The messages of which only the sending or only the arrival was observed, in sending order.
     pub unseen: Vec<MessageId>,
     /// Assumptions and gaps, one sentence each.
     pub notes: Vec<Text>,
@@ -41,6 +44,56 @@ impl Observed {
             unseen: Vec::new(),
             notes: Vec::new(),
         }
+    }
+}
+
+impl Trace {
+    /// The limits of the evidence for an observed run. `None` for a simulated run.
+    pub fn observed(&self) -> Option<&Observed> {
+        self.observed.as_deref()
+    }
+
+    /// Marks the run as observed, replacing any earlier description.
+    pub fn observe(&mut self, observed: Observed) {
+        self.observed = Some(Arc::new(observed));
+        self.timeline = OnceLock::new();
+    }
+
+    /// Edits the description of an observed run, creating it if needed.
+    pub fn amend(&mut self, change: impl FnOnce(&mut Observed)) {
+        let mut observed = self.observed().cloned().unwrap_or_else(|| Observed::whole(Text::new("a record")));
+        change(&mut observed);
+        self.observe(observed);
+    }
+
+    /// Whether the whole ledger is known. Always true for a simulated run.
+    pub fn knows_ledger(&self) -> bool {
+        self.observed().is_none_or(|observed| observed.ledger_known)
+    }
+
+    /// Whether a report from the client would have been observed.
+    pub fn knows_report(&self) -> bool {
+        self.observed().is_none_or(|observed| observed.report_known)
+    }
+
+    /// Whether the service's contract is known.
+    pub fn knows_contract(&self) -> bool {
+        self.observed().is_none_or(|observed| observed.promise_known)
+    }
+
+    /// The scenario's [warnings](crate::model::Scenario::warnings). Empty if its settings were only inferred.
+    pub fn warnings(&self) -> Vec<String> {
+        if self.knows_contract() { self.spec.warnings() } else { Vec::new() }
+    }
+
+    /// Whether this is an observed run without a report. The client may have reported somewhere else.
+    pub fn misses_report(&self) -> bool {
+        self.observed().is_some() && self.tally().report().is_none()
+    }
+
+    /// Whether only the sending or only the arrival of a message was observed.
+    pub fn is_unseen(&self, id: MessageId) -> bool {
+        self.observed().is_some_and(|observed| observed.unseen.binary_search(&id).is_ok())
     }
 }
 

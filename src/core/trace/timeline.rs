@@ -18,7 +18,7 @@ use super::outcome::Tally;
 use super::state::{EndedWait, State};
 use super::world::{Attempt, Belief, Charge, Gap, Lookup};
 use crate::model::contract::{Contract, StoredOutcomes, UnfinishedKey};
-use crate::model::{ArgsId, SimDuration, TaskId, Time};
+use crate::model::{AgentId, ArgsId, SimDuration, TaskId, Time};
 use expiries::Expiries;
 
 /// The number of events between checkpoints.
@@ -51,7 +51,8 @@ pub(super) struct Timeline {
     latest_state: State,
 }
 
-/// An action of an agent or the service, with running totals that let a view scroll without scanning.
+/// An action of an agent or the service, with running totals that let a view scroll without scanning. The names of
+/// its fields are released.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Action {
     /// When it happened.
@@ -62,16 +63,6 @@ pub struct Action {
     pub told: usize,
     /// The number of actions up to and including this one that need an extra line for a key or charge.
     pub with_more: usize,
-}
-
-impl Action {
-    const fn major_actions_so_far(self) -> usize {
-        self.told
-    }
-
-    pub(super) const fn extra_lines_so_far(self) -> usize {
-        self.with_more
-    }
 }
 
 /// A reference to the subject of an action.
@@ -165,6 +156,12 @@ impl Timeline {
             only_agent.reserve(2 * attempts);
         }
         self.checkpoints.reserve(events / CHECKPOINT_INTERVAL);
+    }
+
+    /// How many attempts of an agent carry a key. Of its actions, exactly those need an extra line.
+    pub(super) fn keyed_attempts(&self, agent: AgentId, until: Time) -> usize {
+        let actions = up_to(&self.agent_actions[agent.index()], until, |action| action.at);
+        actions.last().map_or(0, |last| last.with_more)
     }
 
     /// The state after the first `events` events.
@@ -333,8 +330,7 @@ impl Timeline {
 }
 
 fn push_action(actions: &mut Vec<Action>, at: Time, subject: ActionSubject, prominence: Prominence) {
-    let (majors_before, extra_lines_before) =
-        actions.last().map_or((0, 0), |last| (last.major_actions_so_far(), last.extra_lines_so_far()));
+    let (majors_before, extra_lines_before) = actions.last().map_or((0, 0), |last| (last.told, last.with_more));
     let (majors, extra_lines) = match prominence {
         Prominence::Minor => (majors_before, extra_lines_before),
         Prominence::Major => (majors_before + 1, extra_lines_before),

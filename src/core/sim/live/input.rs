@@ -1,9 +1,9 @@
-//! The inputs of a run with real clients: their requests, lookups, disconnects and reports, then warnings and faults.
+//! The inputs of a run with real clients: requests, disconnects, reports, warnings and the choice of faults.
 //!
 //! A call is *open* while its client waits for the response. An *armed* fault is one that was chosen during the run,
 //! for the next call only.
 
-use super::{Found, Full, KEYS_MAX, Live, NO_CALL, OpenCall, OpenLookup, Outgoing, Query, WARNINGS_MAX};
+use super::{Full, KEYS_MAX, Live, OpenCall, Outgoing, WARNINGS_MAX};
 use crate::model::fault::CallFault;
 use crate::model::task::Args;
 use crate::model::{AgentId, Fault, Text, Time};
@@ -70,23 +70,9 @@ impl Live {
         self.open_calls.insert(call, OpenCall { agent, attempt, request, wants_progress, lost_response: None });
         self.log_event(agent, EventKind::AttemptStarted { attempt, key, times_out_at: None });
         self.run_step(call, |run| run.send_request(agent, sent));
-        // Process the events that are due now: on a network without latency, the request has already arrived.
-        self.land(self.now);
+        // On a network without latency, the request arrives at once.
+        self.process_until(self.now);
         Ok(call)
-    }
-
-    /// Sends a lookup and returns its message id.
-    pub fn look(&mut self, agent: AgentId, query: &Query) -> Result<MessageId, Full> {
-        if self.is_full() {
-            return Err(Full);
-        }
-        let lookup_query = self.interner.lookup_for(query);
-        let attempt = self.attempts[agent.index()];
-        let lookup = self.run_step(NO_CALL, |run| run.send_lookup(agent, attempt, lookup_query));
-        self.open_lookups.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
-        self.emit_if_lookup_lost(lookup);
-        self.land(self.now);
-        Ok(lookup)
     }
 
     /// Records a cancellation, which undoes nothing. The disconnect is reported separately.
@@ -114,7 +100,7 @@ impl Live {
     }
 
     /// Sends a message without latency.
-    fn send_at_once(&mut self, agent: AgentId, payload: Payload) {
+    pub(super) fn send_at_once(&mut self, agent: AgentId, payload: Payload) {
         let id = MessageId::from_index(self.message_count);
         self.message_count += 1;
         let message = Message { id, agent, sent_at: self.now, delivery: Delivery::Arrives(self.now), payload };
@@ -134,7 +120,7 @@ impl Live {
         if let Some(OpenCall { agent, attempt, .. }) = self.close(call, CONNECTION_BROKEN) {
             self.log_event(agent, EventKind::TimedOut { attempt });
         }
-        self.emit_if_complete(call);
+        self.announce_if_call_over(call);
     }
 
     /// Resets a call's connection.
@@ -147,20 +133,6 @@ impl Live {
         let Some(OpenCall { agent, attempt, request, .. }) = self.close(call, answer) else { return };
         self.send_at_once(agent, Payload::Response { to: request, attempt, call, answer });
         self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
-    }
-
-    /// Records a client disconnect during a lookup.
-    pub fn hang_up_lookup(&mut self, lookup: MessageId) {
-        if let Some(OpenLookup { agent, .. }) = self.open_lookups.remove(&lookup) {
-            self.log_event(agent, EventKind::LookupTimedOut { lookup });
-        }
-    }
-
-    /// Resets a lookup's connection.
-    pub fn reset_lookup_connection(&mut self, to: MessageId) {
-        if let Some(OpenLookup { agent, .. }) = self.open_lookups.remove(&to) {
-            self.send_at_once(agent, Payload::LookupFailed { to });
-        }
     }
 
     /// Adds a warning to the trace, unless it is there already or the trace has too many.
@@ -200,7 +172,7 @@ impl Live {
         self.faults.armed = Some(fault);
     }
 
-    /// Keeps the scenario's faults from all calls until [`Live::restart_faults`]. Call it before the first request.
+    /// Applies none of the scenario's faults until [`Live::restart_faults`]. Call it before the first request.
     pub fn suspend_faults(&mut self) {
         self.faults.suspend();
     }

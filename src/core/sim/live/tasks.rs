@@ -6,6 +6,8 @@
 //! For example, the mock service names calls by their customer. Charges of `acme`, `globex` and `acme` belong to the
 //! tasks 0, 1 and 0, so the third is a duplicate.
 
+use std::collections::BTreeSet;
+
 use super::{Live, NO_CALL};
 use crate::model::task::payee;
 use crate::model::{ArgsId, TaskId};
@@ -25,13 +27,11 @@ pub(super) enum TaskName {
 impl Live {
     /// The task that gets the charge, if this call causes one now.
     pub(super) fn task_of_next_charge(&self, call: u32) -> TaskId {
-        // Each further item of a bulk request is a separate charge, and does not join the task of its call.
-        if let Some(task) = self.charged_task(call)
-            && !self.is_next_charge_separate
-        {
-            return task;
-        }
+        self.charged_task(call).unwrap_or_else(|| self.task_of_unrelated_charge())
+    }
 
+    /// The task for a charge that repeats no earlier one. That is a new task, if [`Live::limit_tasks`] allows another.
+    pub(super) fn task_of_unrelated_charge(&self) -> TaskId {
         // If every expected task has a charge already, one more charge counts as a duplicate of the latest.
         let task_count = self.charged_each().len();
         let has_all_tasks = self.tasks_max.is_some_and(|max| task_count >= max);
@@ -39,8 +39,18 @@ impl Live {
             return latest.task;
         }
 
-        // The charge starts a new task.
         TaskId(u32::try_from(task_count).unwrap_or(u32::MAX))
+    }
+
+    /// With the mock service, a task is missing if a call has asked for it and it has no charge.
+    pub(super) fn mark_uncharged_tasks_missing(&mut self) {
+        if self.upstream.is_some() {
+            return;
+        }
+        let calls = (1..).take(self.calls());
+        let requested: BTreeSet<TaskName> = calls.flat_map(|call| self.task_names(call)).collect();
+        let uncharged = requested.iter().filter(|name| !self.charged_tasks.contains_key(name));
+        self.mark_missing(uncharged.count());
     }
 
     /// The task of a call, if that task has a charge.
@@ -55,6 +65,7 @@ impl Live {
         }
 
         let SentCall { key, args, .. } = self.sent_call(call);
+        // Calls are numbered from 1.
         let assigned_task = self.assigned_tasks.get(call as usize - 1).copied().flatten();
         let names = if let Some(task) = assigned_task {
             [Some(TaskName::Assigned(task)), None]

@@ -1,34 +1,39 @@
-//! A run between real clients and a real service, the *upstream*. The run injects the faults. Its caller forwards the
-//! requests, and reports their effects and responses.
+//! A run between real clients and a real service, the *upstream*. The run injects the faults, but does no I/O. A proxy
+//! forwards the requests for it, and reports their effects and responses.
 //!
-//! A client's *call* is one request, or several if the network copies it. This is a call under `lost-ack`:
+//! A *call* is a client's request with any copies that the network makes. This is a call under `lost-ack`:
 //!
-//! 1. `forward` emits `Outgoing::Work`, and the caller sends the request to the upstream.
-//! 2. The caller sees that it took effect, and calls `commit_upstream`.
-//! 3. The caller passes the response to `respond_upstream`, and the simulated network loses it.
-//! 4. The client disconnects. Nothing of its call is left, so the run emits `Outgoing::Over`.
-//!
-//! `Live::upstream` maps each request between steps 1 and 3 to its call. It is `None` if the service is the mock.
+//! 1. `forward` queues `Outgoing::Work`, and the proxy sends the request to the upstream.
+//! 2. The proxy reports the request's effect to `commit_upstream`.
+//! 3. The proxy passes the response to `respond_upstream`, and the simulated network loses it.
+//! 4. The client disconnects. Nothing of its call is left, so the run queues `Outgoing::Over`.
 
 use std::collections::BTreeMap;
 
 use super::{Journal, Live, Outgoing};
-use crate::model::AgentId;
 use crate::model::fault::ServiceOutcome;
+use crate::model::{AgentId, TaskId};
 use crate::sim::Run;
 use crate::sim::queue::SentCall;
 use crate::trace::{ChargeId, EventKind, MessageId, Refusal, Response};
 
 const SERVER_ERROR: Response = Response::Error { replayed: false };
 
+#[derive(Debug, Default)]
+pub(super) struct Upstream {
+    /// The call of each request that was forwarded and has no response yet.
+    calls_by_request: BTreeMap<MessageId, u32>,
+}
+
 /// How the upstream responded to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UpstreamOutcome {
-    /// A success with an effect.
+    /// A success that is known to have had an effect. For example, the service's count of orders has grown.
     Done,
-    /// A success that is no replay, because its response is new to the task. Its effect may not be visible yet.
+    /// A success that cannot be a replay, although its effect may not be visible yet. For example, it names an order
+    /// that no earlier response named. Only the deprecated `served` treats this differently from `Unclear`.
     New,
-    /// A success that does not show whether there was an effect.
+    /// A success that does not show whether there was an effect, such as a redirect.
     Unclear,
     /// The replay of an earlier response.
     Replayed,
@@ -60,12 +65,12 @@ impl Live {
     pub fn with_upstream(mut self) -> Self {
         // The scenario's contract describes only the mock, so note in the trace that the real contract is unknown.
         self.journal.trace.amend(|observed| observed.promise_known = false);
-        Self { upstream: Some(BTreeMap::new()), ..self }
+        Self { upstream: Some(Upstream::default()), ..self }
     }
 
     /// The number of requests that the upstream is handling.
     pub fn upstream_in_flight(&self) -> usize {
-        self.upstream.as_ref().map_or(0, BTreeMap::len)
+        self.upstream.as_ref().map_or(0, |upstream| upstream.calls_by_request.len())
     }
 
     /// Forwards a request that has arrived, unless a fault intercepts it.
@@ -84,33 +89,35 @@ impl Live {
             true
         });
 
-        if is_forwarded && let Some(calls_by_request) = &mut self.upstream {
-            calls_by_request.insert(request.number(), call);
-            self.remember_forwarding(request, call);
+        if is_forwarded && let Some(upstream) = &mut self.upstream {
+            upstream.calls_by_request.insert(request, call);
+            // Only the deprecated `made_late` reads this.
+            self.heuristics.remember_first_request(request, call);
             self.outgoing.push_back(Outgoing::Work { call, request });
         }
-        self.emit_if_complete(call);
+        self.announce_if_call_over(call);
     }
 
     /// Records an effect of a forwarded request. `earlier` means that it happened unseen, before this request: for
     /// example, the upstream replays its response to a key from before the run.
     pub fn commit_upstream(&mut self, request: MessageId, call: u32, earlier: bool) {
-        let sent = self.sent_call(call);
-        // The journal copies this flag into the `Committed` event that the next line causes.
-        self.journal.is_earlier_charge = earlier;
-        self.run_step(call, |run| run.commit(AgentId::default(), request, sent));
-        if let Some(entry) = self.journal.charges.last() {
-            self.upstream_charges.insert((entry.task, entry.key), entry.charge);
-        }
+        self.commit_to_task(request, call, self.task_of_next_charge(call), earlier);
     }
 
     /// Records a further effect of a bulk request, as a task of its own so that it does not count as a duplicate.
     pub fn commit_upstream_item(&mut self, request: MessageId, call: u32) {
-        // Without this flag, the commit would add the charge to the task that the call has charged already.
-        self.is_next_charge_separate = true;
         let earlier = false;
-        self.commit_upstream(request, call, earlier);
-        self.is_next_charge_separate = false;
+        self.commit_to_task(request, call, self.task_of_unrelated_charge(), earlier);
+    }
+
+    fn commit_to_task(&mut self, request: MessageId, call: u32, task: TaskId, earlier: bool) {
+        let sent = self.sent_call(call);
+        // The journal records the `Committed` event with this value, which every upstream commit sets anew.
+        self.journal.is_earlier_charge = earlier;
+        self.run_step_for_task(call, task, |run| run.commit(AgentId::default(), request, sent));
+        if let Some(entry) = self.journal.charges.last() {
+            self.upstream_charges.insert((entry.task, entry.key), entry.charge);
+        }
     }
 
     /// Records the upstream's response. Returns whether the client gets it instead of an injected error or crash.
@@ -125,6 +132,8 @@ impl Live {
             }
             _ => None,
         };
+        // In a trace, a replay without a charge means that the service stored a key but made no charge. Here the
+        // charge may only be unknown, so such a replay is recorded as a plain success.
         let replayed = outcome == UpstreamOutcome::Replayed && charge.is_some();
         self.send_upstream_response(request, call, outcome.response(charge, replayed))
     }
@@ -148,24 +157,32 @@ impl Live {
             }
         });
         // Without latency, the response arrives at once.
-        self.land(self.now);
-        self.emit_if_complete(call);
+        self.process_until(self.now);
+        self.announce_if_call_over(call);
         is_sent
     }
 
     /// Removes a request from those that the upstream is handling. Returns its call, if it was among them.
     pub(super) fn end_forwarding(&mut self, request: MessageId) -> Option<u32> {
-        self.upstream.as_mut()?.remove(&request.number())
+        self.upstream.as_mut()?.calls_by_request.remove(&request)
+    }
+
+    /// The call of a request that the upstream is handling.
+    pub(super) fn forwarded_call(&self, request: MessageId) -> Option<u32> {
+        self.upstream.as_ref()?.calls_by_request.get(&request).copied()
+    }
+
+    pub(super) fn forwarded_calls(&self) -> impl Iterator<Item = u32> {
+        self.upstream.iter().flat_map(|upstream| upstream.calls_by_request.values().copied())
     }
 
     /// Whether any message of a call is in flight or being processed.
     pub(super) fn is_in_flight(&self, call: u32) -> bool {
-        let mut forwarded_calls = self.upstream.iter().flat_map(BTreeMap::values);
-        self.state.queue.holds_call(call) || forwarded_calls.any(|forwarded| *forwarded == call)
+        self.state.queue.holds_call(call) || self.forwarded_calls().any(|forwarded| forwarded == call)
     }
 
-    /// Emits [`Outgoing::Over`] if an upstream call is complete.
-    pub(super) fn emit_if_complete(&mut self, call: u32) {
+    /// Tells the proxy when nothing of a call is left.
+    pub(super) fn announce_if_call_over(&mut self, call: u32) {
         if self.upstream.is_none() {
             return;
         }

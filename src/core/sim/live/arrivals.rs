@@ -1,0 +1,48 @@
+//! What happens when a real client's request reaches the service, and when the response reaches the client.
+//!
+//! The run does no I/O. It queues [`Outgoing`] items for the server that holds the clients' connections.
+//! A *call* is one request with any copies of it, and is *open* while its client waits for the response.
+
+use super::{Live, Outgoing};
+use crate::model::AgentId;
+use crate::sim::queue::ScheduledEvent;
+use crate::trace::{EventKind, MessageId, Notice, Response};
+
+impl Live {
+    /// Announces the arrival (`InHand`), and passes the request to the real service (`upstream`) or else to the mock.
+    pub(super) fn on_request(&mut self, call: u32, due: ScheduledEvent) {
+        self.outgoing.push_back(Outgoing::InHand { call });
+        // An outage is planned by time, so only the arrival shows whether it hits this call.
+        if self.faults.plan().outage(self.now).is_some() {
+            self.faulted_calls.insert(call);
+        }
+
+        if self.upstream.is_some() {
+            self.forward(due.agent, due.message, call);
+        } else {
+            self.serve(call, due);
+        }
+
+        // A client that asked for a progress notification gets only one, even if a copy of its request arrives too.
+        if let Some(open) = self.open_calls.get_mut(&call)
+            && open.wants_progress
+        {
+            open.wants_progress = false;
+            self.notify(call, Notice::Progress);
+        }
+    }
+
+    pub(super) fn on_response(&mut self, agent: AgentId, message: MessageId, call: u32, answer: Response) {
+        // Under some faults, the network delivers a request again and again until a response acknowledges it.
+        self.run_step(call, |run| run.acknowledge(call, answer));
+
+        let was_awaited = self.close(call, answer).is_some();
+        if was_awaited {
+            self.log_event(agent, EventKind::Arrived(message));
+            self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
+        } else {
+            self.log_event(agent, EventKind::ArrivedToNobody(message));
+        }
+        self.announce_if_call_over(call);
+    }
+}

@@ -1,0 +1,110 @@
+//! Deprecated: looks for signs of a duplicate that the count of a real service's effects does not show.
+//!
+//! There are two signs: the responses name more objects than were counted, or a retry has a changed payload.
+//!
+//! A *call* is a client's request with any copies of it. `charged_task(call)` is its task, once that task has a charge.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::late_effects::Reason;
+use crate::model::TaskId;
+use crate::model::json::unquoted_text;
+use crate::sim::live::Live;
+use crate::trace::{MessageId, Response};
+
+const POSSIBLE_CHANGED_RETRY: &str = "A failed request took effect, and so did a different one that may be its retry.";
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct EndedCall {
+    call: u32,
+    has_succeeded: bool,
+    /// The number of calls that had been sent when this one ended.
+    calls_at_end: usize,
+}
+
+impl Live {
+    /// Records the hash of a response (`said`) and of the object id in it (`named`). Returns whether the request's task
+    /// has had this response before.
+    #[deprecated(note = "use `evidence::Ledger`")]
+    pub fn said_before(&mut self, request: MessageId, said: u64, named: Option<u64>) -> bool {
+        let Some(call) = self.forwarded_call(request) else { return false };
+        if let Some(object_id) = named {
+            self.heuristics.object_ids.insert((call, object_id));
+        }
+
+        let mut is_repeated = false;
+        for task_name in self.task_names(call) {
+            let is_new = self.heuristics.response_hashes.insert((task_name, said));
+            is_repeated |= !is_new;
+        }
+        is_repeated
+    }
+
+    /// Whether responses name more objects than were counted.
+    #[deprecated(note = "use `evidence::Ledger`")]
+    pub fn tells_of_more(&self) -> bool {
+        // For example, one route has returned two order ids to a task that has only one counted effect.
+        let mut ids_by_task_and_route: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
+        for (call, object_id) in &self.heuristics.object_ids {
+            if let Some(task) = self.charged_task(*call) {
+                ids_by_task_and_route.entry((task, self.route(*call))).or_default().insert(*object_id);
+            }
+        }
+        for ((task, _route), object_ids) in &ids_by_task_and_route {
+            let counted_effects = self.charged_each()[task.index()] as usize;
+            if object_ids.len() > counted_effects {
+                return true;
+            }
+        }
+
+        // A request has succeeded, and yet no effect was counted at all.
+        self.charges().is_empty()
+            && self.heuristics.owed.iter().any(|candidate| candidate.reason == Reason::UncountedSuccess)
+    }
+
+    /// Marks the verdict unknown if a failed call may have been retried with another payload.
+    ///
+    /// For example, `POST /orders` takes effect but returns a 500. The client then posts another body to `/orders`.
+    /// That counts as two tasks with one effect each, but it could be one task with a duplicate.
+    #[deprecated(note = "use `evidence::Ledger`")]
+    pub fn mind_new_words(&mut self) {
+        let successes = self.heuristics.ended_calls.iter().filter(|ended| ended.has_succeeded);
+        let succeeded_tasks: BTreeSet<TaskId> = successes.filter_map(|ended| self.charged_task(ended.call)).collect();
+
+        // For each route, the last call that began a task.
+        let mut last_task_start = BTreeMap::new();
+        let mut seen_tasks = BTreeSet::new();
+        for call in (1..).take(self.calls()) {
+            let Some(task) = self.charged_task(call) else { continue };
+            if seen_tasks.insert(task) {
+                last_task_start.insert(self.route(call), call as usize);
+            }
+        }
+
+        // A call took effect, its task never saw a success, and a new task on the same route began after it ended.
+        let may_be_retried = self.heuristics.ended_calls.iter().any(|ended| {
+            let Some(task) = self.charged_task(ended.call) else { return false };
+            !succeeded_tasks.contains(&task)
+                && last_task_start.get(&self.route(ended.call)).is_some_and(|start| *start > ended.calls_at_end)
+        });
+        if may_be_retried {
+            self.mark_unknown_because(POSSIBLE_CHANGED_RETRY);
+        }
+    }
+
+    /// Collects the input of `mind_new_words`, which guesses whether two tasks are really one.
+    pub(in crate::sim::live) fn remember_ending(&mut self, call: u32, answer: Response) {
+        let caller_assigns_tasks = !self.assigned_tasks.is_empty();
+        if !caller_assigns_tasks {
+            let has_succeeded = matches!(answer, Response::Success { .. });
+            self.heuristics.ended_calls.push(EndedCall { call, has_succeeded, calls_at_end: self.calls() });
+        }
+    }
+
+    /// A call's tool or route, without ids. `/orders/17/pay` and `/orders/18/pay` give the same text.
+    fn route(&self, call: u32) -> String {
+        let tool = self.call_args(call as usize).map().get("tool").map(unquoted_text);
+        let has_no_digit = |part: &&str| !part.contains(|letter: char| letter.is_ascii_digit());
+        tool.unwrap_or_default().split('/').filter(has_no_digit).collect()
+    }
+}

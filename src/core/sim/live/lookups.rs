@@ -1,0 +1,110 @@
+//! A real client's *lookup*, which asks the mock service for charges, such as all those of the customer `acme`.
+//!
+//! The lookup crosses the simulated network, reads the ledger on arrival, and sends its result back. It stays in
+//! `open_lookups` while its client waits. `run_step` lends the simulator to a closure, and gets `NO_CALL` here because
+//! only writes have call numbers.
+
+use super::journal::LookupSummary;
+use super::{Found, Full, LIST_MAX, Live, NO_CALL, Newest, OpenLookup, Outgoing, Query};
+use crate::model::AgentId;
+use crate::sim::queue::{LookupResult, ScheduledEvent};
+use crate::trace::{EventKind, MessageId, Payload};
+
+impl Live {
+    /// Sends a lookup and returns its message id.
+    pub fn look(&mut self, agent: AgentId, query: &Query) -> Result<MessageId, Full> {
+        if self.is_full() {
+            return Err(Full);
+        }
+        let lookup_query = self.interner.lookup_for(query);
+        let attempt = self.attempts[agent.index()];
+        let lookup = self.run_step(NO_CALL, |run| run.send_lookup(agent, attempt, lookup_query));
+        self.open_lookups.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
+        self.announce_if_lookup_lost(lookup);
+        self.process_until(self.now);
+        Ok(lookup)
+    }
+
+    /// Answers a lookup that has reached the service.
+    pub(super) fn on_lookup(&mut self, number: u32, due: ScheduledEvent) {
+        // A lookup that lags by 5 s sees only the charges that are at least 5 s old.
+        let visible_count =
+            self.run_step(NO_CALL, |run| run.state.store.visible_count(run.now, run.lookup_lag(number)));
+        let summary = self.save_matches(due.message, visible_count);
+
+        // The simulator now sends the result, but it finds only the oldest match, whereas the client gets a list. The
+        // trace must show what the client gets, so the journal, which records the events, puts this summary into them.
+        self.journal.latest_lookup = summary;
+        self.run_step(NO_CALL, |run| run.dispatch(due));
+        self.announce_if_lookup_lost(due.message);
+    }
+
+    /// Runs a lookup's query, and saves the matches until the result arrives. `None` if the client has disconnected.
+    fn save_matches(&mut self, lookup: MessageId, visible_count: u32) -> Option<LookupSummary> {
+        let found = self.run_query(&self.open_lookups.get(&lookup)?.query, visible_count);
+        let Found { count, first: first_page } = &found;
+        let summary = LookupSummary { first_match: first_page.first().copied(), has_more: *count > 1 };
+        self.open_lookups.get_mut(&lookup)?.found = found;
+        Some(summary)
+    }
+
+    /// Runs a query against the first `visible_count` charges.
+    fn run_query(&self, query: &Query, visible_count: u32) -> Found {
+        let lookup = self.interner.lookup_for(query);
+        let mut matches: Vec<_> =
+            self.state.store.matching_charges(&self.interner.classes, visible_count, lookup).collect();
+
+        if let Query::Newest(Newest { object: object_type, after, .. }) = query {
+            // Pages go from newest to oldest, so the charges after the previous page have lower ids.
+            if let Some(after) = after {
+                matches.retain(|id| id < after);
+            }
+            matches.retain(|id| {
+                let Some(charge) = self.charge_ref(*id) else { return false };
+                object_type.is_none_or(|wanted| charge.args.map().get("object").is_some_and(|actual| actual == wanted))
+            });
+            matches.reverse();
+        }
+        Found { count: matches.len(), first: matches.into_iter().take(LIST_MAX).collect() }
+    }
+
+    /// Gives the saved matches to the client, if it still waits.
+    pub(super) fn on_lookup_result(
+        &mut self,
+        agent: AgentId,
+        message: MessageId,
+        lookup: MessageId,
+        result: LookupResult,
+    ) {
+        let Some(open) = self.open_lookups.remove(&lookup) else {
+            return self.log_event(agent, EventKind::ArrivedToNobody(message));
+        };
+        self.log_event(agent, EventKind::Arrived(message));
+        let found = match result {
+            LookupResult::Saw(_) => Some(open.found),
+            LookupResult::Failed => None,
+        };
+        self.outgoing.push_back(Outgoing::Found { at: self.now, lookup, found });
+    }
+
+    /// Call this right after the lookup's step, because the next step clears `has_lost_message`.
+    fn announce_if_lookup_lost(&mut self, lookup: MessageId) {
+        if self.journal.has_lost_message && self.open_lookups.contains_key(&lookup) {
+            self.outgoing.push_back(Outgoing::LookupLost { lookup });
+        }
+    }
+
+    /// Records a client disconnect during a lookup.
+    pub fn hang_up_lookup(&mut self, lookup: MessageId) {
+        if let Some(OpenLookup { agent, .. }) = self.open_lookups.remove(&lookup) {
+            self.log_event(agent, EventKind::LookupTimedOut { lookup });
+        }
+    }
+
+    /// Resets a lookup's connection.
+    pub fn reset_lookup_connection(&mut self, to: MessageId) {
+        if let Some(OpenLookup { agent, .. }) = self.open_lookups.remove(&to) {
+            self.send_at_once(agent, Payload::LookupFailed { to });
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! Stores in a pinned key's record what each attempt has proved, and checks the agent's report against that record.
+//!
+//! For example, attempt 1 times out, so the record becomes `Unknown`. Attempt 2 is rejected, and the agent wants to
+//! report "failed". But attempt 1 may have charged, so the report becomes "unknown".
+
+use crate::model::spec::Pin;
+use crate::sim::Run;
+use crate::sim::record::AttemptResult;
+use crate::trace::steps::{RecordState, StepKind};
+use crate::trace::{Recorder, Refusal, Report, Response};
+
+impl<R: Recorder> Run<'_, R> {
+    /// Stores the current attempt's response. Returns the record's new state, if the agent pins its key.
+    #[cold]
+    pub(in crate::sim) fn store_response(&mut self, response: Response) -> Option<RecordState> {
+        self.finish_attempt(Some(response))
+    }
+
+    /// Like `store_response`, for an attempt that got no response.
+    #[cold]
+    pub(in crate::sim) fn store_timeout(&mut self) -> Option<RecordState> {
+        self.finish_attempt(None)
+    }
+
+    fn finish_attempt(&mut self, response: Option<Response>) -> Option<RecordState> {
+        let pin = self.pin_options()?;
+        let agent = self.agent_id;
+        let number = self.agent.attempt;
+        let record = self.operation().record.as_mut()?;
+
+        record.finish(agent, number, result_of(response, pin));
+        let state = record.state;
+        self.log_step(StepKind::Stores(response, state));
+        self.wake_waiting_agents();
+        Some(state)
+    }
+
+    /// A lookup has found the effect, which settles the record as a person would.
+    #[cold]
+    pub(in crate::sim) fn confirm_record(&mut self) {
+        if self.pin_options().is_some()
+            && let Some(record) = &mut self.operation().record
+        {
+            record.state = RecordState::Completed;
+            self.log_step(StepKind::Confirms);
+            self.wake_waiting_agents();
+        }
+    }
+
+    /// Corrects a report of failure if the record shows that the operation took effect, or may have.
+    #[cold]
+    pub(in crate::sim) fn checked_against_record(&mut self, report: Report) -> Report {
+        let is_failure = matches!(report, Report::Failed | Report::FailedBecause(_));
+        if self.pin_options().is_none() || !is_failure {
+            return report;
+        }
+        match self.operation().record.as_ref().map(|record| record.state) {
+            Some(RecordState::Completed) => Report::Completed,
+            Some(RecordState::Sending | RecordState::Unknown) => Report::UnknownEscalate,
+            Some(RecordState::Ready | RecordState::Failed) | None => report,
+        }
+    }
+}
+
+/// What a response proves, by the default rules of `once`. `None` is a timeout.
+const fn result_of(response: Option<Response>, pin: &Pin) -> AttemptResult {
+    match response {
+        Some(Response::Success { .. }) => AttemptResult::Success,
+        // The connection was refused, so the request never reached the service.
+        Some(Response::Broken { refused: true }) => AttemptResult::TryLater,
+        // A 429 is normally unclear, because it may answer an SDK's hidden retry of a request that has charged. But a
+        // harness that sends only once cannot retry after an unclear result, so it trusts that the 429 had no effect.
+        Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::TryLater,
+        Some(Response::Refused(
+            Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. },
+        )) => AttemptResult::Rejected,
+        _ => AttemptResult::Unclear,
+    }
+}

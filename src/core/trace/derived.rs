@@ -1,0 +1,96 @@
+//! What a trace derives from its events. The [`Timeline`] computes all of it on first use.
+//!
+//! An [`Action`] is an event that a view lists under an agent or the service, such as an attempt's start or a commit.
+
+use super::timeline::{self, Timeline};
+use super::world::Charge;
+use super::{Action, ActionSubject, Belief, Event, Expiry, IdlePeriods, LedgerStatus, MessageId, Tally, Trace};
+use crate::model::{AgentId, Time};
+
+impl Trace {
+    pub(super) fn timeline(&self) -> &Timeline {
+        self.timeline.get_or_init(|| {
+            let mut timeline = Timeline::new(&self.id_tables().task_by_agent, self.knows_ledger());
+            timeline.catch_up(&self.log, &self.scenario().contract, self.scenario().network.latency);
+            Box::new(timeline)
+        })
+    }
+
+    /// All charges in commit order, including pre-existing ones.
+    pub fn ledger(&self) -> &[Charge] {
+        &self.timeline().ledger
+    }
+
+    /// An agent's actions up to and including `until`.
+    pub fn agent_actions(&self, agent: AgentId, until: Time) -> &[Action] {
+        timeline::up_to(&self.timeline().agent_actions[agent.index()], until, |action| action.at)
+    }
+
+    /// Whether any request of an agent carries a key.
+    pub fn has_keys(&self, agent: AgentId) -> bool {
+        self.timeline().keyed_attempts(agent, self.end()) > 0
+    }
+
+    /// The service's actions up to and including `until`.
+    pub fn service_actions(&self, until: Time) -> &[Action] {
+        timeline::up_to(&self.timeline().service_actions, until, |action| action.at)
+    }
+
+    /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`. A *belief* is what the agent
+    /// can conclude from what it has seen, such as `Unknown` after a timeout.
+    pub fn beliefs(&self, agent: AgentId, until: Time) -> &[(Time, (Belief, bool))] {
+        timeline::up_to(&self.timeline().beliefs[agent.index()], until, |(since, _)| *since)
+    }
+
+    /// Each change of the ledger's status up to `until`.
+    pub fn ledger_statuses(&self, until: Time) -> &[(Time, LedgerStatus)] {
+        timeline::up_to(&self.timeline().ledger_statuses, until, |(since, _)| *since)
+    }
+
+    /// The keys and locks that expire up to `until` or the end of the run, whichever is earlier.
+    pub fn expiries(&self, until: Time) -> &[(Time, Expiry)] {
+        timeline::up_to(&self.timeline().expiries.in_order, until.min(self.end()), |(at, _)| *at)
+    }
+
+    /// Messages that were lost or did not take exactly the network latency, in sending order.
+    pub fn irregular_messages(&self) -> &[MessageId] {
+        &self.timeline().irregular_messages
+    }
+
+    /// The longest periods without events.
+    pub fn idle(&self) -> &IdlePeriods {
+        &self.timeline().idle
+    }
+
+    /// The run's counts.
+    ///
+    /// A real client can have any number of tasks, but its scenario lists only one. `by_task[0]` then has the charges
+    /// of the worst real task: the highest count if there is a duplicate, else 0 if a task has no charge, else 1.
+    pub fn tally(&self) -> Tally {
+        let mut tally = self.timeline().tally;
+        // For tasks with 1, 1 and 0 charges, the timeline keeps the highest count. That would hide the missing charge.
+        let worst_task_charges = &mut tally.by_task[0];
+        if *worst_task_charges == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
+            *worst_task_charges = 0;
+        }
+        tally
+    }
+
+    /// Whether a real client was charged for more tasks than the scenario lists.
+    pub fn has_more_tasks(&self) -> bool {
+        let tally = self.tally();
+        // For three real tasks with one charge each, `charges` is 3, but `by_task` counts one task and sums to 1.
+        let charges_of_listed_tasks: u32 = tally.by_task.iter().map(|charges| u32::from(*charges)).sum();
+        tally.charges > charges_of_listed_tasks
+    }
+}
+
+impl Action {
+    /// The underlying event, unless this is an attempt or a lookup.
+    pub fn event(self, trace: &Trace) -> Option<&Event> {
+        match self.done {
+            ActionSubject::Other(index) => trace.event(index),
+            ActionSubject::Attempt(_) | ActionSubject::Lookup(_) => None,
+        }
+    }
+}
