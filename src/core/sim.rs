@@ -30,7 +30,7 @@ mod store;
 #[allow(deprecated, reason = "kept at its released path")]
 pub use deprecated::{Prepared, key_reuse, remedy};
 pub use file::ScenarioFile;
-pub use store::{KeyReuse, key_reuse_under};
+pub use store::key_reuse::{KeyReuse, key_reuse_under};
 
 use std::sync::Arc;
 
@@ -101,7 +101,7 @@ impl RunSpec {
         let mut trace = Trace::of_spec(self.clone());
         simulator.run_under(&self.participants(), &scenario.fault.plan, scenario.seed, &mut trace)?;
         if !self.is_scenario_only() {
-            trace.set_steps(std::mem::take(&mut simulator.durable.steps));
+            trace.set_harness_steps(std::mem::take(&mut simulator.durable.harness_steps));
         }
         Ok(trace)
     }
@@ -127,11 +127,11 @@ pub struct Simulator {
     agents: Vec<Agent>,
     /// The clients' shared cache of successes.
     cached_successes: Vec<(TaskId, ArgsId)>,
-    drawn_pauses: Vec<JitteredPause>,
+    jittered_pauses: Vec<JitteredPause>,
     /// The records and other state that outlive an agent's restart. A run without rules does not use them.
     durable: rules::DurableState,
-    /// Set only while a real client's PUT repeats the content of an earlier PUT. The service then responds with this
-    /// earlier effect, and adds none.
+    /// Used only by [`live`], while a real client's PUT repeats the content of an earlier PUT. The service then
+    /// responds with this earlier effect, and adds none.
     repeated_effect: Option<ChargeId>,
 }
 
@@ -147,7 +147,7 @@ pub(crate) struct JitteredPause {
 impl Simulator {
     /// The jittered delays of the last run, in starting order.
     pub(crate) fn jittered_pauses(&self) -> &[JitteredPause] {
-        &self.drawn_pauses
+        &self.jittered_pauses
     }
 
     /// Runs a scenario and passes each event to `recorder` in time order. On [`TooManyEvents`], the recorder has
@@ -172,7 +172,7 @@ impl Simulator {
         self.store.clear();
         self.agents.clear();
         self.cached_successes.clear();
-        self.drawn_pauses.clear();
+        self.jittered_pauses.clear();
         Run::new(participants, participants.classes(), faults, seed, self, recorder).run_to_end()
     }
 
@@ -220,7 +220,7 @@ struct Run<'a, R> {
     /// `None` for a run without rules.
     rules: Option<&'a RunRules<'a>>,
     /// Says which arguments the service takes for equal, and which a lookup cannot tell apart.
-    classes: &'a ArgsClasses,
+    args_classes: &'a ArgsClasses,
     faults: &'a FaultPlan,
     seed: u64,
     state: &'a mut Simulator,
@@ -230,7 +230,7 @@ struct Run<'a, R> {
     message_count: u32,
     /// The current agent's id, settings and state.
     agent_id: AgentId,
-    spec: &'a AgentSpec<'a>,
+    agent_spec: &'a AgentSpec<'a>,
     agent: Agent,
     /// The earliest timer among the parked agents.
     parked_timer: Timer,
@@ -244,18 +244,18 @@ impl<'a, R: Recorder> Run<'a, R> {
     #[inline]
     fn new(
         participants: &'a Participants<'a>,
-        classes: &'a ArgsClasses,
+        args_classes: &'a ArgsClasses,
         faults: &'a FaultPlan,
         seed: u32,
         state: &'a mut Simulator,
         recorder: &'a mut R,
     ) -> Self {
-        let spec = participants.spec(AgentId(0));
+        let agent_spec = participants.spec(AgentId(0));
         Self {
             scenario: participants.scenario,
             participants,
             rules: participants.rules(),
-            classes,
+            args_classes,
             faults,
             seed: u64::from(seed),
             state,
@@ -264,8 +264,8 @@ impl<'a, R: Recorder> Run<'a, R> {
             event_count: 0,
             message_count: 0,
             agent_id: AgentId(0),
-            spec,
-            agent: Agent::new(spec),
+            agent_spec,
+            agent: Agent::new(agent_spec),
             parked_timer: Timer { at: Agent::NEVER, agent: AgentId(0) },
             active_agents: 1,
             reported_at: Time::ZERO,
@@ -349,7 +349,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     fn switch_agent(&mut self, id: AgentId) {
         self.state.agents[self.agent_id.index()] = self.agent;
         self.agent = self.state.agents[id.index()];
-        self.spec = self.participants.spec(id);
+        self.agent_spec = self.participants.spec(id);
         self.agent_id = id;
         self.parked_timer = self.earliest_parked_timer();
     }

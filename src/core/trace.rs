@@ -131,7 +131,7 @@ impl Trace {
         }
     }
 
-    pub(crate) fn set_steps(&mut self, steps: Vec<HarnessStep>) {
+    pub(crate) fn set_harness_steps(&mut self, steps: Vec<HarnessStep>) {
         self.steps = steps;
     }
 
@@ -176,7 +176,7 @@ impl Trace {
 
     /// How many messages were sent up to and including an instant.
     pub fn sent_until(&self, at: Time) -> usize {
-        self.log.message_count_until(at)
+        self.log.message_count_at_or_before(at)
     }
 
     /// Whether a message arrives with the normal latency. Observed runs get some tolerance.
@@ -215,14 +215,14 @@ impl Trace {
     /// The events from one instant up to and including another.
     pub fn during(&self, from: Time, until: Time) -> &[Event] {
         let first = self.log.event_count_before(from);
-        let events = &self.log.events[first..self.log.event_count_until(until).max(first)];
+        let events = &self.log.events[first..self.log.event_count_at_or_before(until).max(first)];
         count_work(events.len());
         events
     }
 
     /// The time of the first event after `at`.
     pub fn next_event(&self, at: Time) -> Option<Time> {
-        self.log.events.get(self.log.event_count_until(at)).map(|event| event.at)
+        self.log.events.get(self.log.event_count_at_or_before(at)).map(|event| event.at)
     }
 
     /// The time of the last event before `at`.

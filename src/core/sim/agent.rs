@@ -29,7 +29,7 @@ pub(super) struct Agent {
     /// The time of the transport's next resend.
     pub(super) resends_at: Time,
     /// Which key it has under the key policy `per-run`: 1 at first, and one more after each restart that loses the key.
-    pub(super) run_number: u8,
+    pub(super) key_generation: u8,
 }
 
 /// An agent's phase. Each phase has at most one timer.
@@ -58,7 +58,13 @@ impl Agent {
 
     pub(super) fn new(spec: &AgentSpec<'_>) -> Self {
         let crashes_at = spec.strategy.crash.as_ref().map_or(Self::NEVER, |crash| Time::ZERO + crash.at);
-        Self { wakes_at: spec.starts_at.min(crashes_at), crashes_at, args: spec.args, run_number: 1, ..Self::default() }
+        Self {
+            wakes_at: spec.starts_at.min(crashes_at),
+            crashes_at,
+            args: spec.args,
+            key_generation: 1,
+            ..Self::default()
+        }
     }
 
     /// Enters a phase and sets its timer. A crash that comes sooner wakes the agent first.

@@ -76,7 +76,8 @@ pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative
     let mut all = results.collect::<Result<Vec<Alternative>, AlternativesError>>()?;
 
     // The current run needs an entry even if no alternative matches it. A copy, for example, can only be lost.
-    if !all.iter().any(Alternative::is_present) {
+    let has_current_run = all.iter().any(Alternative::is_present);
+    if !has_current_run {
         all.push(Alternative::current(trace, "is unchanged".to_owned()));
     }
     Ok(all)
@@ -95,7 +96,7 @@ impl Alternative {
         Self { words, scenario, run: Some(Arc::new(run)), tally, diverges_at }
     }
 
-    /// Whether this is the current run.
+    /// Whether this is the current run: "present" as opposed to hypothetical.
     pub const fn is_present(&self) -> bool {
         self.run.is_none()
     }

@@ -15,6 +15,7 @@ use crate::trace::{EventKind, Recorder};
 
 impl<'a, R: Recorder> Run<'a, R> {
     fn circumstance_crash(&self, agent: AgentId) -> Option<&'a Crash> {
+        // A run has `rules` if it has a circumstance, or a pinned or hashed key.
         self.rules?.for_agent(agent).circumstance_crash
     }
 
@@ -24,7 +25,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let agent_count = 1 + self.participants.others().len();
         for id in (0..=u8::MAX).map(AgentId).take(agent_count) {
             let Some(crash) = self.circumstance_crash(id) else { continue };
-            // The state of the current agent is kept apart from that of the other, parked agents.
+            // The simulator works on one *current* agent at a time, and *parks* the others in a list.
             let agent = if id == self.agent_id { &mut self.agent } else { &mut self.state.agents[id.index()] };
             agent.crashes_at = agent.crashes_at.min(Time::ZERO + crash.at);
             agent.wakes_at = agent.wakes_at.min(agent.crashes_at);
@@ -40,7 +41,7 @@ impl<'a, R: Recorder> Run<'a, R> {
                 return Some(crash);
             }
         }
-        self.spec.strategy.crash.as_ref()
+        self.agent_spec.strategy.crash.as_ref()
     }
 
     /// The time of the current agent's next crash, or [`Agent::NEVER`].
@@ -51,7 +52,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     #[cold]
     fn next_crash_that(&self, is_relevant: fn(&Crash) -> bool) -> Time {
-        let crashes = self.spec.strategy.crash.iter().chain(self.circumstance_crash(self.agent_id));
+        let crashes = self.agent_spec.strategy.crash.iter().chain(self.circumstance_crash(self.agent_id));
         let times = crashes.filter(|crash| is_relevant(crash)).map(|crash| Time::ZERO + crash.at);
         times.filter(|at| *at > self.now).min().unwrap_or(Agent::NEVER)
     }
@@ -74,7 +75,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let until = self.now + crash.resume_after;
         self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, until);
-        // A run has `rules` if it has a circumstance, or a pinned or hashed key. Only such a run can call `once`.
+        // Only a run with `rules` can be inside an invocation of `once`.
         if self.rules.is_some() {
             self.end_invocation(StepKind::Restarts);
         }
@@ -85,7 +86,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     pub(super) fn resume(&mut self) {
         let Some(crash) = self.current_crash() else { return };
         // Only a `per-run` key can be lost. A key that is computed from the operation is simply computed again.
-        let key_kept = crash.key == Survival::Kept || self.spec.strategy.key != KeyPolicy::PerRun;
+        let key_kept = crash.key == Survival::Kept || self.agent_spec.strategy.key != KeyPolicy::PerRun;
         let progress_kept = crash.progress == Survival::Kept;
         self.resume_with(key_kept, progress_kept);
     }

@@ -4,8 +4,7 @@
 #[deprecated(note = "use `advise`, which tests a fix under every fault plan")]
 pub mod remedy;
 
-// An enum is re-exported, although rustc then gives no warning, because `use Alias::Variant` does not work through a
-// type alias.
+// A deprecated type alias would warn, but would break `use Fixed::Variant`, so this is a re-export.
 pub use super::alternatives::AlternativesError as Fixed;
 use super::{KeyReuse, key_reuse_under};
 use crate::model::{Contract, Participants};

@@ -33,7 +33,7 @@ impl ScenarioFile {
 
     /// Runs the file to its end, as `retryscope run` does, and returns every event in time order.
     ///
-    /// To get the same run again, call this again. [`Trace::scenario`] lacks the record of a pinned key.
+    /// To repeat the run, call this again. Do not simulate [`Trace::scenario`], which lacks the record of a pinned key.
     ///
     /// # Errors
     ///

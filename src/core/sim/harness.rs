@@ -72,7 +72,7 @@ impl<R: Recorder> Run<'_, R> {
             return self.start_attempt_with_rules(rules);
         }
 
-        let AgentSpec { strategy, args, drifted, .. } = *self.spec;
+        let AgentSpec { strategy, args, drifted, .. } = *self.agent_spec;
         // A strategy's `drift` changes the arguments from some attempt on, as a new timestamp would.
         self.agent.args = match &strategy.drift {
             Some(drift) if self.agent.remembered_attempts() + 1 >= drift.from_attempt.get() => drifted,
@@ -86,7 +86,7 @@ impl<R: Recorder> Run<'_, R> {
     /// The key of the next attempt, unless it is pinned or hashed.
     #[inline]
     pub(super) fn key_of_strategy(&self) -> Option<Key> {
-        let AgentSpec { strategy, args, .. } = *self.spec;
+        let AgentSpec { strategy, args, .. } = *self.agent_spec;
         let agent = &self.agent;
         // The intent key is a hash of the operation ID, the tool and the original arguments. If the key follows a
         // drift, this attempt's arguments are hashed instead.
@@ -99,7 +99,7 @@ impl<R: Recorder> Run<'_, R> {
             KeyPolicy::PerAttempt => Some(Key::Attempt(self.agent_id, agent.attempt + 1)),
             KeyPolicy::AfterFirst if agent.remembered_attempts() == 0 => None,
             KeyPolicy::PerIntent | KeyPolicy::AfterFirst => Some(intent),
-            KeyPolicy::PerRun => Some(Key::Run(self.agent_id, agent.run_number)),
+            KeyPolicy::PerRun => Some(Key::Run(self.agent_id, agent.key_generation)),
         }
     }
 
@@ -128,7 +128,7 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     fn attempt_ends_at(&self) -> Time {
-        self.agent.attempt_started_at + self.spec.strategy.timeout
+        self.agent.attempt_started_at + self.agent_spec.strategy.timeout
     }
 
     /// Sends a request and waits for its response, until `ends_at` at the latest.
@@ -137,7 +137,7 @@ impl<R: Recorder> Run<'_, R> {
     fn start_call(&mut self, key: Option<Key>, ends_at: Time) {
         let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
         let fault_index = self.faults.index_of_call(call);
-        let deadline = match &self.spec.strategy.transport {
+        let deadline = match &self.agent_spec.strategy.transport {
             None => ends_at,
             Some(transport) => ends_at.min(self.now + transport.timeout),
         };
@@ -158,7 +158,7 @@ impl<R: Recorder> Run<'_, R> {
 
         // `reaction` is what the agent does about a failure. `trigger` is the kind of failure for the transport, and
         // is `None` for those that no transport retries.
-        let strategy = self.spec.strategy;
+        let strategy = self.agent_spec.strategy;
         let (reaction, trigger) = match response {
             Response::Success { .. } => {
                 if self.rules.is_some() {
@@ -198,7 +198,7 @@ impl<R: Recorder> Run<'_, R> {
         if self.rules.is_some() && self.store_timeout() == Some(RecordState::Completed) {
             return self.succeed();
         }
-        self.react(self.spec.strategy.on_timeout, None);
+        self.react(self.agent_spec.strategy.on_timeout, None);
     }
 
     // ── After an attempt ─────────────────────────────────────────────────────────────────────────
@@ -215,7 +215,7 @@ impl<R: Recorder> Run<'_, R> {
     /// Starts the wait before a retry. If no attempt or lookup would follow, it gives up at once instead.
     #[inline]
     fn back_off(&mut self, at_least: SimDuration) {
-        let strategy = self.spec.strategy;
+        let strategy = self.agent_spec.strategy;
         let attempts_made = self.agent.remembered_attempts();
         if strategy.ends_after(attempts_made) {
             return self.give_up();
@@ -234,7 +234,7 @@ impl<R: Recorder> Run<'_, R> {
     /// and then give the service's reads time to catch up (`verify_knows_lag`).
     #[inline]
     fn earliest_lookup(&self, at: Time) -> Time {
-        let strategy = self.spec.strategy;
+        let strategy = self.agent_spec.strategy;
         if strategy.verify == Verify::None {
             return at;
         }
@@ -254,8 +254,8 @@ impl<R: Recorder> Run<'_, R> {
     fn verify_or_retry(&mut self) {
         let Agent { attempt, args, key, first_attempt_at, .. } = self.agent;
         // A look-alike is a charge with, for example, the same customer and amount.
-        let look_alike = |since| Some(LookupQuery::LookAlike { class: self.classes.of(args).look_alike, since });
-        let query = match self.spec.strategy.verify {
+        let look_alike = |since| Some(LookupQuery::LookAlike { class: self.args_classes.of(args).look_alike, since });
+        let query = match self.agent_spec.strategy.verify {
             Verify::None => return self.retry_or_give_up(),
             Verify::LookAlike => look_alike(None),
             Verify::LookAlikeSince => look_alike(Some(first_attempt_at)),
@@ -266,7 +266,7 @@ impl<R: Recorder> Run<'_, R> {
         let has_lookup = self.scenario.contract.reads.path != ReadPath::None;
         if has_lookup && let Some(query) = query {
             let lookup = self.send_lookup(self.agent_id, attempt, query);
-            self.agent.wait(Phase::LookingUp(lookup), self.now + self.spec.strategy.timeout);
+            self.agent.wait(Phase::LookingUp(lookup), self.now + self.agent_spec.strategy.timeout);
         } else {
             self.log_event(self.agent_id, EventKind::NothingToRead { attempt });
             self.on_unverified();
@@ -290,14 +290,14 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     fn retry_or_give_up(&mut self) {
-        if self.agent.remembered_attempts() < self.spec.strategy.max_attempts.get() {
+        if self.agent.remembered_attempts() < self.agent_spec.strategy.max_attempts.get() {
             return self.start_attempt();
         }
         self.give_up();
     }
 
     fn give_up(&mut self) {
-        self.report(match self.spec.strategy.on_exhausted {
+        self.report(match self.agent_spec.strategy.on_exhausted {
             OnExhausted::Failed => Report::Failed,
             OnExhausted::Escalate => Report::UnknownEscalate,
             OnExhausted::Completed => Report::Completed,
@@ -306,7 +306,7 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Reacts to a lookup that failed, timed out or was impossible. The backoff has passed, so a retry starts at once.
     fn on_unverified(&mut self) {
-        match self.spec.strategy.on_unverified {
+        match self.agent_spec.strategy.on_unverified {
             Reaction::Retry => self.retry_or_give_up(),
             reaction => self.react(reaction, None),
         }
@@ -316,8 +316,8 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     fn succeed(&mut self) {
-        if self.spec.strategy.memo != SuccessCache::None {
-            self.state.cached_successes.push((self.spec.task, self.agent.args));
+        if self.agent_spec.strategy.memo != SuccessCache::None {
+            self.state.cached_successes.push((self.agent_spec.task, self.agent.args));
         }
         self.report(Report::Completed);
     }
@@ -333,6 +333,7 @@ impl<R: Recorder> Run<'_, R> {
         }
 
         if self.agent.crashes_at != Agent::NEVER {
+            // A later crash is harmless if the agent will still remember that it has finished.
             self.skip_harmless_crashes();
         }
         self.agent.wait(Phase::Reported, starts_again_at);
@@ -351,7 +352,7 @@ impl<R: Recorder> Run<'_, R> {
     /// Reports success without sending if the client has cached one for this request. Returns whether it did.
     #[inline]
     pub(super) fn try_report_cached_success(&mut self) -> bool {
-        let is_cached = self.spec.strategy.memo != SuccessCache::None && self.has_cached_success();
+        let is_cached = self.agent_spec.strategy.memo != SuccessCache::None && self.has_cached_success();
         if is_cached {
             self.log_event(self.agent_id, EventKind::Remembered);
             self.report(Report::Completed);
@@ -363,20 +364,21 @@ impl<R: Recorder> Run<'_, R> {
     /// says.
     #[cold]
     fn has_cached_success(&self) -> bool {
-        let AgentSpec { strategy, task: own_task, .. } = *self.spec;
-        let fingerprint = self.classes.of(self.agent.args).fingerprint;
+        let AgentSpec { strategy, task: own_task, .. } = *self.agent_spec;
+        // Calls with the same tool and arguments have the same fingerprint.
+        let fingerprint = self.args_classes.of(self.agent.args).fingerprint;
         self.state.cached_successes.iter().any(|(task, args)| match strategy.memo {
             SuccessCache::None => false,
             SuccessCache::ByTask => *task == own_task,
-            SuccessCache::ByArguments => self.classes.of(*args).fingerprint == fingerprint,
+            SuccessCache::ByArguments => self.args_classes.of(*args).fingerprint == fingerprint,
         })
     }
 
     /// A jittered delay. It is random unless the fault plan fixes it. `stream` and `draw_id` select the random number.
     #[cold]
     fn draw_pause(&mut self, stream: Stream, draw_id: u64, shortest: SimDuration, longest: SimDuration) -> SimDuration {
-        self.state.drawn_pauses.push(JitteredPause { event_index: self.event_count, shortest, longest });
-        let pause_number = u32::try_from(self.state.drawn_pauses.len()).unwrap_or(u32::MAX);
+        self.state.jittered_pauses.push(JitteredPause { event_index: self.event_count, shortest, longest });
+        let pause_number = u32::try_from(self.state.jittered_pauses.len()).unwrap_or(u32::MAX);
         if let Some(planned) = self.faults.pause(pause_number) {
             return planned.clamp(shortest, longest);
         }
@@ -388,10 +390,10 @@ impl<R: Recorder> Run<'_, R> {
     /// Continues after a crash. An agent that has lost its progress starts again with its first attempt.
     #[cold]
     pub(super) fn resume_with(&mut self, key_kept: bool, progress_kept: bool) {
-        let strategy = self.spec.strategy;
+        let strategy = self.agent_spec.strategy;
         if !key_kept {
             // A `PerRun` key is made from this number, so the next attempt gets a new key.
-            self.agent.run_number += 1;
+            self.agent.key_generation += 1;
             self.agent.key = None;
         }
         if !progress_kept {

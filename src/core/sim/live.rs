@@ -27,9 +27,9 @@ mod faults;
 pub(crate) mod gateway;
 mod input;
 mod intents;
+mod interner;
 mod journal;
 mod lookups;
-mod names;
 pub(crate) mod overwrites;
 mod tasks;
 mod upstream;
@@ -38,10 +38,10 @@ pub use deprecated::aliases::*;
 pub use faults::FaultSchedule;
 use faults::Faults;
 pub use intents::CONFIRMATION;
+use interner::Interner;
+pub use interner::{Newest, Query};
 use journal::Journal;
 pub use journal::{Charge, Entry};
-use names::Interner;
-pub use names::{Newest, Query};
 use tasks::TaskName;
 pub use upstream::UpstreamOutcome;
 
@@ -264,7 +264,7 @@ impl Live {
 
     /// The charges that were made in this run, in order.
     pub fn charges(&self) -> &[Entry] {
-        &self.journal.charges
+        &self.journal.ledger
     }
 
     /// The number of charges per task. After the run ends, missing tasks are included as zeros.
@@ -284,7 +284,7 @@ impl Live {
         if let Some(existing) = existing_charges.get(id.index()) {
             return Some(ChargeRef { args: &existing.0, key: None, at: Time::ZERO });
         }
-        let entry = self.journal.charges.get(id.index() - existing_charges.len())?;
+        let entry = self.journal.ledger.get(id.index() - existing_charges.len())?;
         Some(ChargeRef { args: self.call_args(entry.call as usize), key: entry.key, at: entry.at })
     }
 

@@ -19,6 +19,8 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn dispatch(&mut self, due: ScheduledEvent) {
         let ScheduledEvent { agent, message, what, .. } = due;
         match what {
+            // The service gets a request on arrival, after holding it behind another with its key, and after
+            // processing it. One arm handles all three, so that `serve` is inlined only once.
             Scheduled::Request(call) | Scheduled::HoldEnds(call) | Scheduled::ProcessingEnds(call) => {
                 if let Scheduled::Request(_) = what {
                     self.log_event(agent, EventKind::Arrived(message));
@@ -110,6 +112,7 @@ impl<R: Recorder> Run<'_, R> {
         };
         let delivery = self.delivery(planned, Stream::Finding, number);
         let payload = match result {
+            // A `Finding` is a lookup's result. Only a real client learns whether there are `more` matches.
             LookupResult::Saw(found) => Payload::Finding { to, found, more: false },
             LookupResult::Failed => Payload::LookupFailed { to },
         };

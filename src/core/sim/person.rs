@@ -27,7 +27,7 @@ impl<R: Recorder> Run<'_, R> {
 
         // The harness also reports unknown if it refuses a retry with another amount. The simulated person is not asked
         // then, because neither "completed" nor "failed" says which amount is right.
-        let last_step = self.state.durable.steps.last();
+        let last_step = self.state.durable.harness_steps.last();
         if last_step.is_some_and(|step| matches!(step.what, StepKind::Refuses(_))) {
             return;
         }
@@ -40,7 +40,7 @@ impl<R: Recorder> Run<'_, R> {
         }
         let Some(record) = &operation.record else { return };
 
-        // If the record changes during the wait, it refuses "failed", because a newer attempt may take effect.
+        // Remember the version. An attempt during the wait may take effect, so a changed record refuses "failed".
         operation.version_seen_by_person = Some(record.version(now));
         let at = now + wait;
         self.log_step(StepKind::PersonWaits(at));
@@ -77,10 +77,10 @@ impl<R: Recorder> Run<'_, R> {
         if self.agent.wakes_at == Agent::NEVER {
             self.active_agents += 1;
         }
-        // The agent starts over with all its attempts.
         self.end_invocation(StepKind::RunsAgain);
+        // The agent starts over with its attempt count reset.
         self.agent.forgotten_attempts = self.agent.attempt;
-        // The report cancelled the crashes that cannot harm a finished agent. They can interrupt the new call.
+        // Schedule again the crashes that the report cancelled.
         self.agent.crashes_at = self.agent.crashes_at.min(self.next_crash());
         self.agent.wait(Phase::Starting, self.now);
     }

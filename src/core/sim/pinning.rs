@@ -30,7 +30,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     pub(super) fn consult_record(&mut self) {
         let (Some(rules), Some(pin)) = (self.rules, self.pin_options()) else { return };
         let now = self.now;
-        let wait_before_resend = patience(self.spec.strategy.timeout);
+        let wait_before_resend = patience(self.agent_spec.strategy.timeout);
         let new_args = rules.args(self.agent.args);
         // A write is the same if its material arguments, such as the amount, are unchanged.
         let is_same_write = |saved: ArgsId| pin.changed_argument(rules.args(saved), new_args).is_none();
@@ -106,7 +106,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             agent: self.agent_id,
             number: self.agent.attempt + 1,
             started_at: self.now,
-            in_flight_until: self.now + self.spec.strategy.timeout,
+            in_flight_until: self.now + self.agent_spec.strategy.timeout,
         };
         if let Some(record) = &mut self.operation().record {
             record.begin(attempt);
@@ -122,7 +122,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// Makes the agents that wait for this operation's record read it again now. The real `once` polls instead.
     pub(super) fn wake_waiting_agents(&mut self) {
-        let task = self.spec.task;
+        let task = self.agent_spec.task;
         for (agent, spec) in self.state.agents.iter_mut().zip(self.participants.agents()) {
             if agent.phase == Phase::WaitingForRecord && spec.task == task {
                 agent.wait(Phase::WaitingForRecord, self.now);

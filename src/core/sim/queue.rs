@@ -73,7 +73,7 @@ pub(super) enum LookupQuery {
     All,
 }
 
-/// Scheduled actions, ordered by rank and then by insertion.
+/// Scheduled actions, ordered by [`ScheduledEvent::rank`] and then by insertion.
 ///
 /// The queue is short, so a sorted list is faster than a heap. The earliest item is last.
 #[derive(Debug, Default)]
@@ -93,6 +93,7 @@ impl ScheduledEvent {
     const fn rank(&self) -> u64 {
         let order_in_instant = match self.what {
             Scheduled::ProcessingEnds(_) => 0,
+            // A held request must see the result of the work that it waited for, so it counts as a new arrival.
             Scheduled::Request(_)
             | Scheduled::HoldEnds(_)
             | Scheduled::Response { .. }
@@ -134,6 +135,7 @@ impl Queue {
     /// Keeps only the service's internal work. Returns the number of in-flight messages dropped.
     #[cold]
     pub(super) fn drop_messages(&mut self) -> u32 {
+        // `PersonLooks` cannot be queued now, because a run does not end before its person has decided.
         let is_message =
             |due: &&ScheduledEvent| !due.is_service_work() && !matches!(due.what, Scheduled::LeaseEnds { .. });
         let messages = self.latest_first.iter().filter(is_message).count();

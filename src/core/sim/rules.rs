@@ -1,8 +1,8 @@
 //! Applies the *rules* of a run, which are the parts that a `Scenario` cannot state: a pinned or hashed key, a reworded
 //! call, and a repeated turn. A run without such a key and without circumstances never gets here.
 //!
-//! A *turn* repeats if a later step of the agent fails. For example, an agent charges a customer, fails to send the
-//! receipt, and starts over with no memory of the charge.
+//! A *turn* is all that an agent does for one prompt, and it repeats if a later part fails. For example, an agent
+//! charges a customer, fails to send the receipt, and starts over with no memory of the charge.
 
 use super::Run;
 use super::agent::Phase;
@@ -22,7 +22,7 @@ pub(super) struct DurableState {
     /// Each agent's current call of `once`, the code that pins keys. One such call spans all the agent's retries.
     invocations: Vec<Option<Invocation>>,
     has_repeated_turn: bool,
-    pub(super) steps: Vec<HarnessStep>,
+    pub(super) harness_steps: Vec<HarnessStep>,
 }
 
 #[derive(Debug, Default)]
@@ -44,7 +44,7 @@ impl DurableState {
         self.invocations.clear();
         self.invocations.resize(agents, None);
         self.has_repeated_turn = false;
-        self.steps.clear();
+        self.harness_steps.clear();
     }
 }
 
@@ -62,6 +62,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
 
         match agent_rules.key {
+            // A scenario's strategy can state these keys by itself, so they need no rule.
             KeySource::None
             | KeySource::PerAttempt
             | KeySource::PerIntent
@@ -71,14 +72,14 @@ impl<'a, R: Recorder> Run<'a, R> {
             KeySource::Hashed => {
                 // Calls with the same tool and arguments have the same `fingerprint` number, even in different
                 // operations. So that number serves as the id of their hash.
-                let hash = KeyId(self.classes.of(self.agent.args).fingerprint);
+                let hash = KeyId(self.args_classes.of(self.agent.args).fingerprint);
                 self.send_attempt(Some(Key::Given(hash)));
             }
             KeySource::Pinned(_) => self.consult_record(),
         }
     }
 
-    /// When the current agent, which is reporting now, runs its operation again.
+    /// The time at which the current agent, which is reporting now, runs its operation again.
     #[cold]
     pub(super) fn time_of_repeated_turn(&self) -> Option<Time> {
         // Only the first agent repeats its turn, and only once.
@@ -94,13 +95,13 @@ impl<'a, R: Recorder> Run<'a, R> {
     pub(super) fn repeat_turn(&mut self) {
         self.state.durable.has_repeated_turn = true;
         self.end_invocation(StepKind::RepeatsTurn);
-        // The report cancelled the crashes that cannot harm a finished agent. They can interrupt the new turn.
+        // Schedule again the crashes that the report cancelled.
         self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, self.now);
         self.log_event(self.agent_id, EventKind::HarnessCrashed { until: self.now });
 
         // A repeated turn is a new run of the agent, so it generates a new `per-run` key.
-        let key_kept = self.spec.strategy.key != KeyPolicy::PerRun;
+        let key_kept = self.agent_spec.strategy.key != KeyPolicy::PerRun;
         let progress_kept = false;
         self.resume_with(key_kept, progress_kept);
     }
@@ -113,7 +114,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     }
 
     pub(super) fn operation(&mut self) -> &mut Operation {
-        &mut self.state.durable.operations[self.spec.task.index()]
+        &mut self.state.durable.operations[self.agent_spec.task.index()]
     }
 
     pub(super) fn invocation(&mut self) -> &mut Option<Invocation> {
@@ -122,7 +123,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// Logs a step of the harness, which the trace keeps beside its events.
     pub(super) fn log_step(&mut self, what: StepKind) {
-        self.state.durable.steps.push(HarnessStep {
+        self.state.durable.harness_steps.push(HarnessStep {
             at: self.now,
             agent: self.agent_id,
             after_events: self.event_count,

@@ -9,6 +9,9 @@
 //!
 //! Without a key, or with a new one, request 2 would commit a second charge. `store.rs` decides that from the
 //! service's contract, and this file carries the decision out. Requests come first, then lookups, then injected faults.
+//!
+//! `request` is one message. Its copies share a `call` number, and the key and arguments in `sent`. The run's `rules`
+//! hold its circumstances, if it has any.
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, Scheduled, ScheduledEvent, SentCall};
@@ -60,7 +63,7 @@ impl<R: Recorder> Run<'_, R> {
         }
 
         // Requests have the same fingerprint if they have the same tool and arguments.
-        let fingerprint = self.classes.of(sent.args).fingerprint;
+        let fingerprint = self.args_classes.of(sent.args).fingerprint;
         match self.state.store.decide(&self.scenario.contract, self.now, sent.key, fingerprint) {
             StoreDecision::Run if self.scenario.contract.processing == SimDuration::ZERO => return true,
             StoreDecision::Run => self.begin_processing(agent, request, call),
@@ -95,16 +98,18 @@ impl<R: Recorder> Run<'_, R> {
             return charge;
         }
 
-        let look_alike = self.classes.of(sent.args).look_alike;
+        // Charges that a lookup cannot tell apart share this number.
+        let look_alike = self.args_classes.of(sent.args).look_alike;
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(sent);
         let charge = self.state.store.commit(LedgerRow { look_alike: Some(look_alike), at: Some(self.now), key });
 
-        // Note the first effect for a person who may look later. The list is empty in a run that has neither a
+        // Note the first effect for a person who may look later. `operations` is empty in a run that has neither a
         // circumstance nor a pinned or hashed key.
         if let Some(operation) = self.state.durable.operations.get_mut(task.index()) {
             operation.first_effect.get_or_insert(charge);
         }
+        // `nth` and `earlier` apply only to runs of real systems.
         self.log_event(agent, EventKind::Committed { charge, request, key: sent.key, task, nth: None, earlier: false });
         charge
     }
@@ -124,7 +129,7 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     fn key_entry(&self, key: Key, request: MessageId, sent: SentCall, state: KeyState) -> KeyEntry {
-        KeyEntry { key, request, fingerprint: self.classes.of(sent.args).fingerprint, at: self.now, state }
+        KeyEntry { key, request, fingerprint: self.args_classes.of(sent.args).fingerprint, at: self.now, state }
     }
 
     /// Starts processing a request that takes time.
@@ -182,7 +187,7 @@ impl<R: Recorder> Run<'_, R> {
         }
 
         let visible_count = self.state.store.visible_count(self.now, lag);
-        let found = self.state.store.matching_charges(self.classes, visible_count, query).next();
+        let found = self.state.store.matching_charges(self.args_classes, visible_count, query).next();
         self.log_event(agent, EventKind::Read { lookup, found, lag });
         self.send_lookup_result(agent, lookup, number, LookupResult::Saw(found));
     }

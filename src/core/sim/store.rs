@@ -7,13 +7,15 @@
 //! unfinished request reserves its key. For example, a request crashes under a lock of 60 s, and leaves its key behind.
 //! A retry after 30 s finds the request in progress, but a retry after 90 s runs as new.
 
+pub(super) mod key_reuse;
+
 use std::collections::BTreeMap;
 
 use super::queue::LookupQuery;
 use crate::model::contract::{Contract, InProgress, Keys, Mismatch, Repeat, Retention, UnfinishedKey};
 use crate::model::participants::ArgsClasses;
-use crate::model::{ArgsId, SimDuration, Time};
-use crate::trace::{ChargeId, Key, MessageId, Refusal, Response};
+use crate::model::{SimDuration, Time};
+use crate::trace::{ChargeId, Key, MessageId, Refusal};
 
 #[derive(Debug, Default)]
 pub(super) struct Store {
@@ -101,12 +103,13 @@ impl KeyEntry {
 }
 
 impl Store {
+    /// Prepares for the next simulated run. A store with `by_key` is never reused.
     pub(super) fn clear(&mut self) {
         self.charges.clear();
         self.keys.clear();
     }
 
-    /// Whether anything has taken effect in this run.
+    /// Whether anything has taken effect in this run. Pre-existing charges come first, so the last row shows that.
     pub(super) fn has_new_effect(&self) -> bool {
         self.charges.last().is_some_and(|row| row.at.is_some())
     }
@@ -122,6 +125,7 @@ impl Store {
     pub(super) fn decide(&self, contract: &Contract, now: Time, key: Option<Key>, fingerprint: u32) -> StoreDecision {
         let known = match (key, contract.keys) {
             (None, Keys::Required) => return StoreDecision::Refuse(Refusal::KeyMissing),
+            // This service does not accept keys at all.
             (Some(_), Keys::Refused) => return StoreDecision::Refuse(Refusal::KeyNotTaken),
             (None, _) | (_, Keys::Ignored) => None,
             (Some(key), Keys::Stored | Keys::Required) => self.unexpired_entry(contract, now, key),
@@ -260,45 +264,4 @@ fn indexed_bucket(by_key: &BTreeMap<Key, Vec<KeyEntry>>, key: Key) -> &[KeyEntry
 #[cold]
 fn indexed_bucket_mut(by_key: &mut BTreeMap<Key, Vec<KeyEntry>>, key: Key) -> &mut Vec<KeyEntry> {
     by_key.entry(key).or_default()
-}
-
-/// The service's responses to one idempotency key used for two different amounts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct KeyReuse {
-    /// The two amounts in cents, in request order.
-    pub amounts_cents: [u64; 2],
-    /// The response to the first request.
-    pub first: Response,
-    /// The response to the second request.
-    pub second: Response,
-    /// The resulting number of charges.
-    pub charges: u32,
-}
-
-/// Requests a charge, waits for it, then requests a different amount with the same idempotency key.
-pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
-    let mut store = Store::default();
-    // The store compares only fingerprints, so any two stand for the two amounts.
-    let [first, second] = [0, 1].map(|fingerprint| request_with_same_key(&mut store, contract, fingerprint));
-    let charges = u32::try_from(store.charges.len()).unwrap_or(u32::MAX);
-    KeyReuse { amounts_cents: [4_900, 9_900], first, second, charges }
-}
-
-/// Handles one request of [`key_reuse_under`], with no network and no processing time.
-fn request_with_same_key(store: &mut Store, contract: &Contract, fingerprint: u32) -> Response {
-    let key = Key::Intent(ArgsId::default());
-    let at = Time::ZERO;
-    match store.decide(contract, at, Some(key), fingerprint) {
-        StoreDecision::Run => {
-            let charge = store.commit(LedgerRow { look_alike: Some(fingerprint), at: Some(at), key: Some(key) });
-            if contract.stores_keys() {
-                let request = MessageId::from_index(0);
-                store.insert_key(KeyEntry { key, request, fingerprint, at, state: KeyState::Charged(charge) });
-            }
-            Response::Success { charge: Some(charge), replayed: false }
-        }
-        StoreDecision::Replay(charge) => Response::Success { charge, replayed: true },
-        StoreDecision::Refuse(refusal) => Response::Refused(refusal),
-        StoreDecision::ReplayError | StoreDecision::Hold(_) => Response::Error { replayed: true },
-    }
 }

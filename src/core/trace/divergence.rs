@@ -34,10 +34,10 @@ pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     let at = parts_at(one, other)?;
 
     // Cross out the events of that instant that both runs have.
-    let ids_from = one;
+    let args_ids_from = one;
     let mut only_in_one = Vec::new();
-    let mut only_in_other: Vec<_> = with_observables(other, other.events_at(at), ids_from).collect();
-    for (event, form) in with_observables(one, one.events_at(at), ids_from) {
+    let mut only_in_other: Vec<_> = with_observables(other, other.events_at(at), args_ids_from).collect();
+    for (event, form) in with_observables(one, one.events_at(at), args_ids_from) {
         if let Some(index) = only_in_other.iter().position(|(_, other_form)| *other_form == form) {
             only_in_other.remove(index);
         } else {
@@ -56,16 +56,16 @@ pub fn first_divergence<'a>(traces: impl IntoIterator<Item = &'a Trace>) -> Opti
     divergences.min_by_key(|(_, divergence)| divergence.at)
 }
 
-/// The time at which two simulated runs diverge.
+/// The time at which two simulated runs part, that is, diverge.
 pub fn parts_at(one: &Trace, other: &Trace) -> Option<Time> {
     // As a shortcut, skip the identical events at the start. That is valid only if equal ids mean equal arguments.
     let identical_prefix = one.events().iter().zip(other.events()).take_while(|(left, right)| left == right);
     let skipped = if all_args(one).eq(all_args(other)) { identical_prefix.count() } else { 0 };
 
-    let ids_from = one;
+    let args_ids_from = one;
     first_difference(
-        with_observables(one, &one.events()[skipped..], ids_from).map(|(event, form)| (event.at, form)),
-        with_observables(other, &other.events()[skipped..], ids_from).map(|(event, form)| (event.at, form)),
+        with_observables(one, &one.events()[skipped..], args_ids_from).map(|(event, form)| (event.at, form)),
+        with_observables(other, &other.events()[skipped..], args_ids_from).map(|(event, form)| (event.at, form)),
     )
 }
 
@@ -85,15 +85,15 @@ pub(crate) fn first_difference<T: PartialEq>(
 
 /// Pairs each of `events`, which belong to `trace`, with its observable form. Events without one are left out.
 ///
-/// Two runs can give the same arguments different ids, so the forms use the ids of the run `ids_from`.
+/// Two runs can give the same arguments different ids, so the forms use the ids of the run `args_ids_from`.
 fn with_observables<'a>(
     trace: &'a Trace,
     events: &'a [Event],
-    ids_from: &Trace,
+    args_ids_from: &Trace,
 ) -> impl Iterator<Item = (&'a Event, Observable)> + use<'a> {
     const NOT_SHARED: ArgsId = ArgsId(u32::MAX);
 
-    let shared_ids: Vec<Option<ArgsId>> = all_args(trace).map(|args| find_args_id(ids_from, args)).collect();
+    let shared_ids: Vec<Option<ArgsId>> = all_args(trace).map(|args| find_args_id(args_ids_from, args)).collect();
     events.iter().filter_map(move |event| {
         let mut form = observable(event, |id| trace.message(id).payload)?;
         if let Some(Payload::Request { args, .. }) = form.payload_mut() {

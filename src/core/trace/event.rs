@@ -29,7 +29,7 @@ pub struct Event {
 
 /// Receives the simulator's events in time order.
 ///
-/// It is a trait so that a sweep can count outcomes without allocating a trace.
+/// It is a trait so that a search can count outcomes without allocating a trace.
 pub trait Recorder {
     /// Handles the next event.
     fn record(&mut self, event: Event);
@@ -42,7 +42,7 @@ pub trait Recorder {
 pub enum EventKind {
     /// A charge exists before the run starts. It belongs to no task.
     Stood {
-        /// The charge. Its index is also its index in the contract's ledger.
+        /// The charge. Its index is its position in `Contract::ledger`, the list of such charges.
         charge: ChargeId,
     },
     /// The agent starts an attempt and its timer.
@@ -296,11 +296,12 @@ index!(KeyId);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Key {
-    /// The key derived from a task and these arguments, which is the same for every attempt.
+    /// The key derived from a task and these arguments, which is the same for every attempt. A pinned key is usually
+    /// of this kind.
     Intent(ArgsId),
     /// The key of one attempt of an agent.
     Attempt(AgentId, u32),
-    /// The key that an agent generated in its n-th run, from 1.
+    /// An agent's n-th `per-run` key, from 1. It generates another after each restart that loses the key.
     Run(AgentId, u8),
     /// A key whose text the trace stores: one sent by a real client, or a simulated hash of the arguments.
     Given(KeyId),

@@ -17,7 +17,7 @@ impl Trace {
             return vec![reason];
         }
         // A circumstance is left out of the simulation if it would exceed the limit on agents. Such a run never
-        // passes, and its setup has a clause about each circumstance that was left out.
+        // passes, so return why each circumstance was left out.
         if !self.spec.unsimulated_circumstances().is_empty() {
             return self.spec.setup().left_out;
         }

@@ -11,7 +11,7 @@ pub trait Feed: Debug {
     /// updates the run number `run`.
     fn catch_up(&mut self, trace: &mut Trace, run: &mut u32) -> Time;
 
-    /// Applies to the client's next call what `fault` plans for call 1. With `lost-ack`, that call loses its response.
+    /// Injects `fault` into the client's next call, as if that were call 1. With `lost-ack`, it loses its response.
     fn arm(&mut self, fault: &Fault);
 
     /// Starts a new run with an empty ledger, restarting the client if the lab runs one.

@@ -36,7 +36,7 @@ impl IdlePeriods {
                 instants.push(event.at);
             }
         }
-        // The stable sort detects the presorted runs and merges them.
+        // Each trace's times are sorted already, so the stable sort only has to merge them.
         instants.sort();
         Self::between(instants)
     }

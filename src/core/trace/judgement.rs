@@ -85,7 +85,8 @@ impl Trace {
         self.misses_report().then(|| format!("{}; the report is not known", self.tally().verdict().name()))
     }
 
-    /// Each agent's outcome. If the evidence is incomplete, all are honest unknowns.
+    /// Each agent's outcome. If the evidence is incomplete, all are honest unknowns, whereas an `AgentResult` then
+    /// has no outcome.
     pub fn kinds(&self) -> Vec<OutcomeKind> {
         if self.incomplete_outcome().is_some() {
             return self.agents().map(|_| OutcomeKind::HonestUnknown).collect();

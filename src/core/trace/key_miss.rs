@@ -23,6 +23,7 @@ pub fn why_not_deduplicated(trace: &Trace, duplicate: &Charge, original: &Charge
         return format!("the idempotency key had expired after {}", retention.human());
     }
 
+    // If the start is unknown, an overlap cannot be ruled out.
     let ran_concurrently = contract.in_progress == InProgress::BothRun
         && processing_start(trace, duplicate).is_none_or(|start| start < original.at);
     if ran_concurrently {
@@ -39,6 +40,7 @@ pub fn why_not_deduplicated(trace: &Trace, duplicate: &Charge, original: &Charge
 fn processing_start(trace: &Trace, charge: &Charge) -> Option<Time> {
     let arrived_at = trace.message(charge.request?).arrives_at()?;
     let held_until = trace.during(arrived_at, charge.at).iter().rev().find_map(|event| match event.what {
+        // `until` is `None` for a request that is held forever.
         EventKind::Held { request, until } if charge.request == Some(request) => until,
         _ => None,
     });

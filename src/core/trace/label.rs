@@ -39,7 +39,8 @@ impl Trace {
     pub fn message_label(&self, id: MessageId) -> String {
         let message = self.message(id);
         let noun = names::noun(message.payload).long;
-        let suffix = self.timeline().repeats.suffix(message.answers().unwrap_or(id));
+        let request = message.answers().unwrap_or(id);
+        let suffix = self.timeline().repeats.suffix(request);
         format!("{noun} {}{suffix}", self.message_number(id))
     }
 
@@ -108,7 +109,7 @@ impl Repeats {
         }
         let attempts = &mut self.by_agent[agent.index()];
 
-        // Most requests start a new attempt, which needs no search.
+        // Most requests start a new attempt, which needs no search. A real client's attempts can come in any order.
         let is_new = attempts.last().is_none_or(|last| last.attempt < attempt);
         let index = if is_new { attempts.len() } else { attempts.partition_point(|entry| entry.attempt < attempt) };
         if is_new || attempts[index].attempt != attempt {

@@ -1,4 +1,4 @@
-//! The event log, with an index of its messages.
+//! The event log, with an index of its messages. Reading them adds to [`work`], a counter for performance tests.
 
 use std::cell::Cell;
 
@@ -52,21 +52,19 @@ impl Log {
         (first.min(end)..end).map(|n| self.nth_message(n)).inspect(|_| count_work(1))
     }
 
-    /// How many events happened up to and including an instant.
-    pub(super) fn event_count_until(&self, at: Time) -> usize {
-        self.events.partition_point(|event| event.at <= at)
-    }
-
     pub(super) fn event_count_before(&self, at: Time) -> usize {
         self.events.partition_point(|event| event.at < at)
+    }
+
+    pub(super) fn event_count_at_or_before(&self, at: Time) -> usize {
+        self.events.partition_point(|event| event.at <= at)
     }
 
     pub(super) fn message_count_before(&self, at: Time) -> usize {
         self.sent_event_indices.partition_point(|index| self.events[*index as usize].at < at)
     }
 
-    /// How many messages were sent up to and including an instant.
-    pub(super) fn message_count_until(&self, at: Time) -> usize {
+    pub(super) fn message_count_at_or_before(&self, at: Time) -> usize {
         self.sent_event_indices.partition_point(|index| self.events[*index as usize].at <= at)
     }
 }

@@ -148,7 +148,7 @@ pub const fn of_report(report: Report) -> &'static str {
     }
 }
 
-/// Whether a request is a resend or a copy, which its label says in a suffix.
+/// Whether a request is an SDK's resend or the network's copy, which its label says in a suffix.
 pub fn is_repeat(trace: &Trace, request: MessageId) -> bool {
     trace.is_resend(request) || matches!(trace.message(request).payload, Payload::Request { copy_of: Some(_), .. })
 }
@@ -178,9 +178,9 @@ pub fn loss_captions(trace: &Trace, message: &Message) -> [String; 4] {
 pub fn refusal_clause(refusal: Refusal, request: &str) -> String {
     let name = of_refusal(refusal).long;
     match refusal {
-        Refusal::KeyReused => format!("the service {name} {request} for reusing a key with other arguments"),
-        Refusal::KeyMissing => format!("the service {name} {request} for having no key"),
-        Refusal::KeyNotTaken => format!("the service {name} {request} for having a key"),
+        Refusal::KeyReused => format!("the service refused {request} for reusing a key with other arguments"),
+        Refusal::KeyMissing => format!("the service refused {request} for having no key"),
+        Refusal::KeyNotTaken => format!("the service refused {request} for having a key"),
         Refusal::InProgress => format!("{request} got a {name}, because its key was still in use"),
         Refusal::AlreadyUsed => format!("{request} got a {name}, because its key was already used"),
         Refusal::Unavailable => format!("the service was {name} for {request}"),

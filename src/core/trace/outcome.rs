@@ -39,8 +39,8 @@ pub struct Tally {
     /// When the first agent reported. The other agents' times are left out, because they would double the size of a
     /// tally, and searches copy millions of tallies.
     reported_at: Time,
-    /// The charges per task. A run observed on real systems can have more tasks than fit here, so it uses only entry 0,
-    /// for the task with the worst verdict.
+    /// The charges per task, of which each simulated agent has one. A run observed on real systems can have more tasks
+    /// than fit here, so it uses only entry 0, for the task with the worst verdict.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 
@@ -69,6 +69,7 @@ impl Recorder for Tally {
                     self.reported_at = event.at;
                 }
             }
+            // Each macro is a pattern for a group of events.
             agent_event!()
             | service_event!()
             | any_event!(Stood | AttemptStarted | Sent | Arrived | LookupTimedOut | Ended) => {}

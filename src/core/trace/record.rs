@@ -2,7 +2,7 @@
 //!
 //! A *record* here is a recording of a whole run, not the record in which a harness pins a key.
 //!
-//! Every line is an object with one field (I-JSON, RFC 7493):
+//! Every line is an I-JSON (RFC 7493) object, and has one field:
 //!
 //! ```text
 //! {"run":{"version":1,"scenario":{…},"observed":{…}}}     the header
@@ -13,8 +13,10 @@
 //! {"event":{"at":2000,"agent":0,"what":{…}}}              an event, with times in ms
 //! ```
 //!
-//! Keys and arguments are each numbered in the order of their lines, and events refer to them by number. A `fault` or
-//! `observed` line replaces the header's value, because both can change while a real client runs.
+//! Keys and arguments are each numbered in the order of their lines, and events refer to them by number. The scenario's
+//! own arguments take the first numbers, and have no lines.
+//!
+//! A `fault` or `observed` line replaces the header's value, because both can change while a real client runs.
 
 mod validate;
 

@@ -32,7 +32,7 @@ pub struct Snapshot<'a> {
 impl<'a> Snapshot<'a> {
     /// The state of `trace` at time `at`.
     pub fn at(trace: &'a Trace, at: Time) -> Self {
-        Self::after_events(trace, trace.log.event_count_until(at), at)
+        Self::after_events(trace, trace.log.event_count_at_or_before(at), at)
     }
 
     /// The state after the first `event_count` events, which can be partway through the instant `at`.
@@ -90,7 +90,7 @@ impl<'a> Snapshot<'a> {
         self.state.agents[agent.index()].report
     }
 
-    /// The first agent's belief.
+    /// The first agent's belief about whether its task took effect.
     pub fn belief(&self) -> Belief {
         self.belief_of(AgentId::default())
     }

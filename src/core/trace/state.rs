@@ -327,6 +327,7 @@ impl State {
         match (belief, charges) {
             // An agent cannot be wrong before its first attempt, except through a cached success.
             (Belief::Waiting, _) if latest_attempt.is_none() => Gap::None,
+            // `Several` can be right with one charge, because a lookup also finds charges from outside the task.
             (Belief::Waiting | Belief::Unknown | Belief::Refused, 0) | (Belief::Done, 1) | (Belief::Several, 1..) => {
                 Gap::None
             }

@@ -26,7 +26,8 @@ pub struct HarnessStep {
     pub what: StepKind,
 }
 
-/// The kind of a [`HarnessStep`]. A code such as (S2) is only a cross-reference to the same rule in `once.py`.
+/// The kind of a [`HarnessStep`]. A code such as (S2) is only a cross-reference to the same rule in
+/// `assets/starter/python/solution/once.py`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum StepKind {
@@ -53,7 +54,7 @@ pub enum StepKind {
     Restarts,
     /// Later work in the agent's turn has failed, so the agent runs the operation again without its memory.
     RepeatsTurn,
-    /// After a report of unknown, a person lists the record and waits until this time.
+    /// After a report of unknown, a person sees the record, and waits until this time.
     PersonWaits(Time),
     /// The person reads the ledger. They choose "completed" if they find an effect, and else "failed" (R1 to R5).
     PersonDecides {
@@ -111,7 +112,7 @@ pub fn repeats_turn(trace: &Trace, agent: AgentId, instant: Time) -> bool {
 
 /// The latest decision of a person about an agent's operation, up to a time.
 pub fn latest_person_decision(trace: &Trace, agent: AgentId, until: Time) -> Option<&HarnessStep> {
-    // A screen calls this on every frame, so skip the search if no person decides in this run.
+    // A screen calls this on every frame, so return `None` without a search if this run has no person.
     trace.spec().person_waits()?;
     steps_until(trace, until)
         .iter()
@@ -196,7 +197,8 @@ impl HarnessStep {
                 let refusal = if is_accepted {
                     String::new()
                 } else {
-                    format!(", but the record {has} changed, and {} that", tense.choose("refuses", "refused"))
+                    let refuses = tense.choose("refuses", "refused");
+                    format!(", but the record {has} changed, and {refuses} that")
                 };
                 format!("the person {finds} {decision}{refusal}")
             }

@@ -53,6 +53,7 @@ impl Actor {
 /// The party that an event is attributed to.
 pub fn who(trace: &Trace, event: &Event) -> Actor {
     match event.what {
+        // Each macro is a pattern for a group of events.
         attempt_event!() | agent_event!() | EventKind::ArrivedToNobody(_) => Actor::Agent,
         EventKind::Sent(message) => sending_actor(trace, &message),
         EventKind::Arrived(id) if !trace.message(id).is_outbound() => Actor::Agent,
@@ -63,9 +64,10 @@ pub fn who(trace: &Trace, event: &Event) -> Actor {
 
 /// The party that a message's `Sent` event is attributed to.
 fn sending_actor(trace: &Trace, message: &Message) -> Actor {
-    // A message is *unseen* if a log shows only one of its ends, and the event then belongs to that end. That is the
+    // If a log shows only the sending or only the arrival, the event belongs to the side that was observed. That is the
     // agent, except for a response that the service sent and that nobody saw arrive.
-    if trace.is_unseen(message.id) {
+    let is_half_observed = trace.is_unseen(message.id);
+    if is_half_observed {
         let was_seen_at_agent = message.is_outbound() || message.arrives_at().is_some();
         return if was_seen_at_agent { Actor::Agent } else { Actor::Service };
     }
@@ -87,6 +89,7 @@ pub fn sentence(trace: &Trace, event: &Event) -> String {
 }
 
 fn with_agent_prefix(trace: &Trace, event: &Event, text: String, vocabulary: &impl Vocabulary) -> String {
+    // A charge from before the run (`Stood`) and the run's end belong to no agent.
     let speaks_of_agent = !matches!(event.what, EventKind::Stood { .. } | EventKind::Ended { .. });
     if trace.agents().len() > 1 && speaks_of_agent {
         format!("[{}] {text}", vocabulary.agent(event.agent))

@@ -1,4 +1,4 @@
-//! An index over the event log: append-only lists, and regular checkpoints of the mutable state.
+//! An index over the event log: lists in time order, and regular checkpoints of the mutable state.
 //!
 //! The lists hold what a view shows: attempts, lookups, charges (the ledger's entries), and the *actions* that it lists
 //! for each agent and for the service. Appending an event only processes that event.
@@ -44,7 +44,7 @@ pub(super) struct Timeline {
     /// Which requests are resends or copies.
     pub(super) repeats: Repeats,
     pub(super) tally: Tally,
-    /// The periods in which nothing happens. Each lasts `until` the next event.
+    /// The periods in which nothing happens.
     pub(super) idle: IdlePeriods,
     /// Entry `n` is the state after `n * CHECKPOINT_INTERVAL` events.
     checkpoints: Vec<State>,
@@ -124,6 +124,7 @@ impl Timeline {
             self.reserve(log.events.len());
         }
         while let Some(event) = log.events.get(self.events_processed) {
+            // Tests read this counter, to check that a frame does not reprocess the whole run.
             count_work(1);
             self.latest_state.apply(log, event, |ended| match ended {
                 EndedWait::Attempt(index, end) => self.attempts[index].ended = Some((event.at, end)),
@@ -135,6 +136,7 @@ impl Timeline {
                 self.record_changes(event.at);
             }
             self.tally.record(*event);
+            // This event ends the current idle period.
             self.idle.until(event.at);
 
             self.events_processed += 1;
@@ -249,12 +251,12 @@ impl Timeline {
                 self.add_service_action(at, this_event, Prominence::Minor);
                 self.expiries.take_lock(log, at, request, contract);
             }
-            // A request that is held behind another with its key is routine, unless it waits forever.
             EventKind::Replayed { .. }
             | EventKind::Refused { .. }
             | EventKind::Unheard { .. }
             | EventKind::ReadFailed { .. }
             | EventKind::Held { until: None, .. } => self.add_service_action(at, this_event, Prominence::Major),
+            // A request that is held behind another with its key is routine, unless it waits forever.
             EventKind::Held { .. } | EventKind::Read { .. } => {
                 self.add_service_action(at, this_event, Prominence::Minor);
             }

@@ -38,7 +38,8 @@ impl Trace {
         KeyId(u32::try_from(self.given_keys.len() - 1).unwrap_or(u32::MAX))
     }
 
-    /// Appends everything new in `other`, which must be a later state of the same run.
+    /// Appends everything new in `other`, which must be a later state of the same run. Of the scenario, only the fault
+    /// is copied, because nothing else changes while a client runs.
     pub fn catch_up(&mut self, other: &Self) {
         if self.observed != other.observed {
             self.observed.clone_from(&other.observed);

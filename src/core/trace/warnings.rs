@@ -63,7 +63,7 @@ impl Trace {
         let has_service_fault = fault.service != ServiceOutcome::Works;
         let has_response_fault = fault.response != MessageDelivery::Delivered;
 
-        // This needs the ledger: an unobserved service may have failed unnoticed.
+        // `knows_ledger` means that the service's side was observed. Otherwise it may have failed unnoticed.
         if has_service_fault && self.knows_ledger() && !self.has_service_error(is_target) {
             let why = if self.reaches_running_service(is_target) {
                 "the service never processes it"
@@ -74,7 +74,7 @@ impl Trace {
             return Some(warning(warning_subject(is_partly_injected), why));
         }
 
-        // Only for simulated runs: an unobserved response may have been lost.
+        // In an observed run, a response may exist without being logged, so check only simulated runs.
         if has_response_fault && self.observed().is_none() {
             // The trace logs a connection error as a response, but the response's fault does not apply to it.
             let gets_connection_error =

@@ -111,7 +111,7 @@ pub struct Charge {
     pub key: Option<Key>,
     /// Its task. `None` for a pre-existing charge.
     pub task: Option<TaskId>,
-    /// The agent that requested it.
+    /// The agent that requested it, or the first agent for a pre-existing charge.
     pub agent: AgentId,
     /// Its arguments. Use [`Trace::args_of`](super::Trace::args_of), which also handles pre-existing charges.
     pub args: ArgsId,
@@ -162,12 +162,12 @@ impl InFlight {
 }
 
 impl Belief {
-    /// The variant's name. A `const` form of the conversion to `&str`.
+    /// The same as [`Belief::word`]. Both names are released.
     pub const fn into_str(&self) -> &'static str {
         <Self as strum::VariantNames>::VARIANTS[*self as usize]
     }
 
-    /// A one-word label, such as `unknown`.
+    /// A one-word label, such as `unknown`. It says whether the task took effect, so `Several` is `done` too.
     pub const fn word(self) -> &'static str {
         self.into_str()
     }

@@ -25,7 +25,7 @@ impl AlternativeKind {
     /// The new delivery of a call's request. An existing fault of the same kind keeps its parameters.
     pub(super) fn request_delivery(self, current: RequestDelivery, late_delay: SimDuration) -> RequestDelivery {
         match (self, current) {
-            // Copies and leases already repeat the request, and a refusal is already a connection error.
+            // Copies and a queue's redelivery (`Leased`) already repeat the request. A refusal is a connection error.
             (Self::Twice, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. })
             | (Self::Reset, RequestDelivery::Refused) => current,
             (Self::Twice, _) => RequestDelivery::Copied { copies: Copies::new(2), apart: SimDuration::secs(1) },
@@ -44,6 +44,7 @@ impl AlternativeKind {
             (Self::Late, MessageDelivery::Drawn { .. }) => current,
             (Self::Late, MessageDelivery::Delayed(by)) => MessageDelivery::Delayed(by.max(late_delay)),
             (Self::Late, _) => MessageDelivery::Delayed(late_delay),
+            // `response_delivery` loses the response, and `request_delivery` makes the copy.
             (Self::OnTime | Self::ResponseLost | Self::Twice, _) => MessageDelivery::Delivered,
         }
     }

@@ -1,7 +1,8 @@
 //! Finds, changes and describes the part of a fault plan that controls one message.
 //!
 //! A plan has entries for calls and lookups, by number. For example, "response 2" is controlled by the `response` field
-//! of the entry for call 2. Its target is `Response(2)`, and the alternative `Lost` sets that field to "lose".
+//! of the entry for call 2. Its target is `Response(2)`, and an *alternative* is another fate for that message.
+//! The alternative `Lost` sets the field to "lose".
 
 use super::kind::AlternativeKind;
 use crate::model::fault::{Call, Copies, MessageDelivery, RequestDelivery};
@@ -20,6 +21,7 @@ pub(super) enum FaultTarget {
         is_last: bool,
     },
     Response(Call),
+    /// `Call` is only a number, here that of the lookup.
     Lookup(Call),
     LookupResult(Call),
 }
@@ -83,6 +85,7 @@ impl FaultTarget {
             Self::Request(call) => {
                 let fault = plan.call_mut(call);
                 fault.request = kind.request_delivery(fault.request, late_delay);
+                // A request's alternatives, such as `ResponseLost`, describe the whole round trip.
                 fault.response = kind.response_delivery();
             }
             Self::Copy { call, sent_before, .. } => limit_deliveries(&mut plan.call_mut(call).request, sent_before),

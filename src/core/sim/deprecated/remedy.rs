@@ -127,7 +127,7 @@ impl Trial<'_> {
 
         let prepared = Prepared::new(&candidate);
         let tally = self.simulator.count(&candidate).ok()?;
-        let kind = tally.worst(prepared.cast());
+        let kind = tally.worst(&prepared);
         // Outcomes are ordered from best to worst. An honest unknown does no harm, so it still counts as a remedy.
         if kind > OutcomeKind::HonestUnknown {
             return None;
@@ -135,9 +135,9 @@ impl Trial<'_> {
 
         let mut holds_under = 0;
         for fault in self.faults {
-            let mut tally = Tally::default();
-            let ended = self.simulator.run_under(&prepared, &fault.plan, candidate.seed, &mut tally);
-            if ended.is_ok() && tally.worst(prepared.cast()) == OutcomeKind::Right {
+            let mut under_fault = Tally::default();
+            let ended = self.simulator.run_under(&prepared, &fault.plan, candidate.seed, &mut under_fault);
+            if ended.is_ok() && under_fault.worst(&prepared) == OutcomeKind::Right {
                 holds_under += 1;
             }
         }
@@ -277,8 +277,11 @@ fn backoffs(trace: &Trace) -> Vec<SimDuration> {
     let latency = trace.scenario().network.latency;
     let timeouts = times_of(trace, |what| matches!(what, EventKind::TimedOut { .. }));
     let commits = times_of(trace, |what| matches!(what, EventKind::Committed { .. }));
-    let pauses = ordered_pairs(&timeouts, &commits)
-        .flat_map(|(timeout, commit)| [commit.back(latency).since(timeout), commit - timeout]);
+    let pauses = ordered_pairs(&timeouts, &commits).flat_map(|(timeout, commit)| {
+        let to_arrive_at_commit = commit.back(latency).since(timeout);
+        let to_send_at_commit = commit - timeout;
+        [to_arrive_at_commit, to_send_at_commit]
+    });
     sample([SimDuration::ZERO, SimDuration::ms(backoff.saturating_mul(2))].into_iter().chain(pauses))
 }
 

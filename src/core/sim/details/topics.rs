@@ -22,6 +22,7 @@ pub enum Topic {
     Outcome,
     Warning,
     Task,
+    // Only the screen adds `Tool`, `Timeout`, `Attempts` and `Key`.
     Tool,
     Strategy,
     Timeout,
@@ -148,7 +149,7 @@ fn explain_outcome(trace: &Trace, kind: OutcomeKind) -> String {
     format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().substitute_nouns(kind.meaning()))
 }
 
-/// Each agent's task, followed by its strategy. A later agent may share the first one's, which is not repeated.
+/// Each agent's task, followed by its strategy. A strategy that is shared with the first agent is not repeated.
 fn agents(trace: &Trace) -> Vec<(Topic, String)> {
     let scenario = trace.scenario();
     let mut all = Vec::new();

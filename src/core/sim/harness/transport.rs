@@ -13,14 +13,14 @@ use crate::trace::{EventKind, Recorder};
 impl<R: Recorder> Run<'_, R> {
     #[inline]
     pub(super) fn may_resend(&self, after: RetryTrigger) -> bool {
-        let Some(transport) = &self.spec.strategy.transport else { return false };
+        let Some(transport) = &self.agent_spec.strategy.transport else { return false };
         self.agent.resend_count < transport.retries.get() && transport.retry_on.has(after)
     }
 
     /// Abandons a call and schedules its resend.
     #[cold]
     pub(super) fn schedule_resend(&mut self, call: u32, at_least: SimDuration) {
-        let Some(transport) = &self.spec.strategy.transport else { return };
+        let Some(transport) = &self.agent_spec.strategy.transport else { return };
         let resend_count = self.agent.resend_count;
         let draw = |shortest, longest| self.draw_pause(Stream::Resend, u64::from(call), shortest, longest);
         let pause = transport.backoff.pause(resend_count, draw);
@@ -35,7 +35,7 @@ impl<R: Recorder> Run<'_, R> {
 
     #[cold]
     pub(super) fn send_again(&mut self) {
-        let repeats_key = self.spec.strategy.transport.as_ref().is_some_and(|transport| transport.repeats_key);
+        let repeats_key = self.agent_spec.strategy.transport.as_ref().is_some_and(|transport| transport.repeats_key);
         let key = if repeats_key { self.agent.key } else { None };
         self.start_call(key, self.attempt_ends_at());
     }

@@ -81,7 +81,8 @@ impl Faults {
         self.is_trace_stale = true;
     }
 
-    /// Applies the plan as if the run had started after `calls` calls and `elapsed` time.
+    /// Applies the plan as if the run had started after `calls` calls and `elapsed` time. `outages` are the
+    /// scenario's, which `suspend` has dropped.
     pub(super) fn restart(&mut self, outages: &[Outage], calls: u32, elapsed: SimDuration) {
         self.plan_start = PlanStart::AfterCalls(calls);
         let free_entries = Fault::LONGEST_PLAN.saturating_sub(self.injected.plan.len());
@@ -129,7 +130,8 @@ impl Faults {
             }
         })?;
 
-        // If the plan runs as it is written, `new` has already copied its entries to `injected`.
+        // If the plan runs as it is written, `new` has already copied its entries to `injected`. `suspend` clears
+        // them, so this assumes that at least one call comes between `suspend` and `restart`.
         let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.plan_start == PlanStart::AfterCalls(0);
         if !runs_as_written {
             let entry = self.plan.calls[index];

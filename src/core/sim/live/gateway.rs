@@ -14,8 +14,8 @@ pub fn lost_response(live: &Live, call: u32) -> Option<Response> {
     Some(answer)
 }
 
-/// Records that a real service's response broke off in its body. Returns whether the client gets that broken response,
-/// and not an injected error or crash.
+/// Records that a real service's response broke off in its body. Returns false if an injected error or crash replaces
+/// that response, or if the service was not handling this request.
 pub fn break_off_upstream(live: &mut Live, request: MessageId) -> bool {
     let Some(call) = live.end_forwarding(request) else { return false };
     live.send_upstream_response(request, call, Response::Broken { refused: false })

@@ -8,7 +8,7 @@ use crate::sim::queue::{Scheduled, ScheduledEvent};
 use crate::sim::store::StoreDecision;
 use crate::trace::{ChargeId, EventKind, Refusal};
 
-/// The `object` argument of a call that confirms the intent named by its `payment_intent` argument.
+/// Marks a call as a confirmation, as in `{"object": "confirmation", "payment_intent": "pi_1"}`.
 pub const CONFIRMATION: &str = "confirmation";
 
 /// Why an intent can no longer be confirmed.
@@ -52,6 +52,7 @@ impl Live {
     /// A known key is still replayed. A request that would create a charge is refused.
     fn serve_closed_intent(&mut self, call: u32, due: ScheduledEvent) {
         let request = self.sent_call(call);
+        // Requests with equal arguments have the same fingerprint.
         let fingerprint = self.interner.classes.of(request.args).fingerprint;
         let decision = self.state.store.decide(&self.scenario.contract, self.now, request.key, fingerprint);
         // A request that finishes processing has passed the key check earlier, and would commit now.

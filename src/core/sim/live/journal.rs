@@ -53,16 +53,16 @@ pub(super) struct Journal {
     pub(super) dropped_events: u64,
     /// Totals over all events, including dropped ones.
     pub(super) tally: Tally,
-    pub(super) charges: Vec<Entry>,
+    pub(super) ledger: Vec<Entry>,
     pub(super) charges_per_task: Vec<u32>,
     /// The latest arrival time of any request sent so far. It may be in the future.
     pub(super) last_request_due: Time,
     pub(super) longest_request_delay: SimDuration,
 
-    // The live run sets these before a step.
+    // The live run sets the first two before every step, and each other one before any step that reads it.
     call: u32,
     task: TaskId,
-    /// Whether the step's charge was made earlier, and is only known now because a real service has replayed it.
+    /// Whether the step's charge is known only from a real service's replay, as for a key from before the run.
     pub(super) is_earlier_charge: bool,
     /// The result of the client's own query. With `None`, the events keep the simulator's result.
     pub(super) latest_lookup: Option<LookupSummary>,
@@ -82,7 +82,7 @@ impl Journal {
             events_max,
             dropped_events: 0,
             tally: Tally::default(),
-            charges: Vec::new(),
+            ledger: Vec::new(),
             charges_per_task: Vec::new(),
             last_request_due: Time::ZERO,
             longest_request_delay: SimDuration::ZERO,
@@ -149,7 +149,7 @@ impl Recorder for Journal {
                 *task = self.task;
                 *earlier = self.is_earlier_charge;
                 *nth = Some(self.count_charge());
-                self.charges.push(Entry { charge: *charge, at: event.at, call: self.call, key: *key, task: *task });
+                self.ledger.push(Entry { charge: *charge, at: event.at, call: self.call, key: *key, task: *task });
             }
             EventKind::Read { found, .. } => {
                 if let Some(lookup) = self.latest_lookup {

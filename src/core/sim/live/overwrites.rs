@@ -23,7 +23,7 @@ pub(super) struct Resources {
     writes_by_call: BTreeMap<u32, ResourceWrite>,
     /// The latest write that each resource has had, with its effect.
     latest: BTreeMap<u64, (ResourceWrite, ChargeId)>,
-    overwrites: usize,
+    identical_overwrites: usize,
 }
 
 impl Resources {
@@ -44,7 +44,7 @@ pub fn declare_next_write(live: &mut Live, write: ResourceWrite) {
 
 /// How many requests have overwritten a resource with the same content.
 pub const fn overwrites(live: &Live) -> usize {
-    live.resources.overwrites
+    live.resources.identical_overwrites
 }
 
 impl Live {
@@ -59,7 +59,7 @@ impl Live {
         self.run_step(call, |run| run.dispatch(due));
         let unused_effect = self.state.repeated_effect.take();
         if repeated_effect.is_some() && unused_effect.is_none() {
-            self.resources.overwrites += 1;
+            self.resources.identical_overwrites += 1;
         }
 
         let charge = self.charges().get(charges_before)?.charge;

@@ -115,7 +115,7 @@ impl Live {
         // The journal records the `Committed` event with this value, which every upstream commit sets anew.
         self.journal.is_earlier_charge = earlier;
         self.run_step_for_task(call, task, |run| run.commit(AgentId::default(), request, sent));
-        if let Some(entry) = self.journal.charges.last() {
+        if let Some(entry) = self.journal.ledger.last() {
             self.upstream_charges.insert((entry.task, entry.key), entry.charge);
         }
     }

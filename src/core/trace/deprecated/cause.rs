@@ -17,7 +17,7 @@ use crate::trace::story::{idempotency_key_phrase, key_words, unprefixed_sentence
 use crate::trace::world::{Attempt, AttemptEnd, Charge};
 use crate::trace::{ChargeId, Event, EventKind, Key, Message, Payload, Response, Snapshot, Trace};
 
-/// The causes of a charge, latest first, using events up to `known`. Empty if the charge does not exist by then.
+/// The causes of a charge, latest first, using events up to the time `known`. Empty if it does not exist by then.
 #[deprecated(note = "the program explains runs with `tui::why::Why`")]
 pub fn chain(trace: &Trace, charge: ChargeId, known: Time) -> Vec<Link> {
     let snapshot = Snapshot::at(trace, known);
@@ -229,6 +229,7 @@ impl<'a> Chain<'a> {
         let at = attempt.started_at;
         let sentence = format!("Attempt {number} starts with {}.", idempotency_key_phrase(self.trace, attempt.key));
         self.add_link(at, LinkKind::Attempt, format!("Attempt {number}"), sentence);
+        // There is no attempt 0, so the first attempt has no previous one.
         let Some(previous) = self.attempt(number.saturating_sub(1)) else {
             let task = self.trace.task_of(self.agent);
             let whose = match self.agent.index() {

@@ -34,6 +34,7 @@ pub(super) fn divergence(left: &Trace, right: &Trace) -> Option<Divergence> {
 }
 
 /// The divergence at the earlier of two events that do not match. `None` if neither run has an event left.
+/// The later event is left out, unless both are nearly simultaneous.
 fn divergence_at_earlier(left: Option<Event>, right: Option<Event>) -> Option<Divergence> {
     let at = left.iter().chain(&right).map(|event| event.at).min()?;
     let is_simultaneous = |event: &Event| is_near(event.at.since(at), SimDuration::ZERO);
@@ -49,6 +50,7 @@ fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Even
         let exact_form = observable(event, |id| trace.message(id).payload)?;
         let form = without_unlogged_details(exact_form)?;
         let is_comparable = match (form.kind, form.arriving_payload) {
+            // Each macro is a pattern for a group of events.
             (ledger_event!() | service_event!(), _)
             | (EventKind::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => both_show_service,
             (EventKind::Reported(_), _) => both_show_report,
@@ -58,10 +60,11 @@ fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Even
     })
 }
 
-/// Blanks what real logs do not show reliably: scheduled times, arguments and the details of a success. `None` if they
-/// do not reliably show the event at all.
+/// Blanks what real logs do not show reliably: scheduled times, arguments and the details of a commit or a success.
+/// `None` if they do not reliably show the event at all.
 const fn without_unlogged_details(mut form: Observable) -> Option<Observable> {
     match &mut form.kind {
+        // The client's backoff, and the service beginning or holding a request.
         any_event!(Paused | Resending | Began | Held) => return None,
         // A response only counts on arrival, because few systems log a response that was lost.
         EventKind::Sent(message) if message.answers().is_some() => return None,

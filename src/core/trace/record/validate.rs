@@ -38,9 +38,10 @@ impl EventValidator<'_> {
     }
 
     fn check_kind(&self, event: &Event) -> Validation {
-        check_scheduled_time(event.what.until(), event.at)?;
+        let scheduled_at = event.what.until();
+        check_scheduled_time(scheduled_at, event.at)?;
 
-        // First check the message that the event is about.
+        // First check the message that the event is about. `any_event!` matches the variants that it lists.
         if let Some(id) = event.what.message() {
             match event.what {
                 EventKind::Sent(message) => self.check_new_message(&message, event.at)?,
@@ -71,6 +72,7 @@ impl EventValidator<'_> {
                 }
             }
             EventKind::Replayed { charge, .. } | EventKind::Read { found: charge, .. } => self.check_charge(charge),
+            // These groups of events have nothing more to check.
             any_event!(Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed)
             | any_event!(TimedOut | LookupTimedOut | Reported | Ended)
             | agent_event!()

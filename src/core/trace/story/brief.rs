@@ -9,7 +9,7 @@ use crate::model::Time;
 use crate::model::text::capital;
 use crate::trace::names::{self, NO_CONNECTION, RefusalKind};
 use crate::trace::steps;
-use crate::trace::{Delivery, Event, EventKind, Message, Payload, Response, Trace};
+use crate::trace::{Delivery, Event, EventKind, Message, Payload, Refusal, Response, Trace};
 
 /// Narrates the most important event at an instant.
 pub fn headline(trace: &Trace, at: Time) -> String {
@@ -40,6 +40,7 @@ pub fn headline_in(trace: &Trace, at: Time, vocabulary: &impl Vocabulary) -> Str
 const fn importance(event: &Event) -> u8 {
     match event.what {
         EventKind::Ended { .. } => 0,
+        // `Stood` is a charge from before the run.
         EventKind::Paused { .. } | EventKind::Stood { .. } => 1,
         EventKind::Arrived(_) => 2,
         EventKind::Sent(_) => 3,
@@ -86,11 +87,11 @@ fn reworded_refusal(trace: &Trace, event: &Event) -> Option<String> {
         if trace.strategy_of(message.agent).transport.is_some() { "The transport layer" } else { "The agent" };
 
     let text = match (event.what, message.payload) {
-        (EventKind::Refused { refusal, .. }, _) if RefusalKind::of(refusal) != RefusalKind::Refused => {
+        (EventKind::Refused { refusal, .. }, _) if has_specific_name(refusal) => {
             format!("The service answers {label} with \"{}\": {refusal}.", names::of_refusal(refusal).long)
         }
         (EventKind::Arrived(_), Payload::Response { answer: Response::Refused(refusal), .. })
-            if RefusalKind::of(refusal) != RefusalKind::Refused =>
+            if has_specific_name(refusal) =>
         {
             format!("{receiver} learns that {}.", names::refusal_clause(refusal, &label))
         }
@@ -165,4 +166,9 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
         EventKind::Remembered => "uses a cached success".to_owned(),
         EventKind::Stood { .. } | EventKind::Ended { .. } => "continues".to_owned(),
     }
+}
+
+/// Whether the screen calls a refusal something other than "refused", such as "conflict".
+fn has_specific_name(refusal: Refusal) -> bool {
+    RefusalKind::of(refusal) != RefusalKind::Refused
 }

@@ -1,7 +1,8 @@
 //! Narrates messages being sent and arriving, as in "The agent sends request 1." and "Request 1 reaches the service."
 //!
 //! A message's delivery is known when it is sent, so that sentence also tells of a delay or a loss. The *transport
-//! layer* is code below the harness, such as an SDK, that can resend a request within one attempt.
+//! layer* is code below the harness, such as an SDK, that can resend a request within one attempt. A `Finding` is a
+//! lookup's result.
 
 use crate::model::Effect;
 use crate::model::text::capital;
@@ -13,7 +14,8 @@ pub(super) fn narrate_send(trace: &Trace, message: &Message, event: &Event) -> S
     let id = message.id;
     let label = trace.message_label(id);
     let delay = delay_suffix(trace, message);
-    if trace.is_unseen(id) {
+    let is_partly_observed = trace.is_unseen(id);
+    if is_partly_observed {
         return narrate_partly_observed(message, &label);
     }
 

@@ -2,7 +2,8 @@
 //!
 //! A service *locks* a key while it processes the request, and *stores* the key with the result. For example, a request
 //! arrives at 00:02 at a service whose locks last 10 s, so its lock is due to expire at 00:12. If the request commits
-//! at 00:05, that expiry is cancelled. With a retention of 60 s, the stored key then expires at 01:02.
+//! at 00:05, that expiry is cancelled. With a retention of 60 s, the stored key then expires at 01:02, because
+//! retention counts from the arrival.
 
 use std::collections::BTreeMap;
 

@@ -44,10 +44,10 @@ impl<'a> Chain<'a> {
         let (title, sentence) = match end {
             AttemptEnd::TimedOut => {
                 let waited = (at - attempt.started_at).human();
-                let why = self.why_no_response(attempt, at);
+                let why_suffix = self.why_no_response(attempt, at);
                 let skips_verification = lookup.is_none() && impossible_lookup.is_none() && restart.is_none();
                 let note = if skips_verification { " The strategy retries without verifying." } else { "" };
-                ("Timed out", format!("Attempt {number} has no response after {waited}{why}.{note}"))
+                ("Timed out", format!("Attempt {number} has no response after {waited}{why_suffix}.{note}"))
             }
             AttemptEnd::Answered(Response::Refused(refusal)) => {
                 let retries = if restart.is_none() { ", and the strategy retries" } else { "" };
@@ -60,6 +60,7 @@ impl<'a> Chain<'a> {
                 ("Disconnected", format!("Attempt {number} gets a connection error, {ambiguity}."))
             }
             AttemptEnd::Abandoned => ("Crashed", format!("The agent crashes during attempt {number}, {ambiguity}.")),
+            // A retry can follow a success, for example if a restart made the agent forget it.
             AttemptEnd::Answered(Response::Success { .. }) => {
                 return self.add_link(at, LinkKind::Decision, "Done", format!("Attempt {number} had succeeded."));
             }

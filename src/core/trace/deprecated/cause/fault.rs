@@ -57,6 +57,7 @@ impl<'a> Chain<'a> {
         if was_answered_in_time {
             return;
         }
+        // Nothing failed, so the timeout itself is the cause.
         let processing = match self.trace.scenario().contract.processing {
             SimDuration::ZERO => String::new(),
             duration => format!(", {} takes {}", self.effect().noun_with_article(), duration.human()),
@@ -73,6 +74,7 @@ impl<'a> Chain<'a> {
     fn service_fault(&self, message: &Message, until: Time) -> Option<Link> {
         let event = self.agent_events(message.sent_at, until).find(|event| match event.what {
             EventKind::Failed { request, .. } | EventKind::ServiceCrashed { request, .. } => request == message.id,
+            // The service was down.
             EventKind::Unheard { message: unheard } => unheard == message.id,
             _ => false,
         })?;
@@ -118,6 +120,7 @@ impl<'a> Chain<'a> {
             (Some(original_at), Some(copy_at)) => copy_at.since(original_at),
             _ => SimDuration::ZERO,
         };
+        // A lease is how long a queue waits for a response before it delivers the request again.
         let reason = match self.trace.lease_of(copy) {
             Some(lease) => format!(": no response came within the lease of {}", lease.human()),
             None => String::new(),

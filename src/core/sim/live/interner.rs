@@ -2,8 +2,7 @@
 //!
 //! The simulator compares numbers, so each distinct value gets one. A set of arguments has three numbers:
 //!
-//! - Its `ArgsId` says where the trace stores it. A new trace numbers the scenario's own arguments before any client
-//!   calls, and can give two ids to the equal arguments of two tasks. So different ids do not prove a difference.
+//! - Its `ArgsId` says where the trace stores it. Equal arguments have two ids if two tasks have them.
 //! - Its *fingerprint* is the same for all equal arguments: it is the first of their ids.
 //! - Its *look-alike class* is the same for all arguments that agree in the fields that a lookup compares.
 //!
@@ -111,6 +110,7 @@ impl Interner {
     }
 
     /// Adds arguments that the trace has already numbered to `self.args`, and records their fingerprint and class.
+    /// Call it in the order of the ids, because `classes` is indexed by them.
     pub(super) fn register_args(&mut self, args: &Args, id: ArgsId) {
         // If equal arguments are already registered, their id stays and serves as the fingerprint.
         let ArgsId(fingerprint) = *self.args.entry(key::canonical(&args.to_value())).or_insert(id);
