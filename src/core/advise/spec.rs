@@ -14,10 +14,12 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use super::{Advice, Remedy, bounds, recipe, with_time_to_overlap, without_fault};
+use super::{Advice, Remedy, bounds, recipe, without_fault};
+use crate::model::contract::InProgress;
 use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{Fault, Scenario, Text};
 use crate::recipe::fix::Changes;
+use crate::recipe::fix::service::UNLOCKED_PROCESSING_MIN;
 use crate::search::Bounds;
 use crate::search::extra::priority::needs_service_change;
 use crate::search::fix::{SweepResult, is_wrong};
@@ -179,10 +181,18 @@ pub fn faultless(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
 }
 
-/// The run into which the search injects its faults. If the service does not lock its keys, it gets some processing
-/// time, so that two requests can overlap.
+/// The run into which the search injects its faults.
 pub(super) fn search_input(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.base_scenario = with_time_to_overlap(&without_fault(&parts.base_scenario)))
+    spec.with(|parts| parts.base_scenario = allowing_concurrent_requests(&without_fault(&parts.base_scenario)))
+}
+
+/// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
+pub(super) fn allowing_concurrent_requests(scenario: &Scenario) -> Scenario {
+    let mut scenario = scenario.clone();
+    if scenario.contract.in_progress == InProgress::BothRun && scenario.contract.processing.is_zero() {
+        scenario.contract.processing = UNLOCKED_PROCESSING_MIN;
+    }
+    scenario
 }
 
 /// Adds the run under the scenario file's own fault, if it goes wrong. A file may state three faults while the search

@@ -131,7 +131,7 @@ impl Assumption {
     /// The first run in which this assumption is false and the policy does harm. It may be a run that the safety check
     /// would not count, because it is not ordinary, or is beyond a search limit such as `--faults`.
     pub fn breaking_run(&self) -> Option<RunSpec> {
-        let mut runs = self.witnesses().filter_map(Witness::run_unbounded);
+        let mut runs = self.witnesses().filter_map(Witness::run_with_full_delays);
         runs.find(|run| self.kind.is_broken_in(run)).map(|run| run.trace.spec().clone())
     }
 

@@ -16,6 +16,7 @@
 
 pub(crate) mod assumed;
 pub(crate) mod sweep;
+pub(crate) mod variants;
 
 use super::assumption::witness::JudgedRun;
 use super::assumption::{self, Assumption};

@@ -16,7 +16,8 @@ use std::sync::atomic::AtomicU64;
 use serde_json::{Value, json};
 
 use crate::advise::questionnaire::preset_name_or;
-use crate::advise::{Answer, Remedy, answered, bounds, is_same, needs_service_change, questions, with_time_to_overlap};
+use crate::advise::spec::allowing_concurrent_requests;
+use crate::advise::{Answer, Remedy, answered, bounds, is_same, questions};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{OnExhausted, Reaction};
 use crate::model::{Contract, Scenario, Strategy, Text};
@@ -49,7 +50,7 @@ fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Optio
     let ready_for_keys = with_default_key_handling(scenario);
     let mut tried = vec![scenario.clone()];
     for answers in answer_sets(scenario, wanted) {
-        let base = if needs_service_change(&answers) { &ready_for_keys } else { scenario };
+        let base = if answers.iter().any(Answer::is_of_service) { &ready_for_keys } else { scenario };
         let Ok(changed) = answered(base, &answers.iter().collect::<Vec<_>>()) else { continue };
         let was_tried = tried.iter().any(|earlier| is_same(earlier, &changed));
         if was_tried || !is_acceptable(scenario, &changed, wanted) {
@@ -69,7 +70,7 @@ fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Optio
 /// The policy that fails under the fewest combinations of faults.
 pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fix> {
     let bounds = bounds(scenario);
-    let mut scenario = with_time_to_overlap(scenario);
+    let mut scenario = allowing_concurrent_requests(scenario);
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
     // The search injects two faults, so a policy with three attempts may never have run out of them. If it does run
     // out, the only truthful report is "unknown".
@@ -84,7 +85,12 @@ fn smallest_safe_policy(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool)
     let mut starting_points = vec![current.clone(), escalating(current)];
     starting_points.dedup();
     let safe = starting_points.into_iter().flat_map(|strategy| {
-        safety::sweep::safe_policies(&Scenario { strategy, ..with_time_to_overlap(scenario) }, bounds, is_wrong, stop)
+        safety::variants::safe_policies(
+            &Scenario { strategy, ..allowing_concurrent_requests(scenario) },
+            bounds,
+            is_wrong,
+            stop,
+        )
     });
     safe.min_by_key(|policy| (policy.strategy.verify.looks_alike(), policy.size(current))).map(with_strategy_name)
 }

@@ -5,8 +5,10 @@
 use std::sync::atomic::AtomicBool;
 
 use super::policy_search;
-use crate::advise::text::{describe_pass, describe_remaining_harm, required_actions};
-use crate::advise::{Remedy, bounds, changes, is_affordable, with_time_to_overlap};
+use crate::advise::spec::allowing_concurrent_requests;
+use crate::advise::text::fix::describe_remaining_harm;
+use crate::advise::{Answer, Remedy, bounds, changes, is_affordable};
+use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario};
 use crate::search::fix::{Fix, SweepResult, all_right, is_unsafe, is_wrong};
@@ -52,10 +54,10 @@ fn safe_policies_smallest_first(run: &Scenario, stop: &AtomicBool) -> Vec<Fix> {
     let was_unsafe = simulate(run).is_ok_and(|trace| trace.kinds().into_iter().any(is_unsafe));
     let is_forbidden = if was_unsafe { is_unsafe } else { is_wrong };
     let mut safe = if is_affordable(run) {
-        safety::sweep::safe_policies(&with_time_to_overlap(run), &bounds(run), is_forbidden, stop)
+        safety::variants::safe_policies(&allowing_concurrent_requests(run), &bounds(run), is_forbidden, stop)
     } else {
         // The full search would take too long, so try no other faults. A fix for this one run is still useful.
-        all_right(&with_time_to_overlap(run), &Bounds { faults: 0, ..bounds(run) }, is_forbidden, stop)
+        all_right(&allowing_concurrent_requests(run), &Bounds { faults: 0, ..bounds(run) }, is_forbidden, stop)
     };
 
     // Never introduce a lookup that compares arguments: it can match another task's charge of the same amount.
@@ -109,7 +111,7 @@ impl Prevention {
 
     fn describe_other_faults(&self, scenario: &Scenario) -> String {
         if let Some(harm) =
-            describe_remaining_harm(&RunSpec::from_scenario(with_time_to_overlap(scenario)), &self.swept)
+            describe_remaining_harm(&RunSpec::from_scenario(allowing_concurrent_requests(scenario)), &self.swept)
         {
             return harm;
         }
@@ -119,4 +121,18 @@ impl Prevention {
         let not_searched = "Other faults were not tried, because the search would take too long.";
         self.swept.baseline_problem().unwrap_or(not_searched).to_owned()
     }
+}
+
+/// The result for a policy that has no duplicates.
+fn describe_pass(results: &SweepResult) -> String {
+    let plans = thousands(results.plans);
+    match results.false_failures {
+        0 => format!("That is safe in all {plans} simulated runs."),
+        n => format!("No duplicates in {plans} simulated runs, but in {} it wrongly reports \"failed\".", thousands(n)),
+    }
+}
+
+/// The actions that make these questionnaire answers true, such as "Ask the service owner to keep keys for 24 hours."
+fn required_actions(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
+    answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().substitute_nouns(todo)).collect()
 }

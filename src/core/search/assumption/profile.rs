@@ -25,7 +25,7 @@ use crate::search::extra::crash;
 #[derive(Debug)]
 pub(super) struct Profile {
     /// The whole scenario, with all its agents.
-    pub(super) file: RunSpec,
+    pub(super) whole_run: RunSpec,
     /// The agent with the file's settings, but without other agents, crashes or circumstances. A witness injects faults
     /// by call number, which their extra calls would shift.
     pub(super) alone: RunSpec,
@@ -35,7 +35,7 @@ pub(super) struct Profile {
     /// What survives a restart: as the strategy's `crash` says, or else as in the check's default crash.
     pub(super) crash: Crash,
     /// How the model rewords a retry, if the file says so.
-    pub(super) rewording: Option<Rewording>,
+    pub(super) stated_rewording: Option<Rewording>,
     /// How long a person waits before deciding an unknown outcome. `None` without a person, or without a pinned key.
     pub(super) person_waits: Option<SimDuration>,
     /// Whether another agent runs the same operation with another source of keys, such as `per-run` beside `pinned`.
@@ -111,9 +111,9 @@ pub(super) enum Locking {
 
 impl Profile {
     /// One profile for each agent that differs from those before it.
-    pub(super) fn all_in(file: &RunSpec) -> Vec<Self> {
+    pub(super) fn all_in(spec: &RunSpec) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
-        for profile in file.agents().map(|agent| Self::of(file, agent)) {
+        for profile in spec.agents().map(|agent| Self::of(spec, agent)) {
             if !all.iter().any(|known| known.alone == profile.alone && known.crash == profile.crash) {
                 all.push(profile);
             }
@@ -121,27 +121,27 @@ impl Profile {
         all
     }
 
-    fn of(file: &RunSpec, agent: AgentId) -> Self {
-        let settings = file.settings();
+    fn of(spec: &RunSpec, agent: AgentId) -> Self {
+        let settings = spec.settings();
         let (task, strategy, _) = settings.agent_settings(agent.index());
-        let source = file.key_of(agent);
+        let source = spec.key_of(agent);
         let service = Service::of(&settings.contract);
         let key_scope = KeyScope::of(source, settings.contract.keys);
 
         let is_rival = |other: AgentId| {
             let (other_task, _, _) = settings.agent_settings(other.index());
-            other_task.id == task.id && discriminant(file.key_of(other)) != discriminant(source)
+            other_task.id == task.id && discriminant(spec.key_of(other)) != discriminant(source)
         };
         Self {
-            file: file.clone(),
-            alone: run_of_one_agent(file, agent),
+            whole_run: spec.clone(),
+            alone: run_of_one_agent(spec, agent),
             client: Client::of(strategy, &service, key_scope),
             service,
             key_scope,
             crash: strategy.crash.clone().unwrap_or(crash::DEFAULT_CRASH),
-            rewording: file.rewording().cloned(),
-            person_waits: if source.pin().is_some() { file.person_waits() } else { None },
-            has_rival_key: file.agents().any(is_rival),
+            stated_rewording: spec.rewording().cloned(),
+            person_waits: if source.pin().is_some() { spec.person_waits() } else { None },
+            has_rival_key: spec.agents().any(is_rival),
         }
     }
 
@@ -177,7 +177,7 @@ impl Profile {
 
     /// The file's own rewording, or else one that is generated from the task.
     pub(super) fn rewording_or_default(&self) -> Rewording {
-        self.rewording.clone().unwrap_or_else(|| Rewording::default_for(&self.alone.settings().task))
+        self.stated_rewording.clone().unwrap_or_else(|| Rewording::default_for(&self.alone.settings().task))
     }
 
     /// The arguments that the file changes in a retry.
@@ -195,7 +195,7 @@ impl Profile {
     fn changed_arguments_where(&self, matters: fn(&Task, &Args) -> bool) -> BTreeSet<&String> {
         let task = &self.alone.settings().task;
         let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);
-        let reworded = self.rewording.iter().flat_map(Rewording::retry);
+        let reworded = self.stated_rewording.iter().flat_map(Rewording::retry);
 
         let mut names = BTreeSet::new();
         for (name, value) in drifted.chain(reworded) {
@@ -209,14 +209,14 @@ impl Profile {
 }
 
 /// The file's run with only this agent, and without its crash, the circumstances or the expected outcome.
-fn run_of_one_agent(file: &RunSpec, agent: AgentId) -> RunSpec {
-    let settings = file.settings();
+fn run_of_one_agent(spec: &RunSpec, agent: AgentId) -> RunSpec {
+    let settings = spec.settings();
     let (task, strategy, _) = settings.agent_settings(agent.index());
-    file.with(|parts| {
+    spec.with(|parts| {
         parts.base_scenario =
             Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
         let strategy = Strategy { crash: None, ..strategy.clone() };
-        parts.set_policy(Policy { strategy, key: file.key_of(agent).clone() });
+        parts.set_policy(Policy { strategy, key: spec.key_of(agent).clone() });
         rename_changed_presets(&mut parts.base_scenario);
         // `settings` already has the values that circumstances set, such as a shorter retention. If a witness needs an
         // event, such as a restart, it adds that itself.

@@ -159,7 +159,7 @@ impl Witness {
     }
 
     /// Runs it with its full delays, and extends the simulation so that every late message arrives.
-    pub(super) fn run_unbounded(mut self) -> Option<JudgedRun> {
+    pub(super) fn run_with_full_delays(mut self) -> Option<JudgedRun> {
         let longest = self.delays_mut().map(|delay| *delay).max().unwrap_or_default();
         let settings = self.spec.settings();
         self.spec = self.spec.with_horizon_for(capped(longest + settings.network.latency));
@@ -186,6 +186,10 @@ impl Witness {
             result => Some(result),
         }
     }
+}
+
+pub(super) fn has_no_effect_without_faults(agent: &Profile) -> bool {
+    Witness::of(agent).run_with_full_delays().is_some_and(|run| run.has_no_effect())
 }
 
 fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {

@@ -6,13 +6,15 @@
 //! restart takes. The time in that field is ignored here, because nobody chooses when to crash. If the strategy has no
 //! such field, nothing survives.
 
+mod hint;
+
+pub(in crate::search) use self::hint::hint;
 use super::with_fault_plan;
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, FaultPlan, Scenario, SimDuration, Strategy, Text, Time};
-use crate::search::fix::is_wrong;
 use crate::sim::TooManyEvents;
 use crate::trace::{EventKind, Payload, Trace};
 
@@ -87,6 +89,7 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
     let strategy = strategy_of(scenario, agent);
     let crash = strategy.crash.as_ref().unwrap_or(&DEFAULT_CRASH);
     let restart = match (strategy.key, crash.key, crash.progress) {
+        // Only a `PerRun` key, which is random and held in memory, can be lost.
         (KeyPolicy::PerRun, Survival::Lost, _) => "restarts with a new key",
         (_, _, Survival::Lost) => "starts over",
         (_, _, Survival::Kept) => "resumes",
@@ -103,47 +106,6 @@ pub(in crate::search) fn describe_late_restart(scenario: &Scenario, agent: Agent
     let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&DEFAULT_CRASH).resume_after.human();
     let agent_name = agent_name(scenario, agent);
     format!("{agent_name} crashes after its first request, and resends an expired key {downtime} later")
-}
-
-/// Says what the agent must save to survive its crash in a run from [`runs`], with the JSON that states it. `None` if
-/// saving does not help.
-pub(in crate::search) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> {
-    let scenario = spec.settings();
-    let strategy = strategy_of(scenario, agent);
-    let crash = strategy.crash.as_ref()?;
-
-    // The key is saved in both trials. The first leaves the progress as it was, and the second saves that too.
-    let progress = [crash.progress, Survival::Kept]
-        .into_iter()
-        .find(|&progress| survives(spec, agent, Crash { key: Survival::Kept, progress, ..crash.clone() }))?;
-    let key_is_enough = progress == crash.progress;
-    // Only a `PerRun` key, which is random and held in memory, needs saving. With any other key, `key: Kept` changes
-    // nothing, so it was the saved progress that helped.
-    let saves = match strategy.key {
-        KeyPolicy::PerRun if key_is_enough => "saves its key before the first request",
-        KeyPolicy::PerRun => "saves its key and each attempt before sending",
-        _ => "saves each attempt before sending",
-    };
-
-    // The JSON needs a time. Only `runs` ignores it: in the check's other runs, the agent really crashes then. An agent
-    // that keeps its progress counts an interrupted attempt, so with a limit of one attempt, an early crash would make
-    // it give up even without a fault. Suggest 1 h instead, by when the agent has normally reported.
-    let preferred_at = if progress == Survival::Kept { SimDuration::hours(1) } else { crash.at };
-    // Other agents may share the strategy, and a crash before an agent's start is invalid.
-    let latest_start = scenario.all_agent_settings().map(|(_, _, starts_at)| starts_at).max().unwrap_or_default();
-    let at = preferred_at.max(latest_start);
-    Some(format!(
-        r#"If {} {saves}, state that in its strategy: "crash": {{"at": "{at}", "resumeAfter": "{}", "key": "kept", "progress": "{}"}}"#,
-        agent_name(scenario, agent),
-        crash.resume_after,
-        if progress == Survival::Kept { "kept" } else { "lost" },
-    ))
-}
-
-/// Whether the run has no wrong outcome if the agent crashes in this way.
-fn survives(spec: &RunSpec, agent: AgentId, crash: Crash) -> bool {
-    let trial = with_crash(spec, agent, Some(crash)).simulate();
-    trial.is_ok_and(|trace| !trace.kinds().into_iter().any(is_wrong))
 }
 
 fn agent_name(scenario: &Scenario, agent: AgentId) -> String {

@@ -1,9 +1,9 @@
 //! The call or lookup that a search injects a fault into.
 
-use crate::model::SimDuration;
 use crate::model::fault::{Call, FaultPlan, MessageDelivery};
+use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
-use crate::trace::{Event, EventKind, Message, Payload};
+use crate::trace::{Event, EventKind, Message, MessageId, Payload};
 
 /// A call or a lookup with its number. Calls and lookups are numbered separately, from 1 in sending order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +29,12 @@ impl Target {
             EventKind::Sent(message) => Self::of_message(message),
             _ => None,
         }
+    }
+
+    /// When the client sends this target, and in which message.
+    pub(super) fn find_sending(self, events: &[Event]) -> Option<(Time, MessageId)> {
+        let event = events.iter().find(|event| Self::sent_in(event) == Some(self))?;
+        Some((event.at, event.what.message()?))
     }
 
     pub(in crate::search) const fn number(self) -> u32 {
@@ -61,6 +67,7 @@ impl Target {
         late_delivery: MessageDelivery,
         copy_delay: SimDuration,
     ) {
+        // A plan uses the type `Call` for the number of a lookup too.
         let number = Call::new(self.number());
         match self {
             Self::Call(_) => *plan.call_mut(number) = kind.of_call(number, late_delivery, copy_delay),

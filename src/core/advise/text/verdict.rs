@@ -1,0 +1,85 @@
+//! Describes whether the user's current retry policy is safe.
+//!
+//! | Verdict | Its lines, in order |
+//! |---|---|
+//! | Safe | "Safe, if …", the meaning of "safe", perhaps a better strategy, "Not tested: …", "Searched …" |
+//! | Not safe | "Not safe: it can …", "Example: …", the assumptions that failed, and a hint or "Searched …" |
+//!
+//! The verdict rests on every combination of faults within *bounds*, such as two faults in three calls, and on a few
+//! *extra runs*, such as an agent crash.
+
+use super::general_caveats;
+use crate::advise::spec::{SpecAdvice, search_input};
+use crate::model::kind::words::words;
+use crate::model::spec::HasSpec as _;
+use crate::search::assumption::proviso;
+use crate::search::coverage::{self, FileFault};
+use crate::search::safety::assumed::harm_of;
+
+impl SpecAdvice {
+    /// The verdict, followed by its details.
+    pub fn verdict_lines(&self) -> Vec<String> {
+        if self.results().is_safe() { self.lines_if_safe() } else { self.lines_if_not_safe() }
+    }
+
+    fn lines_if_safe(&self) -> Vec<String> {
+        let assumptions = self.assumptions();
+        let mut lines = vec![format!("Safe{}.", proviso(&assumptions.relied_on)), self.meaning_of_safe()];
+        lines.extend(assumptions.alternative());
+        lines.extend([self.not_tested(), self.describe_search()]);
+        lines
+    }
+
+    fn lines_if_not_safe(&self) -> Vec<String> {
+        let failure = self.failure();
+        let mut lines = vec![self.negative_verdict()];
+        lines.extend(failure.iter().map(|failure| format!("Example: {}.", failure.describe())));
+        lines.extend(self.assumptions().describe_failed());
+        if let Some(failure) = failure {
+            // Only a failure after a crash has a hint, which says what the agent should save.
+            lines.push(failure.hint().unwrap_or_else(|| self.describe_search()));
+        }
+        lines
+    }
+
+    fn describe_search(&self) -> String {
+        let events = coverage::extra_events(self.extra_runs()).join(", ");
+        format!("Searched {}, plus {events}.", self.bounds().brief(self.spec().settings()))
+    }
+
+    /// The verdict on a policy that is not called safe.
+    pub fn negative_verdict(&self) -> String {
+        let outcomes = &self.results().now;
+        if let Some(problem_without_faults) = outcomes.baseline_problem() {
+            return format!("Not safe. {problem_without_faults}");
+        }
+        let Some((_plan, wrong_outcome)) = &outcomes.wrong else {
+            return "Unknown: some runs have too many events to simulate.".to_owned();
+        };
+        let harm = match self.failure() {
+            Some(failure) => harm_of(&failure),
+            None => words(*wrong_outcome).verb_phrase,
+        };
+        // `harm` speaks of a charge, but the task may have another effect, such as an email.
+        format!("Not safe: it can {}.", self.spec().settings().task.effect().substitute_nouns(harm))
+    }
+
+    /// What "safe" promises for this policy.
+    pub fn meaning_of_safe(&self) -> String {
+        let outcomes = &self.results().now;
+        let caveats = general_caveats(self.spec().settings(), outcomes);
+        format!("It causes no duplicate and no false report.{caveats}")
+    }
+
+    /// A sentence that names what the check has left out. The fault in the user's scenario file was run too.
+    pub fn not_tested(&self) -> String {
+        let run = self.run_with_file_fault();
+        let untested = coverage::untested_given(FileFault::Tested, &run, &self.bounds(), self.extra_runs());
+        format!("Not tested: {untested}.")
+    }
+
+    /// The complete bounds of the check.
+    pub fn describe_bounds(&self) -> String {
+        coverage::describe_bounds(&search_input(self.spec()), &self.bounds(), self.extra_runs())
+    }
+}

@@ -1,0 +1,129 @@
+//! Makes a [`ClientChange`] in the editable [`Parts`] of a run, so that the advice can be simulated.
+//!
+//! A strategy's `transport` is an SDK that resends on its own, and its `drift` lists the arguments that change in a
+//! retry. A [`Pin`] holds the options of a pinned key, such as the *lifetime* for which it may be resent.
+
+use super::ClientChange;
+use super::material::{exclude_wording_from_material, keep_arguments};
+use crate::model::spec::{KeySource, Parts, Pin};
+use crate::model::strategy::{Drift, KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
+use crate::model::{SimDuration, Strategy};
+use crate::recipe::fix::person;
+
+impl ClientChange {
+    /// Makes this change for every agent that has the defect which it corrects. Other agents stay as they are.
+    pub(crate) fn apply(self, parts: &mut Parts) {
+        match self {
+            Self::PinKey => pin_keys(parts),
+            Self::SendOnce => send_once(parts),
+            Self::ShortenLifetime(lifetime) => {
+                change_pins(parts, |pin| pin.key_lifetime = pin.key_lifetime.min(lifetime));
+            }
+            Self::Resend(lifetime) => change_pins(parts, |pin| {
+                if pin.sends_once() {
+                    pin.key_lifetime = lifetime;
+                }
+            }),
+            Self::ExcludeWordingFromMaterial => exclude_wording_from_material(parts),
+            Self::KeepArguments => keep_arguments(parts),
+            Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
+            _ => parts.change_policies(|strategy, _key| self.apply_to_strategy(strategy)),
+        }
+    }
+
+    /// Makes a change that concerns only the fields of a strategy.
+    fn apply_to_strategy(self, strategy: &mut Strategy) {
+        match self {
+            Self::RepeatKeyInSdk => {
+                if let Some(sdk) = &mut strategy.transport {
+                    sdk.repeats_key = true;
+                }
+            }
+            Self::RaiseTimeout(timeout) => {
+                strategy.timeout = strategy.timeout.max(timeout);
+                if let Some(sdk) = &mut strategy.transport {
+                    sdk.timeout = sdk.timeout.max(timeout);
+                }
+            }
+            Self::TurnOffSdk => strategy.transport = None,
+            Self::DropArgumentCache if strategy.memo == SuccessCache::ByArguments => strategy.memo = SuccessCache::None,
+            Self::DropLookAlike if strategy.verify.looks_alike() => drop_lookup(strategy),
+            Self::DropLookupByKey if strategy.verify == Verify::ByKey => drop_lookup(strategy),
+            Self::StopGuessing(correction) => correction.apply(strategy),
+            // `on_unverified` is the reaction to an inconclusive lookup. "Failed" and "completed" would be guesses.
+            Self::EscalateFailedLookup
+                if strategy.verify == Verify::ByKey
+                    && matches!(strategy.on_unverified, Reaction::Fail | Reaction::Completed) =>
+            {
+                strategy.on_unverified = Reaction::Escalate;
+            }
+            Self::StopIfRefused if strategy.on_refused == Reaction::Retry => strategy.on_refused = Reaction::Fail,
+            Self::ReportRefusal if strategy.on_refused == Reaction::Completed => strategy.on_refused = Reaction::Fail,
+            Self::EscalateAtEnd => strategy.on_exhausted = OnExhausted::Escalate,
+            // A guard above did not match, so this strategy does not have the defect.
+            _ => {}
+        }
+    }
+}
+
+fn pin_keys(parts: &mut Parts) {
+    let advised_pin = Pin::for_run(parts);
+    parts.change_policies(|strategy, key| {
+        if key.pin().is_none() {
+            pin_key(strategy, key, &advised_pin);
+        }
+    });
+}
+
+fn send_once(parts: &mut Parts) {
+    let advised_pin = Pin::for_run(parts);
+    parts.change_policies(|strategy, key| {
+        if key.pin().is_none() {
+            pin_key(strategy, key, &advised_pin);
+            // The sentence of `SendOnce` already says to ask a person, so that is part of this change.
+            strategy.on_exhausted = OnExhausted::Escalate;
+        }
+        if let KeySource::Pinned(pin) = key {
+            pin.key_lifetime = SimDuration::ZERO;
+        }
+    });
+}
+
+/// Replaces a policy's `key` by a pinned key. The model may still change the arguments, but the key stays the same.
+fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
+    *key = KeySource::Pinned(pin.clone());
+    strategy.key = KeyPolicy::PerIntent;
+
+    // The key must no longer be a hash of changed arguments.
+    strategy.drift.take_if(|drift| only_marks_key_as_hashed(drift));
+    if let Some(drift) = &mut strategy.drift {
+        drift.key_follows = false;
+    }
+
+    // A restarted agent finds the key in its record.
+    if let Some(crash) = &mut strategy.crash {
+        crash.key = Survival::Kept;
+    }
+}
+
+/// The released `Strategy` has no hashed kind of key. It states one with the flag `key_follows` of its drift, so it may
+/// have a drift just for that flag, although no argument changes.
+pub(super) fn only_marks_key_as_hashed(drift: &Drift) -> bool {
+    drift.args.is_empty()
+}
+
+/// Edits the options of every key that is already pinned.
+pub(super) fn change_pins(parts: &mut Parts, change: impl Fn(&mut Pin)) {
+    parts.change_policies(|_strategy, key| {
+        if let KeySource::Pinned(pin) = key {
+            change(pin);
+        }
+    });
+}
+
+fn drop_lookup(strategy: &mut Strategy) {
+    strategy.verify = Verify::None;
+    strategy.verify_after = SimDuration::ZERO;
+    strategy.verify_knows_lag = false;
+    strategy.on_unverified = Reaction::default();
+}

@@ -1,0 +1,52 @@
+//! What an agent has to assume if the service cannot recognise every repeat of its request.
+//!
+//! Each rule returns a [`Row`] with its assumption, if the agent is safe only under that condition.
+//! That depends on the agent's `key_scope`, which says which requests share a key:
+//!
+//! | Scope | One key for | Covers copies of a request | Covers all attempts | Covers a second worker |
+//! |---|---|---|---|---|
+//! | `Keyless` | nothing | no | no | no |
+//! | `AfterFirstAttempt` | all attempts but the first | no | no | no |
+//! | `Attempt` | one attempt | yes | no | no |
+//! | `Run` | one worker's attempts | yes | yes | no |
+//! | `Operation` | all workers' attempts | yes | yes | yes |
+//!
+//! A *retry* is a new attempt by the harness. An SDK below the harness may also *resend* a request within one attempt.
+//! An agent *sends once* if it knows that the service takes no keys, so that its record blocks a retry after a timeout.
+
+use super::Row;
+use crate::search::assumption::AssumptionKind;
+use crate::search::assumption::profile::{KeyScope, Profile};
+
+pub(super) fn no_hidden_effect(agent: &Profile) -> Option<Row> {
+    // A repeat that the service cannot recognise duplicates any effect that the client has missed.
+    let retries = agent.client.attempts > 1 && !agent.sends_once();
+    let has_unrecognised_retry = retries && !agent.key_scope.covers_all_attempts();
+    let has_unrecognised_resend =
+        agent.client.sdk.is_some_and(|sdk| !sdk.repeats_key || !agent.key_scope.covers_copies());
+
+    let is_needed = has_unrecognised_retry || has_unrecognised_resend;
+    is_needed.then(|| Row::new(AssumptionKind::NoHiddenEffect, "a request without a clear response had no effect"))
+}
+
+pub(super) fn started_once(agent: &Profile) -> Option<Row> {
+    // A second start is harmless if it sends the same key, or if the record of a client that sends once blocks it.
+    if agent.key_scope == KeyScope::Operation || agent.sends_once() {
+        return None;
+    }
+    let clause = "no second worker, repeated turn or restart without saved state starts the operation again";
+    Some(Row::new(AssumptionKind::StartedOnce, clause))
+}
+
+pub(super) fn no_copies(agent: &Profile) -> Option<Row> {
+    let service_recognises_copies = agent.key_scope.covers_copies();
+    if service_recognises_copies {
+        return None;
+    }
+    Some(Row::new(AssumptionKind::NoCopies, "the network never delivers a request twice"))
+}
+
+pub(super) fn one_key_source(agent: &Profile) -> Option<Row> {
+    let clause = "workers that make their keys differently never run the same operation";
+    agent.has_rival_key.then(|| Row::new(AssumptionKind::OneKeySource, clause))
+}

@@ -1,0 +1,51 @@
+//! What an agent has to assume if it guesses its report. For example, to report "failed" after a timeout is to assume
+//! that "nothing has taken effect after a timeout".
+//!
+//! Each rule returns a [`Row`] with its assumption, if the agent is safe only under that condition.
+
+use super::Row;
+use crate::model::strategy::Reaction;
+use crate::model::strategy::habit::Setback;
+use crate::search::assumption::AssumptionKind;
+use crate::search::assumption::profile::Profile;
+
+pub(super) fn completed_is_true(agent: &Profile) -> Option<Row> {
+    let occasions = describe_if_any(occasions_for(agent, Reaction::Completed))?;
+    Some(Row::new(AssumptionKind::CompletedIsTrue, format!("the operation has taken effect after {occasions}")))
+}
+
+pub(super) fn failed_is_true(agent: &Profile) -> Option<Row> {
+    // A pinned key's record turns "failed" into unknown if an effect is possible.
+    if agent.pin().is_some() {
+        return None;
+    }
+    // The assumption `SameArguments` covers a false "failed" after the service has refused a retry.
+    let refusal = Occasion::After(Setback::Refusal);
+    let occasions = describe_if_any(occasions_for(agent, Reaction::Fail).filter(|occasion| *occasion != refusal))?;
+    Some(Row::new(AssumptionKind::FailedIsTrue, format!("nothing has taken effect after {occasions}")))
+}
+
+/// A moment at which an agent may report a status without having seen a success.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Occasion {
+    After(Setback),
+    OutOfAttempts,
+}
+
+/// The occasions on which the agent makes this report.
+pub(super) fn occasions_for(agent: &Profile, report: Reaction) -> impl Iterator<Item = Occasion> {
+    let after_setbacks = agent.client.reactions.iter().map(|&(setback, reaction)| (Occasion::After(setback), reaction));
+    let all = after_setbacks.chain([(Occasion::OutOfAttempts, agent.client.on_exhausted)]);
+    all.filter(move |(_, reaction)| *reaction == report).map(|(occasion, _)| occasion)
+}
+
+/// A phrase such as `a timeout, or an unsuccessful last attempt`. `None` if there are no occasions.
+fn describe_if_any(occasions: impl Iterator<Item = Occasion>) -> Option<String> {
+    let names: Vec<String> = occasions
+        .map(|occasion| match occasion {
+            Occasion::After(setback) => setback.subject().to_lowercase(),
+            Occasion::OutOfAttempts => "an unsuccessful last attempt".to_owned(),
+        })
+        .collect();
+    if names.is_empty() { None } else { Some(names.join(", or ")) }
+}
