@@ -1,8 +1,8 @@
 //! The code on screen: the harness's retry loop, the service's handler, or a speaker's own listing.
 //!
-//! Generated code is a list of statements. Each has a *step*, which names its role, such as making the key or sending
-//! the call. Steps identify the line that is executing, and put the lines of a diff in order. These two lines have the
-//! same step, so a diff shows them together:
+//! Generated code is a list of statements. Each has a *line ID*, which names its role, such as making the key or
+//! sending the call. The IDs identify the line that is executing, and put the lines of a diff in order. These two lines
+//! have the same ID, so a diff shows them together:
 //!
 //! ```text
 //! - send(args)  # waits 30 s
@@ -55,23 +55,23 @@ pub enum Change {
     Removed,
 }
 
-/// A line of generated code. A listing has at most one per step.
+/// A line of generated code. A listing has at most one per line ID.
 #[derive(Debug, PartialEq, Eq)]
-struct Statement<Step> {
-    step: Step,
+struct Statement<LineId> {
+    id: LineId,
     text: String,
     flaw: Option<&'static str>,
     is_detail: bool,
 }
 
-impl<Step: Copy + PartialEq> Statement<Step> {
-    fn into_line(self, change: Change, current: Option<Step>) -> CodeLine {
+impl<LineId: Copy + PartialEq> Statement<LineId> {
+    fn into_line(self, change: Change, current: Option<LineId>) -> CodeLine {
         // A removed line is not part of this run, so it can neither execute nor cause harm.
         let is_removed = change == Change::Removed;
         CodeLine {
             text: self.text,
             change,
-            is_current: !is_removed && current == Some(self.step),
+            is_current: !is_removed && current == Some(self.id),
             is_marked: false,
             flaw: if is_removed { None } else { self.flaw },
             is_detail: self.is_detail,
@@ -85,14 +85,14 @@ impl CodeView {
         let task = &trace.scenario().task;
         let listing = with_flaw(harness::listing(trace.spec(), task), harm::of_harness(trace, snapshot));
         let old = previous.map(|run| harness::listing(run, task));
-        let lines = diff(listing, old, harness::current_step(trace, snapshot));
+        let lines = diff(listing, old, harness::current_line(trace, snapshot));
         Self::generated("Harness code", lines, previous.map(|run| names::of_strategy(&run.base_scenario().strategy)))
     }
 
     /// The request handler of the run's contract, as a diff if there is a `previous` one.
     pub(crate) fn service(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&Contract>) -> Self {
         let listing = with_flaw(service::listing(&trace.scenario().contract), harm::of_service(trace, snapshot));
-        let lines = diff(listing, previous.map(service::listing), service::current_step(trace, snapshot.at));
+        let lines = diff(listing, previous.map(service::listing), service::current_line(trace, snapshot.at));
         Self::generated("Service code", lines, previous.map(|contract| contract.name.to_string()))
     }
 
@@ -127,9 +127,12 @@ impl CodeView {
 }
 
 /// Marks the line that has caused harm, if any.
-fn with_flaw<Step: PartialEq>(mut lines: Vec<Statement<Step>>, flaw: Option<Flaw<Step>>) -> Vec<Statement<Step>> {
-    if let Some(Flaw { step, note }) = flaw
-        && let Some(line) = lines.iter_mut().find(|line| line.step == step)
+fn with_flaw<LineId: PartialEq>(
+    mut lines: Vec<Statement<LineId>>,
+    flaw: Option<Flaw<LineId>>,
+) -> Vec<Statement<LineId>> {
+    if let Some(Flaw { id, note }) = flaw
+        && let Some(line) = lines.iter_mut().find(|line| line.id == id)
     {
         line.flaw = Some(note);
     }
@@ -147,17 +150,17 @@ fn split_marker(line: &str) -> (Change, &str) {
 }
 
 /// The lines of `new`, merged with those that only `old` has. A modified line appears twice: removed, then added.
-/// Without `old`, no line counts as changed. `current` is the step that is executing.
-fn diff<Step: Copy + Ord>(
-    new: Vec<Statement<Step>>,
-    old: Option<Vec<Statement<Step>>>,
-    current: Option<Step>,
+/// Without `old`, no line counts as changed. `current` is the line that is executing.
+fn diff<LineId: Copy + Ord>(
+    new: Vec<Statement<LineId>>,
+    old: Option<Vec<Statement<LineId>>>,
+    current: Option<LineId>,
 ) -> Vec<CodeLine> {
     let is_diff = old.is_some();
     let mut only_in_old = old.unwrap_or_default();
     let mut merged = Vec::new();
     for statement in new {
-        let unchanged = only_in_old.iter().position(|old| old.step == statement.step && old.text == statement.text);
+        let unchanged = only_in_old.iter().position(|old| old.id == statement.id && old.text == statement.text);
         if let Some(index) = unchanged {
             only_in_old.remove(index);
         }
@@ -166,8 +169,8 @@ fn diff<Step: Copy + Ord>(
     }
     merged.extend(only_in_old.into_iter().map(|statement| (statement, Change::Removed)));
 
-    // Within a step, the removed line comes first, because `false` sorts before `true`.
-    merged.sort_by_key(|(statement, change)| (statement.step, *change != Change::Removed));
+    // Within a line ID, the removed line comes first, because `false` sorts before `true`.
+    merged.sort_by_key(|(statement, change)| (statement.id, *change != Change::Removed));
     merged.into_iter().map(|(statement, change)| statement.into_line(change, current)).collect()
 }
 
@@ -179,7 +182,10 @@ mod tests {
     use super::*;
 
     /// Checks that the diff without its added lines is the old listing, and without its removed lines the new one.
-    fn assert_diffs_are_complete<T, Step: Copy + Ord>(versions: &[T], listing: impl Fn(&T) -> Vec<Statement<Step>>) {
+    fn assert_diffs_are_complete<T, LineId: Copy + Ord>(
+        versions: &[T],
+        listing: impl Fn(&T) -> Vec<Statement<LineId>>,
+    ) {
         for (old, new) in versions.iter().flat_map(|old| versions.iter().map(move |new| (old, new))) {
             let lines = diff(listing(new), Some(listing(old)), None);
             for (version, other) in [(old, Change::Added), (new, Change::Removed)] {

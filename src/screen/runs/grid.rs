@@ -12,26 +12,24 @@
 //! ```
 //!
 //! Every cell's outcome is computed at once, and its full trace only when it is shown.
-//!
-//! A `RunSpec` is the complete input of a run: a `Scenario`, the circumstances, and a hashed or
-//! pinned key. The public fields `base`, `own` and `strategies` are published API, and their types cannot hold a whole
-//! spec. The private fields `base_spec`, `own_runs` and `keys` hold the rest, and `Grid::spec` combines the parts.
 
+mod build;
 mod circumstances;
-mod columns;
+mod column;
+mod column_list;
 mod specs;
 mod summary;
+mod what_if;
 
 use std::sync::{Arc, OnceLock};
 
 use circumstances::Circumstances;
-use columns::{Column, ColumnKey};
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::model::by_name::Preset;
-use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time, number};
-use retryscope_core::sim::Simulator;
+use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope_core::trace::{OutcomeKind, Tally, Trace};
+use specs::SpecDetails;
 
 use super::clock;
 
@@ -65,21 +63,19 @@ impl Default for Sets {
 /// Variations of one scenario by strategy and fault, and optionally a recorded run.
 #[derive(Clone, Debug)]
 pub struct Grid {
-    /// The settings that all runs share.
+    /// The settings that all cells share. Each cell replaces the strategy and the fault.
     pub base: Scenario,
-    /// `base` as a spec, which also has the keys of any further agents.
-    base_spec: RunSpec,
     pub sets: Sets,
-    /// The scenario as opened and as last edited. Their strategies, faults and contracts always stay selectable.
+    /// Two versions of the user's scenario: as opened, and as last edited. The strategies, faults and contracts of both
+    /// stay selectable.
     pub own: [Scenario; 2],
-    /// `own` as specs. Read them through [`Self::own_specs`], which also applies any change to `own`.
-    own_runs: [RunSpec; 2],
     /// The columns: those of `sets`, then those of `own`.
     pub strategies: Vec<Strategy>,
-    /// How each of `strategies` makes its key.
-    keys: Vec<ColumnKey>,
     /// The rows: those of `sets`, then those of `own`.
     pub faults: Vec<Fault>,
+    /// The inputs that the released fields above cannot hold, such as whether a key is pinned.
+    details: SpecDetails,
+
     /// The cell of the current run.
     pub chosen: Cell,
     /// The cell under the cursor on the Summary screen, which may differ from the current run.
@@ -88,111 +84,23 @@ pub struct Grid {
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
+
     /// What happens in every cell besides its fault, such as a restart of the agent.
     circumstances: Circumstances,
+    /// If set, the preset strategies use this timeout in place of their own.
+    preset_timeout: Option<SimDuration>,
+
     /// One entry for each cell, row by row. `None` if the run exceeds the event limit.
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// The full traces in the same order as `outcomes`, simulated on first use.
     traces: Vec<OnceLock<Option<Arc<Trace>>>>,
     /// The cache of [`Self::hashed_and_pinned_outcomes`].
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
-    /// The time that the last selection of a cell aimed for, and the time that it returned.
+    /// The time that was requested at the last change of cell, and the time that was shown. See `select_cell`.
     pub clock: [Time; 2],
 }
 
 impl Grid {
-    /// The standard grid around `own`, which is selected.
-    pub(crate) fn around_spec(own: &RunSpec) -> Self {
-        Self::build(own, Sets::default(), [own.clone(), own.clone()], Circumstances::of(own))
-    }
-
-    /// The standard grid around an edited run. For a fair comparison, the preset strategies share the timeout of the
-    /// edited strategy, and its crash or rewording.
-    pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
-        // In a challenge, an edited strategy or fault keeps its name. It then replaces the original, because the user
-        // could not tell two columns or rows with the same name apart.
-        let [opened, _] = self.own_specs();
-        let opened = opened.with(|parts| {
-            if parts.base_scenario.strategy.name == edited.base_scenario().strategy.name {
-                parts.set_policy(edited.policy());
-            }
-            if parts.base_scenario.fault.name == edited.base_scenario().fault.name {
-                parts.base_scenario.fault = edited.base_scenario().fault.clone();
-            }
-        });
-        Self::build(edited, Sets::default(), [opened, edited.clone()], Circumstances::shared_from(edited))
-    }
-
-    /// Makes a reloaded file the scenario as opened.
-    pub(crate) fn replace_opened_scenario(&mut self, opened: RunSpec) {
-        let [opened_scenario, _edited] = &mut self.own;
-        let [opened_spec, _edited] = &mut self.own_runs;
-        *opened_scenario = opened.base_scenario().clone();
-        *opened_spec = opened;
-    }
-
-    /// The standard grid around an existing run. The other strategies take its timeout.
-    pub fn around(run: Trace) -> Self {
-        let own = run.spec();
-        let mut grid =
-            Self::build(own, Sets::default(), [own.clone(), own.clone()], Circumstances::with_timeout_of(own));
-        if run.observed().is_some() {
-            grid.seen = Some(Arc::new(run));
-            grid.shows_seen = true;
-        } else {
-            let index = grid.index(grid.chosen);
-            grid.traces[index] = Some(Arc::new(run)).into();
-        }
-        grid
-    }
-
-    /// Builds the grid with `base` selected, and computes every cell's outcome.
-    fn build(base: &RunSpec, sets: Sets, own_runs: [RunSpec; 2], circumstances: Circumstances) -> Self {
-        let [opened, edited] = &own_runs;
-        let own_columns = [opened, edited, base].map(Column::of_run);
-        let columns = columns::list(&sets, &own_columns, circumstances.has_rewording(), circumstances.timeout);
-        let (mut strategies, keys): (Vec<_>, Vec<_>) =
-            columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
-
-        let own = own_runs.each_ref().map(|run| run.base_scenario().clone());
-        let mut faults = sets.faults.clone();
-        let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
-        for fault in extra_presets.iter().chain(own.iter().map(|own| &own.fault)) {
-            find_or_push(&mut faults, fault);
-        }
-
-        // `columns::list` always includes the column of `base`, so `strategies` stays as long as `keys`.
-        let chosen = Cell {
-            strategy: find_or_push(&mut strategies, &base.base_scenario().strategy),
-            fault: find_or_push(&mut faults, &base.base_scenario().fault),
-        };
-        let cell_count = strategies.len() * faults.len();
-        let mut grid = Self {
-            base: base.base_scenario().clone(),
-            keys,
-            // Each cell copies this spec and then replaces its strategy. Dropping the strategy's `drift` (the arguments
-            // that a retry changes, which may be large) makes those copies cheap.
-            base_spec: base.with(|parts| parts.base_scenario.strategy.drift = None),
-            own_runs,
-            sets,
-            own,
-            strategies,
-            faults,
-            chosen,
-            choice: chosen,
-            seen: None,
-            shows_seen: false,
-            circumstances,
-            outcomes: Vec::new(),
-            hashed_and_pinned_outcomes: OnceLock::new(),
-            traces: vec![OnceLock::new(); cell_count],
-            clock: [Time::ZERO; 2],
-        };
-        let mut simulator = Simulator::default();
-        grid.outcomes = grid.cells().map(|cell| grid.spec(cell).outcome_with(&mut simulator).ok()).collect();
-        grid
-    }
-
     /// For example "the 16 runs" or, with a custom strategy, "the 16 runs, plus 4 with mine".
     pub fn title(&self) -> String {
         let sets = &self.sets;
@@ -205,14 +113,6 @@ impl Grid {
             return format!("the {all} runs");
         }
         format!("the {standard} runs, plus {} with {}", all - standard, custom_names.join(" and "))
-    }
-
-    /// This grid with another contract or other sets. The selection is kept if possible.
-    pub(crate) fn with_contract_and_sets(&self, contract: Contract, sets: Sets) -> Self {
-        let base = self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
-        let grid = Self::build(&base, sets, self.own_specs(), self.circumstances.clone());
-        let choice = self.matching_cell_in(&grid, self.choice);
-        Self { choice, shows_seen: self.shows_seen, ..grid }
     }
 
     /// A clearer name for the released field `choice`, which is easily confused with `chosen`.
@@ -243,6 +143,10 @@ impl Grid {
             Some(recorded) if self.shows_seen => recorded,
             _ => self.run(self.chosen).expect("a run with too many events is never opened"),
         }
+    }
+
+    pub(crate) fn current_spec(&self) -> &RunSpec {
+        self.current_run().spec()
     }
 
     /// Selects a cell and returns the last clock stop of its run at or before `at`.
@@ -298,39 +202,6 @@ impl Grid {
         cell.fault * self.strategies.len() + cell.strategy
     }
 
-    /// Whether `Self::around_spec(run)` would have the same runs as this grid. This compares only the inputs, because
-    /// building that grid would simulate every cell.
-    pub(crate) fn has_runs_around(&self, run: &RunSpec) -> bool {
-        let has_recorded_run = self.seen.is_some();
-        if has_recorded_run || self.circumstances() != run.circumstances() || self.sets != Sets::default() {
-            return false;
-        }
-
-        // Even with the standard sets, the columns may differ: after an edit, the presets take the edited timeout.
-        // `around_spec` gives them no such shared timeout.
-        let shared_timeout = None;
-        let expected_columns = columns::list(&self.sets, &[Column::of_run(run)], self.has_rewording(), shared_timeout);
-        let has_same_keys = expected_columns.iter().map(|column| &column.key).eq(&self.keys);
-        let expected_timeouts = expected_columns.iter().map(|column| column.strategy.timeout);
-        let has_same_timeouts =
-            expected_timeouts.zip(&self.strategies).all(|(timeout, shown)| timeout == shown.timeout);
-        if !has_same_keys || !has_same_timeouts {
-            return false;
-        }
-
-        // `run` must be one of the cells, and any custom column or row must come from `run`.
-        let Scenario { strategy, fault, .. } = run.base_scenario();
-        let has_same_shared_settings =
-            *run.base_scenario() == Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
-        let has_cell_for_run = self.strategies.contains(strategy) && self.faults.contains(fault);
-        let has_extra_cells = self.own.iter().any(|own| {
-            let adds_column = own.strategy != *strategy && !self.sets.strategies.contains(&own.strategy);
-            let adds_row = own.fault != *fault && !self.sets.faults.contains(&own.fault);
-            adds_column || adds_row
-        });
-        has_same_shared_settings && has_cell_for_run && !has_extra_cells
-    }
-
     pub fn has_own_contract(&self) -> bool {
         self.own.iter().any(|own| own.contract == self.base.contract)
     }
@@ -377,11 +248,6 @@ pub fn own_first<T: Clone + PartialEq>(own: &T, mut all: Vec<T>) -> Vec<T> {
     all.retain(|one| one != own);
     all.insert(0, own.clone());
     all
-}
-
-/// The index of `wanted` in `items`, appending it if it is missing.
-fn find_or_push<T: Clone + PartialEq>(items: &mut Vec<T>, wanted: &T) -> usize {
-    number::find_or_push(items, |item| item == wanted, || wanted.clone())
 }
 
 #[cfg(test)]

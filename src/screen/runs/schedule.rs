@@ -15,15 +15,17 @@
 //! Building a schedule takes time in proportion to the events in its span. Every query is a binary search.
 
 mod captions;
+mod divide;
+mod fit;
 mod instants;
-mod segments;
+mod segment;
 
 use std::time::Duration;
 
 use captions::Caption;
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use segments::{Segment, SegmentKind};
+use segment::{Segment, SegmentKind};
 
 use super::clock::tick_at_or_before;
 use super::pace::{Pace, Picture};
@@ -58,6 +60,12 @@ pub struct Stop {
     pub event_limit: Option<usize>,
 }
 
+impl Stop {
+    const fn shows_whole_instant(self) -> bool {
+        self.event_limit.is_none()
+    }
+}
+
 /// What the screen shows at one playing time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Position {
@@ -67,7 +75,7 @@ pub struct Position {
     pub motion: Time,
     /// Whether a long wait is being fast-forwarded.
     pub is_hurried: bool,
-    /// The instant whose caption is shown. With `None`, the caption describes the time on the clock.
+    /// The time of the event whose caption is shown. With `None`, the caption describes the time on the clock.
     pub caption: Option<Time>,
     /// The stop's [`Stop::event_limit`], while the run is at that stop.
     pub event_limit: Option<usize>,
@@ -92,8 +100,8 @@ impl Schedule {
         let stop = span.stop.filter(|stop| (start..=span.end).contains(&stop.at));
         let span = Span { start, stop, ..span };
 
-        let segments = segments::divide_span(runs, &pace, span);
-        let captions = captions::schedule(&segments, pace.caption);
+        let segments = divide::divide_span(runs, &pace, span);
+        let captions = if pace.caption.is_zero() { Vec::new() } else { captions::schedule(&segments) };
         let stop_time = segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.start);
         Self { span, picture: pace.picture, segments, captions, stop_time }
     }

@@ -4,7 +4,7 @@ use retryscope_core::internal::challenge::{Game, Trick};
 use retryscope_core::model::Time;
 use retryscope_core::trace::Snapshot;
 
-use super::harness::{self, Step};
+use super::harness::{self, LineId};
 use super::{CodeView, diff};
 
 impl CodeView {
@@ -16,12 +16,12 @@ impl CodeView {
         // The usual line, `if attempt >= 2: args = new_args()`, says that every retry is reworded. In a game, the
         // player decides that.
         if game.challenge().rules().offers_trick(Trick::Reword)
-            && let Some(statement) = listing.iter_mut().find(|statement| statement.step == Step::NewArgs)
+            && let Some(statement) = listing.iter_mut().find(|statement| statement.id == LineId::NewArgs)
         {
             "  args = model.write_call()".clone_into(&mut statement.text);
         }
 
-        let current = harness::current_step(trace, &Snapshot::at(trace, at));
+        let current = harness::current_line(trace, &Snapshot::at(trace, at));
         let previous_listing = None;
         Self::generated("Harness code", diff(listing, previous_listing, current), None)
     }

@@ -13,8 +13,8 @@ use retryscope_core::trace::{EventKind, Snapshot, Trace};
 use super::{harness, service};
 use crate::explain::causes::{History, have_same_key};
 
-pub(super) struct Flaw<Step> {
-    pub(super) step: Step,
+pub(super) struct Flaw<LineId> {
+    pub(super) id: LineId,
     /// The note beside the line, such as `new every time` beside `key = new_key()`.
     pub(super) note: &'static str,
 }
@@ -37,9 +37,9 @@ impl<'a> Repeat<'a> {
 }
 
 /// The line of the harness that sent a repeat without the first request's key, or that wrongly skipped an operation.
-pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<harness::Step>> {
+pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<harness::LineId>> {
     if !snapshot.is_duplicate() && harness::has_skipped_an_operation(trace, snapshot) {
-        return Some(Flaw { step: harness::Step::Cache, note: "wrong" });
+        return Some(Flaw { id: harness::LineId::Cache, note: "wrong" });
     }
 
     let Repeat { original, duplicate } = Repeat::first_in(snapshot)?;
@@ -54,11 +54,11 @@ pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
     }
 
     if strategy.key == KeyPolicy::None {
-        return Some(Flaw { step: harness::Step::Call, note: "no key" });
+        return Some(Flaw { id: harness::LineId::Call, note: "no key" });
     }
     if original.key.is_none() || duplicate.key.is_none() {
         return match strategy.key {
-            KeyPolicy::AfterFirst => Some(Flaw { step: harness::key_step(trace.spec()), note: "none at first" }),
+            KeyPolicy::AfterFirst => Some(Flaw { id: harness::key_line_id(trace.spec()), note: "none at first" }),
             // The code makes a key for every attempt, so something else dropped it, such as an SDK's own retry.
             _ => None,
         };
@@ -73,32 +73,32 @@ pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
         KeyPolicy::PerIntent if trace.spec().key().is_hashed() => "new if reworded",
         KeyPolicy::PerIntent | KeyPolicy::AfterFirst | KeyPolicy::None => return None,
     };
-    Some(Flaw { step: harness::key_step(trace.spec()), note })
+    Some(Flaw { id: harness::key_line_id(trace.spec()), note })
 }
 
 /// The line of the service that repeated an effect under one key, or saved a key without its effect.
-pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<service::Step>> {
-    use service::Step::{Effect, FindKey, Save, SaveFirst};
+pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<service::LineId>> {
+    use service::LineId::{Effect, FindKey, Save, SaveFirst};
     let contract = &trace.scenario().contract;
 
     let Some(Repeat { original, duplicate }) = Repeat::first_in(snapshot) else {
-        return has_lost_effect_in_crash(trace, snapshot).then_some(Flaw { step: SaveFirst, note: "its own commit" });
+        return has_lost_effect_in_crash(trace, snapshot).then_some(Flaw { id: SaveFirst, note: "its own commit" });
     };
     if !have_same_key(original, duplicate) {
         return None;
     }
 
     if contract.keys == Keys::Ignored {
-        return Some(Flaw { step: Effect, note: "ignores the key" });
+        return Some(Flaw { id: Effect, note: "ignores the key" });
     }
     // The repeat arrived while the first request was still running, so without a lock both passed the key check.
     let overlapped = duplicate.at.since(original.at) < contract.processing;
     if overlapped && !contract.locks_keys() {
-        return Some(Flaw { step: FindKey, note: "only checks" });
+        return Some(Flaw { id: FindKey, note: "only checks" });
     }
     // The service crashed between the effect and saving its key, so the repeat looked new.
     if contract.recorded == KeyRecording::After && service_crashed_at(trace, original.at) {
-        return Some(Flaw { step: Save, note: "a second commit" });
+        return Some(Flaw { id: Save, note: "a second commit" });
     }
     None
 }

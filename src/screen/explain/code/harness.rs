@@ -15,13 +15,16 @@
 //! return "unknown: escalate"
 //! ```
 //!
-//! Each line is generated with a [`Step`], which decides its position and its indentation. A `Reaction` is what the
+//! A refusal of only the latest attempt gives "unknown", because an earlier attempt may have charged.
+//!
+//! Each line is generated with a [`LineId`], which decides its position and its indentation. A `Reaction` is what the
 //! strategy does about the result of a call: retry, or report one of the three statuses.
 
 mod position;
 mod record;
+mod return_line;
 
-pub(super) use position::{current_step, has_skipped_an_operation};
+pub(super) use position::{current_line, has_skipped_an_operation};
 use retryscope_core::internal::names::{
     CONFLICT, Names, RATE_LIMITED, REFUSED, RESET, SERVER_ERROR, SUCCESS, UNAVAILABLE,
 };
@@ -32,9 +35,9 @@ use retryscope_core::model::{Scenario, SimDuration, Strategy, Task};
 
 use super::Statement;
 
-/// The role of a line. A listing has at most one line per step, in this order.
+/// The role of a line. A listing has at most one line per ID, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Step {
+pub(super) enum LineId {
     /// The SDK's own retries: `sdk.max_retries = 2`.
     SdkRetries,
     /// `op = pin("task-42", args)`, or another key that is made once.
@@ -82,66 +85,68 @@ const ID_COLUMNS: usize = 24;
 
 /// The code of a run's first agent. `task` supplies the operation ID, so that both sides of a diff can show the same
 /// one.
-pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<Step>> {
+pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<LineId>> {
     let strategy = &run.settings().strategy;
     let mut lines = Vec::new();
     if let Some(transport) = &strategy.transport {
-        lines.push((Step::SdkRetries, format!("sdk.max_retries = {}", transport.retries)));
+        lines.push((LineId::SdkRetries, format!("sdk.max_retries = {}", transport.retries)));
     }
     if let Some(text) = key_line(run, task) {
-        lines.push((key_step(run), text));
+        lines.push((key_line_id(run), text));
     }
 
-    lines.push((Step::Loop, format!("for attempt in 1 to {}:", strategy.max_attempts)));
+    lines.push((LineId::Loop, format!("for attempt in 1 to {}:", strategy.max_attempts)));
     if let Some(attempt) = first_changed_attempt(run) {
         // An agent that crashes and restarts can make more than `max_attempts` attempts in all.
         let is_reachable = attempt <= strategy.max_attempts.get() || strategy.crash.is_some();
         if is_reachable {
-            lines.push((Step::NewArgs, format!("if attempt >= {attempt}: args = new_args()")));
+            lines.push((LineId::NewArgs, format!("if attempt >= {attempt}: args = new_args()")));
         }
     }
     match strategy.memo {
         SuccessCache::None => {}
-        SuccessCache::ByTask => lines.push((Step::Cache, "if id in succeeded: return \"completed\"".to_owned())),
-        SuccessCache::ByArguments => lines.push((Step::Cache, "if args in succeeded: return \"completed\"".to_owned())),
+        SuccessCache::ByTask => lines.push((LineId::Cache, "if id in succeeded: return \"completed\"".to_owned())),
+        SuccessCache::ByArguments => {
+            lines.push((LineId::Cache, "if args in succeeded: return \"completed\"".to_owned()));
+        }
     }
 
-    lines.push((Step::Call, send_line(run)));
+    lines.push((LineId::Call, send_line(run)));
     let successes = results_leading_to(strategy, &[Reaction::Completed]);
-    lines.push((Step::Complete, exit_line(&successes, Reaction::Completed)));
-    lines.push((Step::Backoff, sleep_line(strategy)));
+    lines.push((LineId::Complete, exit_line(&successes, Reaction::Completed)));
+    lines.push((LineId::Backoff, sleep_line(strategy)));
     if let Some(query) = lookup_query(strategy.verify) {
-        lines.push((Step::Verify, format!("if lookup({query}): return \"completed\"")));
+        lines.push((LineId::Verify, format!("if lookup({query}): return \"completed\"")));
     }
     match run.key().pin() {
         Some(pin) => lines.extend(record::exits(run, pin)),
         None => lines.extend(exits(strategy)),
     }
 
-    lines.sort_by_key(|(step, _)| *step);
-    lines.into_iter().map(|(step, text)| indented_statement(run, step, text)).collect()
+    lines.sort_by_key(|(id, _)| *id);
+    lines.into_iter().map(|(id, text)| indented_statement(run, id, text)).collect()
 }
 
-fn indented_statement(run: &RunSpec, step: Step, text: String) -> Statement<Step> {
-    let is_in_loop = Step::Loop < step && step < Step::ExhaustedWithoutEffect;
+fn indented_statement(run: &RunSpec, id: LineId, text: String) -> Statement<LineId> {
+    let is_in_loop = LineId::Loop < id && id < LineId::ExhaustedWithoutEffect;
     let text = if is_in_loop { format!("  {text}") } else { text };
-    let is_detail = run.key().pin().is_some_and(|pin| record::is_detail(step, pin));
-    Statement { step, text, flaw: None, is_detail }
+    let is_detail = run.key().pin().is_some_and(|pin| record::is_detail(id, pin));
+    Statement { id, text, flaw: None, is_detail }
 }
 
 /// The lines that end the task without a success, in a harness without a record.
-fn exits(strategy: &Strategy) -> Vec<(Step, String)> {
+fn exits(strategy: &Strategy) -> Vec<(LineId, String)> {
     let mut lines = Vec::new();
-    for (step, reaction) in [(Step::Fail, Reaction::Fail), (Step::Escalate, Reaction::Escalate)] {
+    for (id, reaction) in [(LineId::Fail, Reaction::Fail), (LineId::Escalate, Reaction::Escalate)] {
         let results = results_leading_to(strategy, &[reaction]);
         if !results.is_empty() {
-            lines.push((step, exit_line(&results, reaction)));
+            lines.push((id, exit_line(&results, reaction)));
         }
     }
     if let Some(reaction) = after_failed_lookup(strategy) {
-        lines.push((Step::LookupFailed, exit_line(&[LOOKUP_FAILED], reaction)));
+        lines.push((LineId::LookupFailed, exit_line(&[LOOKUP_FAILED], reaction)));
     }
-    lines.push((Step::Exhausted, code_for(after_last_attempt(strategy)).to_owned()));
+    lines.push((LineId::Exhausted, code_for(after_last_attempt(strategy)).to_owned()));
     lines
 }
 
@@ -191,11 +196,11 @@ fn key_line(run: &RunSpec, task: &Task) -> Option<String> {
 }
 
 /// Whether the key is made before the loop or in it.
-pub(super) fn key_step(run: &RunSpec) -> Step {
+pub(super) fn key_line_id(run: &RunSpec) -> LineId {
     let strategy = &run.settings().strategy;
     let is_made_per_attempt = matches!(strategy.key, KeyPolicy::PerAttempt | KeyPolicy::AfterFirst);
     let hashes_changing_args = run.key().is_hashed() && first_changed_attempt(run).is_some();
-    if is_made_per_attempt || hashes_changing_args { Step::KeyInLoop } else { Step::KeyBeforeLoop }
+    if is_made_per_attempt || hashes_changing_args { LineId::KeyInLoop } else { LineId::KeyBeforeLoop }
 }
 
 fn send_line(run: &RunSpec) -> String {

@@ -1,6 +1,6 @@
 //! A contract as the pseudocode of a request handler, and the line that the latest request has reached.
 //!
-//! For example, here is a service that honours keys, with the [`Step`] of each line:
+//! For example, here is a service that honours keys, with the [`LineId`] of each line:
 //!
 //! ```text
 //! seen = keys.claim(key)  # atomic                 FindKey
@@ -27,7 +27,7 @@ const ACTIONS_SEARCHED: usize = 16;
 
 /// The role of a line, in the order of the listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Step {
+pub(super) enum LineId {
     /// Refuses a request for having a key, or for having none.
     Validate,
     FindKey,
@@ -42,25 +42,25 @@ pub(super) enum Step {
     Respond,
 }
 
-pub(super) fn listing(contract: &Contract) -> Vec<Statement<Step>> {
+pub(super) fn listing(contract: &Contract) -> Vec<Statement<LineId>> {
     let mut lines = Vec::new();
     match contract.keys {
-        Keys::Required => lines.push(line(Step::Validate, "if not key: return 400")),
-        Keys::Refused => lines.push(line(Step::Validate, "if key: return 400")),
+        Keys::Required => lines.push(line(LineId::Validate, "if not key: return 400")),
+        Keys::Refused => lines.push(line(LineId::Validate, "if key: return 400")),
         Keys::Stored | Keys::Ignored => {}
     }
     if contract.stores_keys() {
         lines.extend(key_checks(contract));
         lines.extend(effect_and_key(contract));
     } else {
-        lines.push(line(Step::Effect, &effect(contract)));
+        lines.push(line(LineId::Effect, &effect(contract)));
     }
-    lines.push(line(Step::Respond, "return response"));
+    lines.push(line(LineId::Respond, "return response"));
     lines
 }
 
-fn line(step: Step, text: &str) -> Statement<Step> {
-    Statement { step, text: text.to_owned(), flaw: None, is_detail: false }
+fn line(id: LineId, text: &str) -> Statement<LineId> {
+    Statement { id, text: text.to_owned(), flaw: None, is_detail: false }
 }
 
 /// An optional argument, such as `, ttl=24h`.
@@ -69,25 +69,25 @@ fn duration_argument(name: &str, limit: Option<SimDuration>) -> String {
 }
 
 /// The lines that recognise a repeat.
-fn key_checks(contract: &Contract) -> Vec<Statement<Step>> {
+fn key_checks(contract: &Contract) -> Vec<Statement<LineId>> {
     let ttl = duration_argument("ttl", contract.retention.limit());
     let lock = duration_argument("lock", contract.lock.limit());
     let mut lines = vec![if contract.locks_keys() {
-        line(Step::FindKey, &format!("seen = keys.claim(key{ttl}{lock})  # atomic"))
+        line(LineId::FindKey, &format!("seen = keys.claim(key{ttl}{lock})  # atomic"))
     } else {
-        line(Step::FindKey, &format!("seen = keys.get(key{ttl})"))
+        line(LineId::FindKey, &format!("seen = keys.get(key{ttl})"))
     }];
     if contract.mismatch == Mismatch::Refuse {
-        lines.push(line(Step::Mismatch, "if seen with other args: return 422"));
+        lines.push(line(LineId::Mismatch, "if seen with other args: return 422"));
     }
     match contract.in_progress {
-        InProgress::Conflict => lines.push(line(Step::InProgress, "if seen.running: return 409")),
-        InProgress::Wait => lines.push(line(Step::InProgress, "if seen.running: seen.wait()")),
+        InProgress::Conflict => lines.push(line(LineId::InProgress, "if seen.running: return 409")),
+        InProgress::Wait => lines.push(line(LineId::InProgress, "if seen.running: seen.wait()")),
         InProgress::BothRun => {}
     }
     lines.push(match contract.repeat {
-        Repeat::Replay => line(Step::Replay, "if seen.done: return seen.response  # replay"),
-        Repeat::Conflict => line(Step::Replay, "if seen.done: return 409"),
+        Repeat::Replay => line(LineId::Replay, "if seen.done: return seen.response  # replay"),
+        Repeat::Conflict => line(LineId::Replay, "if seen.done: return 409"),
     });
     lines
 }
@@ -99,7 +99,7 @@ fn effect(contract: &Contract) -> String {
 }
 
 /// The lines that commit the effect and save the key. Their order matters if the service crashes.
-fn effect_and_key(contract: &Contract) -> Vec<Statement<Step>> {
+fn effect_and_key(contract: &Contract) -> Vec<Statement<LineId>> {
     let effect = effect(contract);
     let save = match contract.stores {
         StoredOutcomes::Successes => "keys.save(key, response)",
@@ -107,41 +107,41 @@ fn effect_and_key(contract: &Contract) -> Vec<Statement<Step>> {
     };
     match contract.recorded {
         KeyRecording::WithEffect => vec![
-            line(Step::Transaction, "in one transaction:"),
-            line(Step::Effect, &format!("  {effect}")),
-            line(Step::Save, &format!("  {save}")),
+            line(LineId::Transaction, "in one transaction:"),
+            line(LineId::Effect, &format!("  {effect}")),
+            line(LineId::Save, &format!("  {save}")),
         ],
-        KeyRecording::After => vec![line(Step::Effect, &effect), line(Step::Save, save)],
+        KeyRecording::After => vec![line(LineId::Effect, &effect), line(LineId::Save, save)],
         KeyRecording::Before => {
             let early = match contract.unfinished {
                 UnfinishedKey::InProgress => "keys.save(key, running)",
                 UnfinishedKey::Success => "keys.save(key, done)",
             };
-            vec![line(Step::SaveFirst, early), line(Step::Effect, &effect), line(Step::Save, save)]
+            vec![line(LineId::SaveFirst, early), line(LineId::Effect, &effect), line(LineId::Save, save)]
         }
     }
 }
 
 /// The line that decided the latest request, or that it is stopped at. `None` if it did not reach the handler.
-pub(super) fn current_step(trace: &Trace, now: Time) -> Option<Step> {
+pub(super) fn current_line(trace: &Trace, now: Time) -> Option<LineId> {
     let actions = trace.service_actions(now).iter().rev().take(ACTIONS_SEARCHED);
     let mut events = actions.filter_map(|action| Some(action.event(trace)?.what));
     // Lookups do not run this handler. `any_event!(A | B)` matches those variants, whatever their fields.
     let latest = events.find(|event| !matches!(event, any_event!(Read | ReadFailed)))?;
 
     match latest {
-        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(Step::Validate),
-        EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(Step::Mismatch),
-        EventKind::Refused { refusal: Refusal::InProgress, .. } | EventKind::Held { .. } => Some(Step::InProgress),
+        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(LineId::Validate),
+        EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(LineId::Mismatch),
+        EventKind::Refused { refusal: Refusal::InProgress, .. } | EventKind::Held { .. } => Some(LineId::InProgress),
         EventKind::Refused { refusal: Refusal::AlreadyUsed, .. }
         | EventKind::Replayed { .. }
-        | EventKind::Failed { replayed: true, .. } => Some(Step::Replay),
+        | EventKind::Failed { replayed: true, .. } => Some(LineId::Replay),
         EventKind::ServiceCrashed { .. } => {
             let contract = &trace.scenario().contract;
             let saves_key_after_effect = contract.stores_keys() && contract.recorded == KeyRecording::After;
-            Some(if saves_key_after_effect { Step::Save } else { Step::Effect })
+            Some(if saves_key_after_effect { LineId::Save } else { LineId::Effect })
         }
-        any_event!(Began | Committed | Failed) => Some(Step::Effect),
+        any_event!(Began | Committed | Failed) => Some(LineId::Effect),
         any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)
         | attempt_event!()
         | agent_event!()
@@ -171,7 +171,7 @@ mod tests {
         let mut checked = 0;
         for contract in Contract::all().into_iter().chain(custom.map(|text| json::from_str(text).unwrap())) {
             let lines = listing(&contract);
-            assert!(lines.is_sorted_by(|a, b| a.step < b.step), "{lines:?}");
+            assert!(lines.is_sorted_by(|a, b| a.id < b.id), "{lines:?}");
             let runs = Fault::all().into_iter().flat_map(|fault| Strategy::presets().map(|own| (own, fault.clone())));
             for (strategy, fault) in runs {
                 let trace =
@@ -186,7 +186,7 @@ mod tests {
                         EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => "return 400",
                         _ => continue,
                     };
-                    let line = lines.iter().find(|line| Some(line.step) == current_step(&trace, action.at)).unwrap();
+                    let line = lines.iter().find(|line| Some(line.id) == current_line(&trace, action.at)).unwrap();
                     assert!(line.text.contains(expected), "{line:?} under {contract:?}");
                     checked += 1;
                 }

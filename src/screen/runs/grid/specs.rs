@@ -4,14 +4,39 @@
 //! the cell "pinned key, lost-ack" is the grid's base scenario with that column's strategy and key, that row's fault,
 //! and the circumstances of the whole grid. `spec.with(|parts| …)` returns a changed copy.
 //!
-//! A column's key is `Given` once for all its runs, or `PinnedPerRun`: set up anew from each run's circumstances.
+//! The grid's public fields are released, and their types cannot hold a whole spec, so [`SpecDetails`] keeps the rest.
+//! A user of the library can change the public fields at any time. If the two disagree, the public field wins.
 
 use retryscope_core::internal::spec::{Policy, RunSpec};
 use retryscope_core::model::Scenario;
 
 use super::circumstances::Circumstances;
-use super::columns::ColumnKey;
+use super::column::ColumnKey;
 use super::{Cell, Grid};
+
+#[derive(Clone, Debug)]
+pub(super) struct SpecDetails {
+    /// Each cell's spec starts as a copy of this, which supplies the keys of any further agents.
+    template: RunSpec,
+    own: OwnSpecs,
+    pub(super) column_keys: Vec<ColumnKey>,
+}
+
+/// The user's scenario, as opened and as last edited.
+#[derive(Clone, Debug)]
+pub(super) struct OwnSpecs {
+    pub(super) opened: RunSpec,
+    pub(super) edited: RunSpec,
+}
+
+impl SpecDetails {
+    pub(super) fn new(selected: &RunSpec, own: OwnSpecs, column_keys: Vec<ColumnKey>) -> Self {
+        // A strategy's `drift` (the arguments that a retry changes) may be large. Each cell replaces the strategy
+        // anyway, so drop it to make the copies cheap.
+        let template = selected.with(|parts| parts.base_scenario.strategy.drift = None);
+        Self { template, own, column_keys }
+    }
+}
 
 impl Grid {
     /// A cell's run, in the circumstances that are in force.
@@ -21,20 +46,20 @@ impl Grid {
 
     /// Adds `circumstances` to a spec that has the strategy of `cell`.
     pub(super) fn in_circumstances(&self, spec: &RunSpec, cell: Cell, circumstances: &Circumstances) -> RunSpec {
-        if circumstances.is_empty() {
+        if circumstances.changes_nothing() {
             return spec.clone();
         }
         spec.with(|parts| {
             circumstances.add_to(parts);
             // A rewording affects which arguments count as material, so the key must be pinned again.
-            if self.keys.get(cell.strategy) == Some(&ColumnKey::PinnedPerRun) {
+            if self.details.column_keys.get(cell.strategy) == Some(&ColumnKey::Recipe) {
                 parts.pin_key();
             }
         })
     }
 
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
-        self.base_spec.with(|parts| {
+        self.details.template.with(|parts| {
             // `..self.base.clone()` would also copy the base's strategy, which may be large.
             let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
             parts.base_scenario = Scenario {
@@ -52,13 +77,12 @@ impl Grid {
             };
             parts.circumstances.clear();
 
-            match self.keys.get(cell.strategy) {
-                Some(ColumnKey::PinnedPerRun) => parts.pin_key(),
+            match self.details.column_keys.get(cell.strategy) {
+                Some(ColumnKey::Recipe) => parts.pin_key(),
+                // Use the stored key only while it agrees with the public field `strategies`.
                 Some(ColumnKey::Given(key)) if key.to_key_policy() == parts.base_scenario.strategy.key => {
                     parts.set_key(key.clone());
                 }
-                // A user of the library has changed or extended the public field `strategies`, so `keys` is out of
-                // date. Use the key that the strategy itself names.
                 Some(ColumnKey::Given(_)) | None => parts.set_policy(Policy::of(parts.base_scenario.strategy.clone())),
             }
         })
@@ -69,9 +93,24 @@ impl Grid {
         self.spec_without_circumstances(Cell { strategy, ..self.chosen }).policy()
     }
 
-    /// The specs of the user's scenario, as opened and as last edited. `own_runs` holds both, but their scenarios
-    /// come from the public field `own`, which a user of the library may have changed.
-    pub(super) fn own_specs(&self) -> [RunSpec; 2] {
-        [0, 1].map(|index| self.own_runs[index].with(|parts| parts.base_scenario = self.own[index].clone()))
+    /// The cell that has exactly this run.
+    pub(crate) fn cell_of(&self, spec: &RunSpec) -> Option<Cell> {
+        let Scenario { fault, .. } = spec.base_scenario();
+        self.cells().filter(|cell| self.faults[cell.fault] == *fault).find(|cell| self.spec(*cell) == *spec)
+    }
+
+    pub(super) fn own_specs(&self) -> OwnSpecs {
+        let [opened, edited] = &self.own;
+        OwnSpecs {
+            opened: self.details.own.opened.with(|parts| parts.base_scenario = opened.clone()),
+            edited: self.details.own.edited.with(|parts| parts.base_scenario = edited.clone()),
+        }
+    }
+
+    /// Makes a reloaded file the scenario as opened.
+    pub(crate) fn replace_opened_scenario(&mut self, reloaded: RunSpec) {
+        let [opened, _edited] = &mut self.own;
+        *opened = reloaded.base_scenario().clone();
+        self.details.own.opened = reloaded;
     }
 }

@@ -22,6 +22,7 @@ impl Grid {
         let reworded = lost_response
             .with(|parts| parts.add(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
         let hashed = reworded.with(|parts| parts.set_policy(Policy::hashed()));
+        // Unlike `set_policy`, this also derives the pinned key's material arguments from the run.
         let pinned_key_strategy = &Policy::recipe().strategy;
         let pinned = reworded.with_summary_strategy(pinned_key_strategy);
 

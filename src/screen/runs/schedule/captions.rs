@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use retryscope_core::model::Time;
 
-use super::segments::{Segment, SegmentKind};
+use super::segment::{Segment, SegmentKind};
 
 /// No caption is replaced sooner than this.
 const READING_MIN: Duration = Duration::from_secs(1);
@@ -21,11 +21,8 @@ pub(super) struct Caption {
     pub(super) instant: Time,
 }
 
-/// The captions of the turning points, in order. There are none if the pace has no time for `reading`.
-pub(super) fn schedule(segments: &[Segment], reading: Duration) -> Vec<Caption> {
-    if reading.is_zero() {
-        return Vec::new();
-    }
+/// The captions of the turning points, in order.
+pub(super) fn schedule(segments: &[Segment]) -> Vec<Caption> {
     let duration = segments.last().map_or(Duration::ZERO, Segment::end);
 
     let mut captions: Vec<Caption> = Vec::new();

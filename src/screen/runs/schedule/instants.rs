@@ -20,17 +20,16 @@ use crate::runs::pace::Pace;
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct Instant {
     pub(super) at: Time,
-    /// How long playback pauses here. It is `Some(ZERO)` for an event that needs no pause, and `None` if nothing
-    /// happens at all, as when playback starts in the middle of a wait.
-    pub(super) hold: Option<Duration>,
-    /// Whether it gets a caption during playback.
-    pub(super) is_turning_point: bool,
+    /// False if nothing happens, as when playback starts in the middle of a wait.
+    pub(super) has_events: bool,
+    /// How long playback pauses for the events.
+    pub(super) hold: Duration,
+    pub(super) has_caption: bool,
     /// Whether a message leaves. Its arrow starts at normal speed, even if the wait after it is fast-forwarded.
     pub(super) has_departure: bool,
     /// Whether a message arrives. Playback returns to normal speed just before, for the end of its arrow.
     pub(super) has_arrival: bool,
-    /// Whether a request with a key reaches the service. If the request left at a lesson page's stop, playback can
-    /// pause before it arrives, so that the audience can compare the key.
+    /// Whether a request with a key reaches the service.
     pub(super) has_arrival_of_key: bool,
 }
 
@@ -50,8 +49,8 @@ pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> 
         for step in steps::all(run).iter().filter(|step| (span.start..=span.end).contains(&step.at)) {
             let is_decision = matches!(step.what, StepKind::PersonDecides { .. });
             let hold = if is_decision { pace.turning_point } else { Duration::ZERO };
-            let is_turning_point = is_decision || matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
-            instants.push(Instant { hold: Some(hold), is_turning_point, ..Instant::empty(step.at) });
+            let has_caption = is_decision || matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
+            instants.push(Instant { has_events: true, hold, has_caption, ..Instant::empty(step.at) });
         }
     }
 
@@ -65,8 +64,9 @@ impl Instant {
     const fn empty(at: Time) -> Self {
         Self {
             at,
-            hold: None,
-            is_turning_point: false,
+            has_events: false,
+            hold: Duration::ZERO,
+            has_caption: false,
             has_departure: false,
             has_arrival: false,
             has_arrival_of_key: false,
@@ -83,8 +83,9 @@ impl Instant {
         };
         Self {
             at: event.at,
-            hold: Some(hold),
-            is_turning_point: is_turning_point(event),
+            has_events: true,
+            hold,
+            has_caption: has_caption(event),
             has_arrival_of_key: is_arrival_of_key(run, event),
             has_departure: matches!(event.what, EventKind::Sent(_)),
             has_arrival: matches!(event.what, any_event!(Arrived | ArrivedToNobody)),
@@ -94,9 +95,9 @@ impl Instant {
     fn merged(self, other: Self) -> Self {
         Self {
             at: self.at,
-            // The longer pause wins, and any `Some` wins over `None`.
+            has_events: self.has_events || other.has_events,
             hold: self.hold.max(other.hold),
-            is_turning_point: self.is_turning_point || other.is_turning_point,
+            has_caption: self.has_caption || other.has_caption,
             has_arrival_of_key: self.has_arrival_of_key || other.has_arrival_of_key,
             has_departure: self.has_departure || other.has_departure,
             has_arrival: self.has_arrival || other.has_arrival,
@@ -110,12 +111,13 @@ fn is_arrival_of_key(run: &Trace, event: &Event) -> bool {
 }
 
 /// Whether an event deserves a caption. Sending a message does only if the message is lost, or is a lookup.
-fn is_turning_point(event: &Event) -> bool {
+fn has_caption(event: &Event) -> bool {
     match event.what {
         EventKind::Sent(message) => {
             let is_lost = message.arrives_at().is_none();
             is_lost || matches!(message.payload, Payload::Lookup { .. })
         }
+        // `Read` is the service answering a lookup, and `Stood` is a charge from before the run.
         any_event!(Arrived | ArrivedToNobody | Ended | Paused | Read | Stood) => false,
         attempt_event!()
         | any_event!(NothingToRead | Remembered | Resending | HarnessCrashed | HarnessResumed)

@@ -16,7 +16,7 @@
 //! + return "unknown: escalate"
 //! ```
 //!
-//! Each line comes with a [`Step`], which names its role. The caller sorts the lines by their steps.
+//! Each line comes with a [`LineId`], which names its role. The caller sorts the lines by those IDs.
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
 use retryscope_core::internal::names::{RATE_LIMITED, REFUSED, RESET};
@@ -26,7 +26,7 @@ use retryscope_core::model::strategy::Reaction;
 use retryscope_core::model::text::{fit, truncated_name};
 
 use super::{
-    LOOKUP_FAILED, Step, after_failed_lookup, after_last_attempt, any_of, code_for, exit_line, results_leading_to,
+    LOOKUP_FAILED, LineId, after_failed_lookup, after_last_attempt, any_of, code_for, exit_line, results_leading_to,
 };
 
 const AMOUNT: &str = "amountCents";
@@ -35,43 +35,42 @@ const NAME_COLUMNS: usize = 16;
 /// The condition under which a record allows "failed".
 const NO_EFFECT: &str = "nothing can have run";
 
-/// The lines that end the task, other than those for the success of this attempt or lookup.
-pub(super) fn exits(run: &RunSpec, pin: &Pin) -> Vec<(Step, String)> {
+/// All the lines with a `+` in the example above.
+pub(super) fn exits(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     [before_attempt(run, pin), after_attempt(run, pin), after_loop(run)].concat()
 }
 
-fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(Step, String)> {
+fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     let stop = if stops_with_break(run) { "break" } else { code_for(Reaction::Escalate) };
     let changed = material_name(run, pin).map(|name| format!("{name} changed"));
-    let expired = if pin.sends_once() { "already sent" } else { "key too old" };
+    let cannot_resend = if pin.sends_once() { "already sent" } else { "key too old" };
 
     let mut lines = Vec::new();
     if can_start_after_success(run) {
         // The order of the checks matters. A call with another amount is stopped even if the operation has succeeded.
         // An unchanged call gets that success even if its key is too old to resend.
-        lines.extend(changed.map(|changed| (Step::ArgsChanged, format!("if {changed}: {stop}"))));
+        lines.extend(changed.map(|changed| (LineId::ArgsChanged, format!("if {changed}: {stop}"))));
         if has_circumstance(run, CircumstanceKind::SecondWorker) {
             let longest = patience(run.settings().strategy.timeout);
-            lines.push((Step::InFlight, format!("if op in flight: wait(up to {longest})")));
+            lines.push((LineId::InFlight, format!("if op in flight: wait(up to {longest})")));
         }
-        lines.push((Step::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));
-        lines.push((Step::KeyTooOld, format!("if {expired}: {stop}")));
+        lines.push((LineId::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));
+        lines.push((LineId::KeyTooOld, format!("if {cannot_resend}: {stop}")));
     } else {
         let either = match changed {
-            Some(changed) => format!("{changed} or {expired}"),
-            None => expired.to_owned(),
+            Some(changed) => format!("{changed} or {cannot_resend}"),
+            None => cannot_resend.to_owned(),
         };
-        lines.push((Step::KeyTooOld, format!("if {either}: {stop}")));
+        lines.push((LineId::KeyTooOld, format!("if {either}: {stop}")));
     }
 
-    // A strategy that fails on a refusal gets a line for that after the call, so it needs none here.
-    if run.settings().strategy.on_refused != Reaction::Fail {
-        lines.push((Step::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
+    if line_of_stored_failure(run) == LineId::RecordFailed {
+        lines.push((LineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
     lines
 }
 
-fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(Step, String)> {
+fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     let strategy = &run.settings().strategy;
     let failed = code_for(Reaction::Fail);
     let mut lines = Vec::new();
@@ -82,33 +81,34 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(Step, String)> {
     provable_failures
         .retain(|result| [REFUSED, RESET].contains(result) || (*result == RATE_LIMITED && pin.sends_once()));
     if provable_failures == [REFUSED] {
-        lines.push((Step::Fail, format!("if all attempts {}: {failed}", REFUSED.long)));
+        lines.push((LineId::Fail, format!("if all attempts {}: {failed}", REFUSED.long)));
     } else if !provable_failures.is_empty() {
-        lines.push((Step::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
+        lines.push((LineId::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
     }
 
     // Without that proof, a failure is reported as unknown.
     let final_results = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
     if !final_results.is_empty() {
-        lines.push((Step::Escalate, exit_line(&final_results, Reaction::Escalate)));
+        lines.push((LineId::Escalate, exit_line(&final_results, Reaction::Escalate)));
     }
 
     if let Some(reaction) = after_failed_lookup(strategy) {
         if reaction == Reaction::Fail {
             let text = format!("if {}, and {NO_EFFECT}: {failed}", LOOKUP_FAILED.long);
-            lines.push((Step::LookupFailedWithoutEffect, text));
+            lines.push((LineId::LookupFailedWithoutEffect, text));
         }
-        lines.push((Step::LookupFailed, exit_line(&[LOOKUP_FAILED], failure_as_unknown(reaction))));
+        lines.push((LineId::LookupFailed, exit_line(&[LOOKUP_FAILED], failure_as_unknown(reaction))));
     }
     lines
 }
 
-fn after_loop(run: &RunSpec) -> Vec<(Step, String)> {
+fn after_loop(run: &RunSpec) -> Vec<(LineId, String)> {
     let reaction = after_last_attempt(&run.settings().strategy);
-    let mut lines = vec![(Step::Exhausted, code_for(failure_as_unknown(reaction)).to_owned())];
+    let mut lines = Vec::new();
     if reaction == Reaction::Fail {
-        lines.push((Step::ExhaustedWithoutEffect, format!("if {NO_EFFECT}: {}", code_for(reaction))));
+        lines.push((LineId::ExhaustedWithoutEffect, format!("if {NO_EFFECT}: {}", code_for(reaction))));
     }
+    lines.push((LineId::Exhausted, code_for(failure_as_unknown(reaction)).to_owned()));
     lines
 }
 
@@ -132,27 +132,35 @@ fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
 }
 
 /// Whether a line is among the first to be hidden if the listing is too long for its area.
-pub(super) fn is_detail(step: Step, pin: &Pin) -> bool {
-    match step {
+pub(super) fn is_detail(id: LineId, pin: &Pin) -> bool {
+    match id {
         // If the strategy sets a lifetime other than the default, the reader needs to see where it is checked.
-        Step::KeyTooOld => pin.key_lifetime == Pin::KEY_LIFETIME,
-        Step::ArgsChanged | Step::RecordCompleted | Step::RecordFailed | Step::Escalate | Step::Backoff => true,
+        LineId::KeyTooOld => pin.key_lifetime == Pin::KEY_LIFETIME,
+        LineId::ArgsChanged | LineId::RecordCompleted | LineId::RecordFailed | LineId::Escalate | LineId::Backoff => {
+            true
+        }
         _ => false,
     }
 }
 
-/// The line to highlight after the record has stopped a call. `check` is `Step::ArgsChanged` or `Step::KeyTooOld`.
-pub(super) fn step_of_stopped_call(run: &RunSpec, check: Step) -> Step {
+/// The line to highlight if the record has stopped a call. `check` is `LineId::ArgsChanged` or `LineId::KeyTooOld`.
+pub(super) fn line_of_stopped_call(run: &RunSpec, check: LineId) -> LineId {
     if stops_with_break(run) {
         // The `break` leads to the last line.
-        Step::Exhausted
+        LineId::Exhausted
     } else if can_start_after_success(run) {
         // Each check has a line of its own.
         check
     } else {
         // Both checks share the line `if amount changed or key too old`.
-        Step::KeyTooOld
+        LineId::KeyTooOld
     }
+}
+
+/// The line that returns "failed" once the record shows that every attempt was refused. A strategy that gives up on a
+/// refusal already has such a line after `send`. Any other strategy needs one before `send`.
+pub(super) fn line_of_stored_failure(run: &RunSpec) -> LineId {
+    if run.settings().strategy.on_refused == Reaction::Fail { LineId::Fail } else { LineId::RecordFailed }
 }
 
 /// Whether a check can stop the call with `break`. It cannot if the line after the loop returns "completed".

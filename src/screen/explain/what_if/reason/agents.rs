@@ -90,31 +90,46 @@ pub(super) fn second_operation(changed: Facts<'_>) -> Option<String> {
         ));
     }
 
-    // The arguments are equal, and yet the second operation took effect. There are three explanations:
-    // - The harness expects no keys, or the service ignores them, so the ID is named as the cause and not the key.
-    // - A hash of the arguments would have lost the effect, so the operation's own key made the difference.
-    // - Nothing shows that a hash would have lost the effect, so neither the ID nor the key is named as the cause.
-    let harness_expects_no_keys = changed.pin().is_some_and(Pin::sends_once);
-    let service_ignores_keys = !changed.trace.scenario().contract.stores_keys();
-    Some(if harness_expects_no_keys || (service_ignores_keys && changed.hash_would_suppress_effect_of(second_agent)) {
-        format!("{id} has its own operation ID, so the harness sends it, although the arguments are equal.")
-    } else if changed.hash_would_suppress_effect_of(second_agent) {
-        format!(
-            "{id} has its own operation ID, so it gets its own key and its own {noun}, although the arguments are equal."
-        )
-    } else if changed.has_duplicate() {
-        format!(
+    Some(effect_despite_equal_arguments(changed, second_agent))
+}
+
+/// Why the second operation took effect, although it looks like a retry of the first.
+fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> String {
+    let noun = changed.noun();
+    let id = &changed.trace.task_of(second_agent).id;
+    let harness_sends_it =
+        format!("{id} has its own operation ID, so the harness sends it, although the arguments are equal.");
+
+    // A harness that sends each operation only once would have blocked a retry.
+    if changed.pin().is_some_and(Pin::sends_once) {
+        return harness_sends_it;
+    }
+
+    // Pinning made the difference if the same run with a hashed key loses the effect.
+    if changed.hash_would_suppress_effect_of(second_agent) {
+        if changed.trace.scenario().contract.stores_keys() {
+            return format!(
+                "{id} has its own operation ID, so it gets its own key and its own {noun}, although the arguments are equal."
+            );
+        }
+        // As a precaution, never credit the key if the service ignores keys.
+        return harness_sends_it;
+    }
+
+    if changed.has_duplicate() {
+        let first_id = &changed.trace.scenario().task.id;
+        return format!(
             "{id} is a new operation, so its {noun} is no duplicate. The service cannot tell it from the repeat of {first_id}."
-        )
-    } else {
-        format!("{id} is a new operation, so its {noun} is no duplicate, although the arguments are equal.")
-    })
+        );
+    }
+    format!("{id} is a new operation, so its {noun} is no duplicate, although the arguments are equal.")
 }
 
 /// What if two workers take the task? That adds a last agent, with the same operation.
 pub(super) fn second_worker(changed: Facts<'_>) -> Option<String> {
-    let worker = changed.trace.agents().last()?;
-    let both_have_effect = changed.has_effect_of(AgentId::default()) && changed.has_effect_of(worker);
+    let first_worker = AgentId::default();
+    let second_worker = changed.trace.agents().last()?;
+    let both_have_effect = changed.has_effect_of(first_worker) && changed.has_effect_of(second_worker);
     let has_waited =
         changed.total_request_count() == 1 && changed.has_harness_step(|step| matches!(step, StepKind::Waits(_)));
     let acts_once = changed.effect_count() == 1;
@@ -126,11 +141,12 @@ pub(super) fn second_worker(changed: Facts<'_>) -> Option<String> {
         "Each worker makes its own keys, so the service acts for both."
     } else if both_have_effect && changed.has_effects_with_different_hashes() && changed.same_key_would_help() {
         "Each worker's model has its own words, so the two hashes differ, and the service acts for both."
-    } else if has_stable_hash && acts_once && changed.has_sent(worker) && changed.key_prevents_effect() {
+    } else if has_stable_hash && acts_once && changed.has_sent(second_worker) && changed.key_prevents_effect() {
         "The two hashes are equal only because both workers use exactly the same words."
     } else if has_waited && changed.record_prevents_request() {
         "The second worker finds the first one's request in the record, so it waits and sends nothing."
-    } else if changed.has_pinned_key() && acts_once && changed.has_sent(worker) && changed.key_prevents_effect() {
+    } else if changed.has_pinned_key() && acts_once && changed.has_sent(second_worker) && changed.key_prevents_effect()
+    {
         "Both workers find the same key under the operation ID, so the service acts only once."
     } else {
         return None;

@@ -1,0 +1,113 @@
+//! Works out which `return` in the harness's pseudocode made the first agent's report.
+//!
+//! The trace does not say, so the line is inferred from the agent's last action. For example, the last attempt timed
+//! out, and the strategy retries timeouts. The attempts must have run out, so the line is the `return` after the loop.
+//!
+//! With a pinned key, the record has a say too. It can stop a call before it is sent, or overrule the strategy.
+
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::internal::steps::{self, RecordState, StepKind};
+use retryscope_core::model::strategy::Reaction;
+use retryscope_core::model::{AgentId, Strategy, Time};
+use retryscope_core::trace::world::{AttemptEnd, LookupEnd};
+use retryscope_core::trace::{ActionSubject, EventKind, Refusal, Report, Response, Snapshot, Trace};
+
+use super::{LineId, after_last_attempt, record};
+
+pub(super) fn return_line(trace: &Trace, snapshot: &Snapshot<'_>, report: Report, reported_at: Time) -> Option<LineId> {
+    if let Some(line) = line_of_unsent_call(trace, reported_at) {
+        return Some(line);
+    }
+
+    let exit = exit_without_record(trace, snapshot)?;
+    if trace.spec().key().pin().is_none() {
+        return Some(exit.line);
+    }
+
+    // A pinned key's record can overrule the strategy.
+    Some(match (report, exit.line) {
+        // The strategy saw no success, but the record holds one, such as another agent's.
+        (Report::Completed, _) if exit.reaction != Reaction::Completed => LineId::RecordCompleted,
+        // The strategy would report "failed", but the record holds an attempt that may have taken effect.
+        (Report::UnknownEscalate, LineId::Fail) => LineId::Escalate,
+        // With a record, "failed" comes from a line of its own, which checks that nothing can have run.
+        (Report::Failed | Report::FailedBecause(_), LineId::LookupFailed) => LineId::LookupFailedWithoutEffect,
+        (Report::Failed | Report::FailedBecause(_), LineId::Exhausted) => LineId::ExhaustedWithoutEffect,
+        _ => exit.line,
+    })
+}
+
+/// If the record stopped or answered the last call before it was sent, the line that ended that call.
+fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<LineId> {
+    let spec = trace.spec();
+    let last_step_of_harness = steps::at(trace, AgentId::default(), reported_at)
+        .rfind(|step| !matches!(step.what, StepKind::PersonWaits(_) | StepKind::PersonDecides { .. }))?;
+    match last_step_of_harness.what {
+        StepKind::Refuses(_) => Some(record::line_of_stopped_call(spec, LineId::ArgsChanged)),
+        StepKind::Blocks => Some(record::line_of_stopped_call(spec, LineId::KeyTooOld)),
+        StepKind::ReturnsStoredResult(RecordState::Completed) => Some(LineId::RecordCompleted),
+        StepKind::ReturnsStoredResult(_) => Some(record::line_of_stored_failure(spec)),
+        _ => None,
+    }
+}
+
+/// A line that ends the task, and the status that it returns.
+#[derive(Clone, Copy)]
+struct Exit {
+    line: LineId,
+    reaction: Reaction,
+}
+
+/// The exit that the strategy alone would take after the first agent's last action.
+fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
+    let strategy = &trace.scenario().strategy;
+    // The agent has reported. So if its last action called for a retry, it had no attempts left.
+    let out_of_attempts = Exit { line: LineId::Exhausted, reaction: after_last_attempt(strategy) };
+    let after_failed_lookup = match strategy.on_unverified {
+        Reaction::Retry => out_of_attempts,
+        reaction => Exit { line: LineId::LookupFailed, reaction },
+    };
+
+    let mut latest_first = trace.agent_actions(AgentId::default(), snapshot.at).iter().rev();
+    latest_first.find_map(|action| match action.done {
+        ActionSubject::Attempt(index) => {
+            let (_, end) = snapshot.attempt(index).ended?;
+            let reaction = reaction_to(strategy, end);
+            Some(match reaction {
+                Reaction::Retry => out_of_attempts,
+                Reaction::Fail => Exit { line: LineId::Fail, reaction },
+                Reaction::Escalate => Exit { line: LineId::Escalate, reaction },
+                Reaction::Completed => Exit { line: LineId::Complete, reaction },
+            })
+        }
+        ActionSubject::Lookup(index) => {
+            let (_, end) = snapshot.lookup(index).ended?;
+            Some(match end {
+                LookupEnd::Found(Some(_)) => Exit { line: LineId::Verify, reaction: Reaction::Completed },
+                LookupEnd::Found(None) | LookupEnd::Abandoned => out_of_attempts,
+                LookupEnd::TimedOut | LookupEnd::Failed => after_failed_lookup,
+            })
+        }
+        ActionSubject::Other(index) => match trace.event(index)?.what {
+            EventKind::Remembered => Some(Exit { line: LineId::Cache, reaction: Reaction::Completed }),
+            // No lookup was possible.
+            EventKind::NothingToRead { .. } => Some(after_failed_lookup),
+            _ => None,
+        },
+    })
+}
+
+const fn reaction_to(strategy: &Strategy, end: AttemptEnd) -> Reaction {
+    match end {
+        AttemptEnd::TimedOut => strategy.on_timeout,
+        AttemptEnd::Abandoned => Reaction::Retry,
+        AttemptEnd::Answered(answer) => match answer {
+            Response::Success { .. } => Reaction::Completed,
+            Response::Error { .. } => strategy.on_server_error,
+            Response::Broken { .. } => strategy.on_reset,
+            Response::Refused(Refusal::InProgress | Refusal::AlreadyUsed) => strategy.on_conflict,
+            Response::Refused(Refusal::Unavailable | Refusal::RateLimited { .. }) => strategy.on_unavailable,
+            Response::Refused(_) => strategy.on_refused,
+        },
+    }
+}

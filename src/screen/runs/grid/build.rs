@@ -1,0 +1,207 @@
+//! Builds a grid of strategies and faults around the user's scenario.
+//!
+//! The grid compares the user's strategy with the preset strategies. If only the user's strategy had a short timeout,
+//! crashed or reworded its retries, the presets would face an easier test. So a grid can *share* those settings with
+//! the presets. The constructors differ in how much they share.
+
+use std::sync::{Arc, OnceLock};
+
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec, circumstances_stated_in};
+use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time, number};
+use retryscope_core::sim::Simulator;
+use retryscope_core::trace::Trace;
+
+use super::circumstances::Circumstances;
+use super::column::Column;
+use super::column_list::list_columns;
+use super::specs::{OwnSpecs, SpecDetails};
+use super::{Cell, Grid, Sets};
+
+pub(super) struct GridBuilder {
+    /// The preset strategies and faults to show.
+    sets: Sets,
+    /// The user's scenario, as opened and as last edited. Each version can add a column and a row.
+    pub(super) own: OwnSpecs,
+    pub(super) circumstances: Circumstances,
+    preset_timeout: Option<SimDuration>,
+}
+
+impl GridBuilder {
+    /// Starts with the four standard strategies and faults, and shares nothing.
+    fn new(spec: &RunSpec) -> Self {
+        Self {
+            sets: Sets::default(),
+            own: OwnSpecs { opened: spec.clone(), edited: spec.clone() },
+            circumstances: Circumstances::of(spec),
+            preset_timeout: None,
+        }
+    }
+
+    fn share_timeout(mut self, spec: &RunSpec) -> Self {
+        self.preset_timeout = Some(spec.base_scenario().strategy.timeout);
+        self
+    }
+
+    fn share_crash_and_rewording(mut self, spec: &RunSpec) -> Self {
+        self.circumstances.from_strategy = circumstances_stated_in(spec.base_scenario());
+        self
+    }
+
+    /// Computes every cell's outcome. `selected` becomes the current run, and supplies the task, contract and network.
+    /// It need not be the user's scenario, because the user may have moved to another cell before a rebuild.
+    pub(super) fn build(self, selected: &RunSpec) -> Grid {
+        let Self { sets, own, circumstances, preset_timeout } = self;
+
+        let own_columns = [&own.opened, &own.edited].map(Column::of_spec);
+        let selected_column = Column::of_spec(selected);
+        let columns =
+            list_columns(&sets, &own_columns, &selected_column, circumstances.has_rewording(), preset_timeout);
+        let (mut strategies, column_keys): (Vec<_>, Vec<_>) =
+            columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
+
+        let own_scenarios = [&own.opened, &own.edited].map(|spec| spec.base_scenario().clone());
+        let mut faults = sets.faults.clone();
+        let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
+        for fault in extra_presets.iter().chain(own_scenarios.iter().map(|scenario| &scenario.fault)) {
+            find_or_push(&mut faults, fault);
+        }
+
+        // The selected strategy has a column already, so only the fault can be pushed.
+        let chosen = Cell {
+            strategy: find_or_push(&mut strategies, &selected.base_scenario().strategy),
+            fault: find_or_push(&mut faults, &selected.base_scenario().fault),
+        };
+        let cell_count = strategies.len() * faults.len();
+        let mut grid = Grid {
+            base: selected.base_scenario().clone(),
+            sets,
+            own: own_scenarios,
+            strategies,
+            faults,
+            details: SpecDetails::new(selected, own, column_keys),
+            chosen,
+            choice: chosen,
+            seen: None,
+            shows_seen: false,
+            circumstances,
+            preset_timeout,
+            outcomes: Vec::new(),
+            traces: vec![OnceLock::new(); cell_count],
+            hashed_and_pinned_outcomes: OnceLock::new(),
+            clock: [Time::ZERO; 2],
+        };
+        let mut simulator = Simulator::default();
+        grid.outcomes = grid.cells().map(|cell| grid.spec(cell).outcome_with(&mut simulator).ok()).collect();
+        grid
+    }
+}
+
+impl Grid {
+    pub(crate) fn around_spec(spec: &RunSpec) -> Self {
+        GridBuilder::new(spec).build(spec)
+    }
+
+    pub(crate) fn with_shared_circumstances(spec: &RunSpec) -> Self {
+        GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
+    }
+
+    /// The standard grid around an existing run. The other strategies take its timeout.
+    pub fn around(run: Trace) -> Self {
+        let spec = run.spec();
+        let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
+        let is_recorded = run.observed().is_some();
+        if is_recorded {
+            grid.seen = Some(Arc::new(run));
+            grid.shows_seen = true;
+        } else {
+            let index = grid.index(grid.chosen);
+            grid.traces[index] = Some(Arc::new(run)).into();
+        }
+        grid
+    }
+
+    /// The standard grid around an edited scenario. The scenario as opened stays selectable.
+    pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
+        let mut builder = GridBuilder::new(edited).share_timeout(edited).share_crash_and_rewording(edited);
+        // In a challenge, an edited strategy or fault keeps its name. The user could not tell two columns or rows with
+        // the same name apart, so the edited one replaces the original.
+        builder.own.opened = self.own_specs().opened.with(|opened| {
+            if opened.base_scenario.strategy.name == edited.base_scenario().strategy.name {
+                opened.set_policy(edited.policy());
+            }
+            if opened.base_scenario.fault.name == edited.base_scenario().fault.name {
+                opened.base_scenario.fault = edited.base_scenario().fault.clone();
+            }
+        });
+        builder.build(edited)
+    }
+
+    pub(super) fn to_builder(&self) -> GridBuilder {
+        GridBuilder {
+            sets: self.sets.clone(),
+            own: self.own_specs(),
+            circumstances: self.circumstances.clone(),
+            preset_timeout: self.preset_timeout,
+        }
+    }
+
+    /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
+    pub(crate) fn with_contract_and_sets(&self, contract: Contract, sets: Sets) -> Self {
+        let selected =
+            self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
+        let grid = GridBuilder { sets, ..self.to_builder() }.build(&selected);
+        let cursor = self.matching_cell_in(&grid, self.cursor());
+        Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
+    }
+
+    /// Rebuilds this grid to share the selected strategy's crash and rewording. `None` if the grid stays as it is.
+    pub(crate) fn with_stated_circumstances(&self) -> Option<Self> {
+        let selected = self.spec_without_circumstances(self.chosen);
+        let has_recorded_run = self.seen.is_some();
+        let is_already_shared = !self.circumstances.from_strategy.is_empty();
+        let has_nothing_to_share = circumstances_stated_in(selected.base_scenario()).is_empty();
+        if has_recorded_run || is_already_shared || has_nothing_to_share {
+            return None;
+        }
+        Some(self.to_builder().share_crash_and_rewording(&selected).build(&selected))
+    }
+
+    /// Whether `Self::around_spec(spec)` would have the same runs as this grid. This compares only the inputs, because
+    /// building that grid would simulate every cell.
+    pub(crate) fn has_runs_around(&self, spec: &RunSpec) -> bool {
+        let has_recorded_run = self.seen.is_some();
+        if has_recorded_run || self.circumstances() != spec.circumstances() || self.sets != Sets::default() {
+            return false;
+        }
+
+        // Even with the standard sets, the columns may differ: after an edit, the presets take the edited timeout.
+        let preset_timeout = None;
+        let expected_columns =
+            list_columns(&self.sets, &[], &Column::of_spec(spec), self.has_rewording(), preset_timeout);
+        let has_same_keys = expected_columns.iter().map(|column| &column.key).eq(&self.details.column_keys);
+        let expected_timeouts = expected_columns.iter().map(|column| column.strategy.timeout);
+        let has_same_timeouts =
+            expected_timeouts.zip(&self.strategies).all(|(timeout, shown)| timeout == shown.timeout);
+        if !has_same_keys || !has_same_timeouts {
+            return false;
+        }
+
+        // `spec` must be one of the cells, and any custom column or row must come from `spec`.
+        let Scenario { strategy, fault, .. } = spec.base_scenario();
+        let has_same_shared_settings =
+            *spec.base_scenario() == Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
+        let has_cell_for_spec = self.strategies.contains(strategy) && self.faults.contains(fault);
+        let has_extra_cells = self.own.iter().any(|own| {
+            let adds_column = own.strategy != *strategy && !self.sets.strategies.contains(&own.strategy);
+            let adds_row = own.fault != *fault && !self.sets.faults.contains(&own.fault);
+            adds_column || adds_row
+        });
+        has_same_shared_settings && has_cell_for_spec && !has_extra_cells
+    }
+}
+
+/// The index of `wanted` in `items`, appending it if it is missing.
+fn find_or_push<T: Clone + PartialEq>(items: &mut Vec<T>, wanted: &T) -> usize {
+    number::find_or_push(items, |item| item == wanted, || wanted.clone())
+}

@@ -1,0 +1,46 @@
+//! Applies a change from the What if screen to a grid of strategies and faults.
+//!
+//! A new fault, such as a lost request, moves the selection to that fault's row. A new circumstance, such as a restart,
+//! applies to every cell.
+
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::internal::what_if::RunChange;
+
+use super::Grid;
+use super::circumstances::Circumstances;
+
+impl Grid {
+    /// The whole grid after a change.
+    pub(crate) fn after(&self, change: &RunChange) -> Self {
+        let mut builder = self.to_builder();
+        builder.circumstances = self.circumstances_after(change);
+        if let RunChange::Fault(fault) = change {
+            // A grid always has a row for the fault of the user's edited scenario, so this keeps the fault selectable.
+            builder.own.edited = builder.own.edited.with_fault(fault.clone());
+        }
+        builder.build(&self.selection_after(change))
+    }
+
+    /// Only the current run after a change. This simulates nothing.
+    pub(crate) fn run_after(&self, change: &RunChange) -> RunSpec {
+        self.in_circumstances(&self.selection_after(change), self.chosen, &self.circumstances_after(change))
+    }
+
+    fn selection_after(&self, change: &RunChange) -> RunSpec {
+        let selected = self.spec_without_circumstances(self.chosen);
+        match change {
+            RunChange::Fault(fault) => selected.with_fault(fault.clone()),
+            RunChange::Circumstance(_) => selected,
+        }
+    }
+
+    fn circumstances_after(&self, change: &RunChange) -> Circumstances {
+        let mut circumstances = self.circumstances.clone();
+        // A file's `expect` says how the original run ends, which may no longer be true.
+        circumstances.clears_expectation = true;
+        if let RunChange::Circumstance(added) = change {
+            circumstances.choose(added.clone());
+        }
+        circumstances
+    }
+}

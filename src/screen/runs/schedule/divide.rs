@@ -1,0 +1,115 @@
+//! Divides playback into *holds*, in which the simulated clock stands still, and *movements*, in which it advances.
+//!
+//! Playback goes from one [`Instant`] to the next. There is an instant at each end of the span that plays, at each
+//! event, and at the *stop*, where a lesson page waits for the speaker. The [`Pace`] says how long each part plays.
+//!
+//! ```text
+//! 00:00 request sent               00:02 charge made                00:04 end
+//! lead-in, hold ---- movement ---> stop, hold ------ movement ----> lead-out
+//! ```
+
+use std::time::Duration;
+
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::Trace;
+
+use super::Span;
+use super::fit::{fit_to_pace, scaled};
+use super::instants::{self, Instant};
+use super::segment::{Segment, SegmentKind};
+use crate::runs::pace::{Pace, Picture};
+
+/// A faster network is paced as if it had this latency, so that a pause of a few milliseconds is not a wait.
+const LATENCY_MIN: SimDuration = SimDuration::ms(100);
+/// Without a length, a stop at the very end of the span could not be told from the end of playback.
+const STOP_LENGTH: Duration = Duration::from_millis(1);
+
+/// The segments of a span, in order and without gaps.
+pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segment> {
+    if span.start == span.end && span.stop.is_none() {
+        return Vec::new();
+    }
+    let latency = runs.iter().map(|run| run.scenario().network.latency).fold(LATENCY_MIN, Ord::max);
+    let instants = instants::in_span(runs, pace, span);
+
+    let mut segments = vec![Segment::still(SegmentKind::Lead, span.start, pace.lead_in)];
+    for (index, instant) in instants.iter().enumerate() {
+        let is_stop = span.stop.is_some_and(|stop| stop.at == instant.at);
+        if is_stop {
+            segments.push(Segment::still(SegmentKind::Stop, instant.at, STOP_LENGTH));
+        }
+        let Some(next) = instants.get(index + 1) else { break };
+
+        if instant.has_events {
+            segments.push(hold_at(instant, pace, span));
+        }
+
+        let mut movements = movements(instant, next, pace, latency);
+        // A retry that is sent at the stop pauses before it arrives, so that the audience can compare its key with the
+        // earlier one. If the stop has no events, the request was already in flight, and its key has been seen.
+        if is_stop && instant.has_events && next.has_arrival_of_key {
+            hold_before_arrival(&mut movements, pace.comparison);
+        }
+        segments.extend(movements);
+    }
+    segments.push(Segment::still(SegmentKind::Lead, span.end, pace.lead_out));
+
+    fit_to_pace(&mut segments, pace);
+    segments
+}
+
+/// The hold in which the viewer takes in an instant's events, and reads its caption.
+fn hold_at(instant: &Instant, pace: &Pace, span: Span) -> Segment {
+    let length = if is_already_seen(instant, span) { Duration::ZERO } else { instant.hold };
+    if instant.has_caption {
+        Segment::still(SegmentKind::Caption, instant.at, length.max(pace.caption))
+    } else {
+        Segment::still(SegmentKind::Hold, instant.at, length)
+    }
+}
+
+/// Whether all of an instant's events were on screen during the stop or the lead-in.
+fn is_already_seen(instant: &Instant, span: Span) -> bool {
+    match span.stop {
+        // A page can stop between a timeout and its retry, which have the same time. The retry is then still unseen.
+        Some(stop) if stop.at == instant.at => stop.shows_whole_instant(),
+        _ => instant.at == span.start,
+    }
+}
+
+/// The movements from one instant to the next. A short gap is one steady movement, and a long gap has three parts.
+///
+/// For example, with a latency of 2 s, a request that takes 90 s leaves steadily until 00:02, is *hurried*
+/// (fast-forwarded) until 01:28, and arrives steadily. The first or last part is empty if no arrow leaves or arrives.
+fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
+    let steady = |from: Time, to: Time| {
+        let length = scaled(pace.message, to.since(from).as_ms().into(), latency.as_ms().into());
+        Segment { from, to, ..Segment::still(SegmentKind::Steady, instant.at, length) }
+    };
+    let has_arrows = pace.picture == Picture::Diagram;
+    let wait_from = if has_arrows && instant.has_departure { instant.at + latency } else { instant.at };
+    let wait_to = if has_arrows && next.has_arrival { next.at.back(latency) } else { next.at };
+
+    let wait = steady(wait_from, wait_to.max(wait_from));
+    let wait_length_max = pace.wait;
+    if wait.length <= wait_length_max {
+        return vec![steady(instant.at, next.at)];
+    }
+    let hurried = Segment { kind: SegmentKind::Hurried, length: wait_length_max, ..wait };
+    vec![steady(instant.at, wait_from), hurried, steady(wait_to, next.at)]
+}
+
+/// Interrupts the last movement after three quarters of its way, with a hold of `length`.
+fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
+    if length.is_zero() {
+        return;
+    }
+    let Some(last) = movements.pop_if(|last| last.from < last.to) else { return };
+
+    let near_end = last.from + SimDuration::ms(last.to.since(last.from).as_ms() * 3 / 4);
+    movements.extend([
+        Segment { to: near_end, length: last.length * 3 / 4, ..last },
+        Segment { latest_instant: last.latest_instant, ..Segment::still(SegmentKind::Hold, near_end, length) },
+        Segment { from: near_end, length: last.length / 4, ..last },
+    ]);
+}

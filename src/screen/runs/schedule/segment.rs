@@ -1,0 +1,84 @@
+//! A stretch of playback: a *hold*, in which the simulated clock stands still, or a *movement*, in which it advances.
+//!
+//! A segment's `from` and `to` are simulated time. Its `start` and `length` are *playing time*, which passes for the
+//! viewer. For example, a wait from 00:04 to 00:30 can play in 2.4 s.
+
+use std::time::Duration;
+
+use retryscope_core::model::{SimDuration, Time};
+
+/// The speed at both ends of a hurried wait, relative to its average speed.
+const EDGE_SPEED: f64 = 0.35;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Segment {
+    pub(super) kind: SegmentKind,
+    /// The time of the latest event or stop up to `from`. Before the first, the time at which playback began.
+    pub(super) latest_instant: Time,
+    pub(super) from: Time,
+    pub(super) to: Time,
+    pub(super) start: Duration,
+    pub(super) length: Duration,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SegmentKind {
+    /// The hold before or after the whole playback (the lead-in or lead-out). It is never shortened.
+    Lead,
+    /// The point at which a lesson page waits for the speaker.
+    Stop,
+    /// The hold at an event. Its length may be zero.
+    Hold,
+    /// The hold in which the caption of an event, such as a timeout or a retry, is read.
+    Caption,
+    /// A movement at normal speed, at which one network latency takes the playing time `Pace::message`.
+    Steady,
+    /// A wait that is fast-forwarded.
+    Hurried,
+}
+
+impl Segment {
+    /// A segment in which the clock stays at `at`. Its `start` is set later, by `fit_to_pace`.
+    pub(super) const fn still(kind: SegmentKind, at: Time, length: Duration) -> Self {
+        Self { kind, latest_instant: at, from: at, to: at, start: Duration::ZERO, length }
+    }
+
+    pub(super) fn end(&self) -> Duration {
+        self.start + self.length
+    }
+
+    /// The simulated time at a playing time within the segment. A movement reaches `to` only once it has ended.
+    #[expect(
+        clippy::cast_precision_loss,
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "the result is a part of the distance, and is clamped to it"
+    )]
+    pub(super) fn time_at(&self, played: Duration) -> Time {
+        let linear = played.saturating_sub(self.start).div_duration_f64(self.length);
+        let progress = if self.kind == SegmentKind::Hurried { eased(linear) } else { linear };
+        let distance_ms = self.to.since(self.from).as_ms();
+        let covered_ms = (distance_ms as f64 * progress) as u64;
+        self.from + SimDuration::ms(covered_ms.min(distance_ms.saturating_sub(1)))
+    }
+
+    /// The inverse of [`Self::time_at`], by bisection.
+    pub(super) fn playing_time(&self, time: Time) -> Duration {
+        let mut candidates = self.start..self.end();
+        while !candidates.is_empty() {
+            let middle = (candidates.start + candidates.end) / 2;
+            if self.time_at(middle) < time {
+                candidates.start = middle + Duration::from_nanos(1);
+            } else {
+                candidates.end = middle;
+            }
+        }
+        candidates.start
+    }
+}
+
+/// Blends constant speed with the smoothstep curve, so that a wait starts and ends slowly but never stands still.
+fn eased(linear: f64) -> f64 {
+    let smoothstep = linear * linear * (3.0 - 2.0 * linear);
+    EDGE_SPEED * linear + (1.0 - EDGE_SPEED) * smoothstep
+}
