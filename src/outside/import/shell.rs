@@ -70,7 +70,10 @@ pub(super) struct Writes {
 /// Decides how a program's errors are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ProgramKind {
-    Curl,
+    Curl {
+        /// Whether it prints the HTTP status last, as with `-w '%{http_code}'`.
+        prints_status: bool,
+    },
     /// Any other client, which makes one request.
     Client,
     /// A script or inline code, which may make many.

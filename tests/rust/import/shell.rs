@@ -336,3 +336,16 @@ fn key_attribute_names_the_key_of_a_command() {
         }
     }
 }
+
+#[test]
+fn a_final_number_rules_out_an_effect_only_if_curl_prints_the_status_there() {
+    for (option, expected) in [
+        ("", 1),
+        ("-w ' %{http_code} %{size_download}'", 1),
+        ("-w ' %{http_code}\\n'", 0),
+        ("-Sw ' %{time_total} %{http_code}'", 0),
+        ("--write-out ' %{response_code}'", 0),
+    ] {
+        assert_eq!(repeated(&format!("{POST} {option}"), "Error: timed out on order 404"), expected, "{option}");
+    }
+}

@@ -75,8 +75,8 @@ impl PlaceInCommand {
             return ambiguous_request_failure_in(output.printed()).unwrap_or(Outcome::AmbiguousError);
         }
 
-        if self.kind == ProgramKind::Curl
-            && let Some(outcome) = self.curl_failure(output)
+        if let ProgramKind::Curl { prints_status } = self.kind
+            && let Some(outcome) = self.curl_failure(output, prints_status)
         {
             // A refusal rules out an effect only if it is this request's. It may belong to a later request in the line,
             // or, if a response was printed first, to a later round of a loop.
@@ -143,7 +143,7 @@ impl PlaceInCommand {
     }
 
     /// The failure that curl reports by its exit code, or by the status that `-w` prints. With `-s`, it has no message.
-    fn curl_failure(&self, output: Output<'_>) -> Option<Outcome> {
+    fn curl_failure(&self, output: Output<'_>, prints_status: bool) -> Option<Outcome> {
         let printed = output.printed();
         match self.curl_exit_code(output) {
             Some(CURL_TIMED_OUT) => Some(request_failure_in(printed).unwrap_or(Outcome::TimedOut)),
@@ -155,7 +155,9 @@ impl PlaceInCommand {
             Some(CURL_HTTP_ERROR) => request_failure_in(printed),
             // A partial or empty response, or a failure while sending or receiving.
             Some(18 | 52 | 55 | 56 | 92) => Some(Outcome::Reset),
-            _ => failure_in_trailing_status(printed),
+            // Without `-w`, a final number may be no status, as in "Timed out on order 404". It can then raise a doubt,
+            // but cannot rule out an effect.
+            _ => failure_in_trailing_status(printed).filter(|failure| prints_status || failure.is_ambiguous()),
         }
     }
 

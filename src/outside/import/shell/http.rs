@@ -9,6 +9,7 @@ use std::collections::VecDeque;
 
 use serde_json::{Map, Value};
 
+use super::ProgramKind;
 use super::arguments::{Identity, json_or_text};
 use super::programs::ProgramWrite;
 use super::syntax::Input;
@@ -65,6 +66,8 @@ enum Part {
     Body,
     /// One `name=value`.
     Field,
+    /// The template of what curl prints after the response.
+    WriteOut,
     /// A value that does not change the request's meaning.
     Other,
 }
@@ -89,9 +92,8 @@ impl Part {
             "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
             "-f" if client == Client::GitApi => Self::Field,
             "-q" | "-t" | "--jq" if client == Client::GitApi => Self::Other,
-            "--output" | "--write-out" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => {
-                Self::Other
-            }
+            "-w" | "--write-out" if client == Client::Curl => Self::WriteOut,
+            "--output" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => Self::Other,
             _ if option.starts_with("--data") => Self::Body,
             _ if option.len() == 2 && option.ends_with(|letter| client.takes_value(letter)) => Self::Other,
             _ => return None,
@@ -108,6 +110,8 @@ pub(super) struct Request {
     body: Map<String, Value>,
     /// May be true although `body` is empty, as for `-d {}`.
     has_body: bool,
+    /// Whether the output ends with the HTTP status.
+    prints_status: bool,
 }
 
 impl Request {
@@ -187,6 +191,11 @@ impl Request {
                 let (name, value) = value.split_once('=').unwrap_or((query::RAW_BODY, value));
                 self.body.insert(name.to_owned(), value.into());
             }
+            Part::WriteOut => {
+                let last_variable = value.rsplit("%{").next().unwrap_or_default();
+                self.prints_status =
+                    last_variable.starts_with("http_code}") || last_variable.starts_with("response_code}");
+            }
             Part::Other => {}
         }
     }
@@ -217,7 +226,14 @@ impl Request {
         }
         identity.add("url", url.trim_matches('/').into());
         identity.add("body", body);
+
+        let kind = if program == "curl" {
+            ProgramKind::Curl { prints_status: self.prints_status }
+        } else {
+            ProgramKind::Client
+        };
         Some(ProgramWrite {
+            kind,
             subcommand: method.to_owned(),
             tool_kind: ToolKind::Http,
             ..ProgramWrite::new(program, Access::MayWrite, identity)

@@ -60,10 +60,9 @@ pub(super) struct ProgramWrite {
 
 impl ProgramWrite {
     pub(super) fn new(program: &str, access: Access, identity: Identity) -> Self {
-        let kind = if program == "curl" { ProgramKind::Curl } else { ProgramKind::Client };
         Self {
             program: program.to_owned(),
-            kind,
+            kind: ProgramKind::Client,
             tool_kind: ToolKind::Command,
             subcommand: String::new(),
             access,
