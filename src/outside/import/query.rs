@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::access::Access;
 use super::model_url::is_model_url;
 use super::spans::sql::{self, Statement};
+use crate::evidence::words;
 
 /// A body that is neither JSON nor a form is passed to this module as `{"text body": "..."}`.
 pub(super) const RAW_BODY: &str = "text body";
@@ -52,14 +53,30 @@ fn sql_access(body: &Value) -> Option<Access> {
     }
 }
 
-/// True for `SELECT 1`, `SHOW TABLES` and `select id from orders`, but not for "Select a plan" or "find my order".
+/// True for `SELECT 1`, `SHOW TABLES` and `select id from orders`, but not for "Select a plan from the list".
 fn looks_like_sql_query(text: &str) -> bool {
     let text = text.trim_start();
     if text.starts_with("SELECT ") || text.starts_with("SHOW ") {
         return true;
     }
+
     let lowercase = text.to_lowercase();
-    lowercase.contains("select ") && lowercase.contains("from")
+    let Some((_, after_select)) = lowercase.split_once("select ") else { return false };
+    let Some((_, after_from)) = after_select.split_once("from") else { return false };
+    starts_with_sql_term(after_select) && starts_with_sql_term(after_from)
+}
+
+/// False if a text starts with two ordinary words, such as "a plan". In SQL, one of the two is nearly always a keyword
+/// (`id from`), has a symbol (`count(*) total`), or is a short alias (`orders o`).
+fn starts_with_sql_term(text: &str) -> bool {
+    const KEYWORDS: &str =
+        "distinct top case from where order group limit join inner left right cross union final format";
+
+    let mut terms = text.split_whitespace();
+    let (Some(first), Some(second)) = (terms.next(), terms.next()) else { return true };
+    let has_keyword = words::list_contains(KEYWORDS, first) || words::list_contains(KEYWORDS, second);
+    let has_symbol = !first.chars().all(char::is_alphabetic);
+    has_keyword || has_symbol || second.len() <= 3
 }
 
 /// True for `DELETE FROM orders` and `UPDATE orders SET paid = 1`, but not for "Delete my order".

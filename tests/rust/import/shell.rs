@@ -349,3 +349,18 @@ fn a_final_number_rules_out_an_effect_only_if_curl_prints_the_status_there() {
         assert_eq!(repeated(&format!("{POST} {option}"), "Error: timed out on order 404"), expected, "{option}");
     }
 }
+
+#[test]
+fn a_posted_sentence_is_no_query() {
+    for (body, expected) in [
+        ("Select a plan from the list", 1),
+        ("select one from the list.", 1),
+        ("Get Ann to select two gifts from these", 1),
+        ("select id from orders", 0),
+        ("Select distinct name from orders where paid", 0),
+        ("select o.id, count(*) from orders o join items i using (id)", 0),
+        ("with paid as (select * from orders) select id from paid", 0),
+    ] {
+        assert_eq!(repeated(&format!("curl https://shop.test/ -d '{body}'"), TIMEOUT), expected, "{body}");
+    }
+}
