@@ -23,6 +23,8 @@ const RUNNER_OBJECTS: &str = "code script cell file snippet commands in on remot
 const SHELL_WORDS: &str = "bash shell sh terminal powershell cmd exec";
 /// The words of `RUNNER_WORDS` that name an interpreter of another language.
 const INTERPRETER_WORDS: &str = "python ipython js repl";
+/// The values of a `language` argument that name a shell.
+const SHELL_LANGUAGES: &str = "sh ash bash csh dash fish ksh tcsh zsh nushell pwsh powershell shell shellscript";
 /// The arguments in which runners take their source.
 const COMMAND_FIELDS: [&str; 4] = ["command", "cmd", "commands", "input"];
 const CODE_FIELDS: [&str; 6] = ["code", "script", "expression", "function", "source", "cell_source"];
@@ -74,9 +76,7 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
     }
 
     let is_shell = if let Some(language) = first_text(input, &["language", "lang"]) {
-        // `bash`, `pwsh` and `shellscript` are shells, but `csharp` and `f-sharp` are not.
-        let language = language.to_lowercase();
-        language.contains("sh") && !language.contains("sharp")
+        words::list_contains_any(SHELL_LANGUAGES, &words::split(language))
     } else {
         // `exec` alone names no language, as in `exec_code`.
         let names_shell =
