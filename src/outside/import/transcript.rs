@@ -173,6 +173,11 @@ impl Transcripts {
         position
     }
 
+    fn judged_conversations(&self) -> impl Iterator<Item = &Conversation> {
+        let has_tool_runs = self.runs.has_tools();
+        self.conversations.iter().filter(move |conversation| is_judged(conversation, has_tool_runs))
+    }
+
     pub(super) fn has_calls(&self) -> bool {
         self.runs.has_tools() || self.conversations.iter().any(|conversation| !conversation.call_identities.is_empty())
     }
@@ -198,10 +203,8 @@ impl Transcripts {
     /// The line of each result whose call is in none of the logs.
     pub(super) fn lines_of_results_without_call(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
         let mut lines = self.runs.lines_of_results_without_call(options);
-        for conversation in &self.conversations {
-            // A tracing tool also records the messages, which repeat its tool runs.
-            let repeats_runs = self.runs.has_tools() && !conversation.has_session_id;
-            if options.selects_trace(&conversation.id) && !repeats_runs {
+        for conversation in self.judged_conversations() {
+            if options.selects_trace(&conversation.id) {
                 let orphans = conversation.unexplained_orphans();
                 lines.extend(
                     orphans.filter(|orphan| !calls.has_call_elsewhere(conversation, orphan)).map(|orphan| orphan.line),
@@ -241,9 +244,9 @@ impl Transcripts {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut conversations = self.conversations;
-        if self.runs.has_tools() {
-            // A tracing tool also records the messages, which repeat its tool runs.
-            conversations.retain(|conversation| conversation.has_session_id);
+        let has_tool_runs = self.runs.has_tools();
+        conversations.retain(|conversation| is_judged(conversation, has_tool_runs));
+        if has_tool_runs {
             conversations.extend(self.runs.into_conversations(options));
         }
 
@@ -256,4 +259,9 @@ impl Transcripts {
         }
         tool_calls
     }
+}
+
+/// A tracing tool's messages only repeat its tool runs, so they are ignored. Those messages name no session.
+const fn is_judged(conversation: &Conversation, file_has_tool_runs: bool) -> bool {
+    conversation.has_session_id || !file_has_tool_runs
 }

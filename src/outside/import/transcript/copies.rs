@@ -27,12 +27,8 @@ impl Owners {
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts>) -> Self {
         let mut owners = HashMap::new();
         for (file, transcripts) in files.enumerate() {
-            // These are the conversations that `Transcripts::analyze` keeps, at the same positions. If one that it
-            // drops owned a call, nothing would judge that call.
-            let has_tool_runs = transcripts.runs.has_tools();
-            let judged =
-                transcripts.conversations.iter().filter(|conversation| conversation.has_session_id || !has_tool_runs);
-            for (position, conversation) in judged.enumerate() {
+            // If an ignored conversation owned a call, nothing would judge that call.
+            for (position, conversation) in transcripts.judged_conversations().enumerate() {
                 let candidate =
                     Owner { id: ConversationId { file, position }, call_count: conversation.call_identities.len() };
                 for identity in conversation.call_identities.iter().flatten() {
