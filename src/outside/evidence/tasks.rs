@@ -12,10 +12,13 @@
 //!
 //! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
 //! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
-//! records how firm its [`Bond`] is, and the assessment can also judge a finer and a coarser grouping.
+//! records its [`Bond`] to the task, and a weak bond can later make the verdict unknown.
+
+mod bond;
 
 use std::collections::HashMap;
 
+pub(super) use self::bond::Bond;
 use super::identity::Identity;
 use super::payload::Fingerprint;
 
@@ -30,8 +33,8 @@ pub(super) struct Task {
     successes: u32,
     /// A later success does not clear this.
     latest_failure: Option<Failure>,
-    /// How many calls the run had at `latest_failure`. Those calls cannot be reactions to that failure.
-    pub calls_before_failure: Option<usize>,
+    /// The index of the run's next call after `latest_failure`. No earlier call can be a reaction to that failure.
+    pub first_possible_retry: Option<usize>,
     /// Whether a fault touched any of its calls.
     pub was_faulted: bool,
     /// Whether the client sent it again after a success, with no key or name to show that it is a repeat.
@@ -70,54 +73,6 @@ impl Task {
     pub(super) const fn awaits_retry(&self) -> bool {
         self.latest_failure.is_some() && !self.is_acknowledged()
     }
-
-    /// How firmly `call` belongs to this task, which one of the four rules has already chosen for it.
-    fn bond_of(&self, call: &Identity) -> Bond {
-        let first = &self.identity;
-        let has_same_key = call.key.is_some() && call.key == first.key;
-        let has_new_key = call.key.is_some() && first.key.is_some() && !has_same_key;
-        let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
-
-        // The user may have chosen a field that two tasks share, so a changed request weakens the bond of the name.
-        // With `--key customer`, charges of 20 and of 35 for one customer may be two orders, unless they share a key.
-        if call.is_named_by_user() {
-            if has_new_key && !is_identical {
-                return Bond::Weak;
-            }
-            return if has_same_key || has_same_content(call, first) { Bond::Firm } else { Bond::Weak };
-        }
-
-        // Rule 3 needs an identical request. So a changed request has joined by its key (rules 2 and 4), or else by the
-        // mock's customer (rule 1).
-        if !is_identical {
-            return if has_same_key { Bond::SameKey } else { Bond::SameCustomer };
-        }
-
-        // An identical request under a new key may be a second order. But the mock's customer ties calls together
-        // whatever their keys, and a new key is the right way to retry after a rejection.
-        let is_named_by_customer = call.name.is_some();
-        let retries_rejection = self.was_rejected() && self.awaits_retry();
-        if has_new_key && !is_named_by_customer && !retries_rejection { Bond::Weak } else { Bond::Firm }
-    }
-}
-
-/// Whether two requests differ at most in volatile fields, or in values that hold the time of sending.
-fn has_same_content(one: &Identity, other: &Identity) -> bool {
-    let has_same_stable_payload = one.route == other.route && one.payload.stable == other.payload.stable;
-    has_same_stable_payload || one.outline.content == other.outline.content
-}
-
-/// What ties a call to the first call of its task.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Bond {
-    /// The user's name for the task, or an identical request.
-    Firm,
-    /// The same idempotency key, with a changed payload.
-    SameKey,
-    /// The same payload under a new idempotency key, or the same name with a changed payload and no shared key.
-    Weak,
-    /// The same customer of the mock payment API, with a changed request and no shared key.
-    SameCustomer,
 }
 
 #[derive(Debug)]
@@ -128,9 +83,9 @@ pub(super) struct Call {
     pub deduplication_key: Option<Fingerprint>,
     pub bond: Bond,
     /// Whether it carries the idempotency key of its task's first call.
-    pub has_same_key: bool,
+    pub has_first_calls_key: bool,
     /// Whether its payload is the first call's, volatile fields aside.
-    pub has_same_payload: bool,
+    pub has_first_calls_payload: bool,
     /// Whether its route or its essential payload differs from the first call's.
     has_essential_change: bool,
     /// Whether the client had received a success for the task before it sent this call.
@@ -176,7 +131,7 @@ impl Tasks {
                 last_call: self.calls.len(),
                 successes: 0,
                 latest_failure: None,
-                calls_before_failure: None,
+                first_possible_retry: None,
                 was_faulted: false,
                 is_repeated_after_success: false,
                 follows_failure: self.awaiting_retry_count > 0,
@@ -209,9 +164,9 @@ impl Tasks {
         self.calls.push(Call {
             task: index,
             deduplication_key: key,
-            bond: task.bond_of(identity),
-            has_same_key,
-            has_same_payload,
+            bond: Bond::between(task, identity),
+            has_first_calls_key: has_same_key,
+            has_first_calls_payload: has_same_payload,
             has_essential_change,
             follows_success: task.is_acknowledged(),
             has_ended: false,
@@ -282,7 +237,7 @@ impl Tasks {
     }
 
     fn end(&mut self, call: usize, ending: Ending) {
-        let call_count = self.calls.len();
+        let next_call = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
         if let Some(usage) = call.deduplication_key.and_then(|key| self.keys.get_mut(&key)) {
@@ -298,7 +253,7 @@ impl Tasks {
             Ending::Success => task.successes += 1,
             Ending::Failure(failure) => {
                 task.latest_failure = Some(failure);
-                task.calls_before_failure = Some(call_count);
+                task.first_possible_retry = Some(next_call);
             }
         }
         if task.awaits_retry() {
@@ -306,8 +261,7 @@ impl Tasks {
         }
     }
 
-    /// Whether a call that joined a task may be a different order.
-    pub(super) fn may_be_other_task(&self, call: &Call) -> bool {
+    pub(super) fn has_changed_payload_despite_success(&self, call: &Call) -> bool {
         // A changed payload under the same name may be a reworded retry. But a client stops retrying once it has a
         // success, so a change after one, or a second success, suggests another order.
         let task = &self.all[call.task];

@@ -4,8 +4,8 @@
 //! nothing. For example, a client has two tickets to create, and the service counts two. The client may have created
 //! both. Or it may have created the first, resent it in other words, and given up on the second.
 //!
-//! Two or more effects are therefore accepted only if each is known to belong to a task of its own. A *delivery* is one
-//! arrival of a request at the service, so a task has several if its request was resent or copied.
+//! Two or more effects are therefore accepted only if their tasks are known to differ, and each task's effects come
+//! from a single *delivery*: one arrival of a request at the service. A request that is resent or copied has several.
 
 use std::collections::HashSet;
 
@@ -33,10 +33,10 @@ impl Ledger {
     /// Whether all effects of a task are known to come from one of its own deliveries.
     fn has_effects_of_one_delivery(&self, task: usize) -> bool {
         let account = &self.accounts[task];
-        // The count is only a total. If it rises while the requests of tasks A and B overlap, the ledger guesses which
+        // If the service's count of effects rises while the requests of tasks A and B overlap, the ledger guesses which
         // of them caused that. If A was delivered twice, the effect that was credited to B may really be a duplicate of
         // A. The guess is harmless only if no task was delivered twice.
-        let has_repeated_delivery = self.deliveries.len() > self.accounts.len();
+        let has_repeated_delivery = self.deliveries.len() > self.tasks.all.len();
         let may_hide_duplicate = account.has_guessed_effect && has_repeated_delivery;
         let deliveries_with_effects = self.deliveries_of(task).filter(|delivery| delivery.effects > 0).count();
         !account.is_duplicated && !may_hide_duplicate && deliveries_with_effects <= 1

@@ -8,8 +8,9 @@
 
 use std::collections::HashSet;
 
+use super::judge::Judge;
 use super::{Counting, Delivery, Ledger, ReturnedObject};
-use crate::evidence::{Fingerprint, Outcome, estimate};
+use crate::evidence::{Doubt, Fingerprint, Outcome, estimate};
 
 #[derive(Default)]
 pub(super) struct Coverage {
@@ -33,8 +34,8 @@ enum Feature {
 impl Coverage {
     pub(super) fn new(ledger: &Ledger) -> Self {
         let mut coverage = Self::default();
-        let has_uncounted_endpoint =
-            ledger.counting == Counting::Total && ledger.task_indices().any(|task| !ledger.endpoint_writes(task));
+        let has_count = ledger.counting == Counting::Total;
+        let has_uncounted_endpoint = has_count && ledger.task_indices().any(|task| !ledger.endpoint_has_effect(task));
         if !has_uncounted_endpoint {
             return coverage;
         }
@@ -52,14 +53,37 @@ impl Coverage {
     }
 
     /// Whether an uncounted task may be a write that was lost or repeated.
-    pub(super) fn may_be_lost_or_repeated_write(&self, ledger: &Ledger, task: usize) -> bool {
-        // A task should have changed the count if the user named it as a write, or if it resembles tasks that did.
+    fn may_be_lost_or_repeated_write(&self, ledger: &Ledger, task: usize) -> bool {
+        // A task should have changed the count if the user named it as a write, or if it shares two of the three
+        // features with tasks that did.
         let shared_features = features(ledger, task).filter(|feature| self.counted_features.contains(feature)).count();
         if ledger.identity(task).is_declared_write || shared_features >= 2 {
             return true;
         }
         // The count does not cover other writes, such as the email, so only their responses can rule out a repeat.
         self.apparent_writing_endpoints.contains(&ledger.endpoint(task)) && !happened_once(ledger, task)
+    }
+}
+
+impl Judge<'_> {
+    /// Whether a task's endpoint succeeds without changing the count while other requests write, as a login does.
+    pub(super) fn has_uncounted_endpoint(&self, task: usize) -> bool {
+        let ledger = self.ledger;
+        if ledger.counting != Counting::Total || ledger.endpoint_has_effect(task) {
+            return false;
+        }
+        // Even if nothing has changed the count, the field of `--key` shows which requests are the writes.
+        let only_others_have_names = self.has_named_task && !ledger.identity(task).is_named_by_user();
+        let other_requests_write = !ledger.endpoints_with_effect.is_empty() || only_others_have_names;
+        other_requests_write && self.successful_endpoints.contains(&ledger.endpoint(task))
+    }
+
+    /// A doubt if a task on such an endpoint may be a write that was lost or repeated.
+    pub(super) fn doubt_about_uncounted_endpoint(&self, task: usize) -> Option<Doubt> {
+        // A request that reuses an earlier task's key may have received that task's response.
+        let is_doubtful = self.ledger.tasks.reuses_earlier_key(task)
+            || self.coverage.may_be_lost_or_repeated_write(self.ledger, task);
+        is_doubtful.then_some(Doubt::UncountedWrite)
     }
 }
 
@@ -70,6 +94,7 @@ fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Feature> {
     [resource, outline.shape.map(Feature::RequestShape), response.map(Feature::ResponseShape)].into_iter().flatten()
 }
 
+/// Whether the response has a new id, or says "201 Created" or "202 Accepted".
 pub(super) fn creates_object(delivery: &Delivery) -> bool {
     let has_new_id = delivery.returned_object == ReturnedObject::New && delivery.response.id_and_body().is_some();
     has_new_id || delivery.response.status == Some(201) || delivery.response.outcome == Outcome::Accepted
@@ -78,5 +103,6 @@ pub(super) fn creates_object(delivery: &Delivery) -> bool {
 /// Whether the responses alone show one effect, of which the client knows.
 fn happened_once(ledger: &Ledger, task: usize) -> bool {
     let originals = ledger.deliveries_of(task).filter(|delivery| delivery.returned_object != ReturnedObject::Same);
-    ledger.tasks.all[task].is_acknowledged() && estimate(originals.map(|delivery| &delivery.response)).max <= 1
+    let possible_effects = estimate(originals.map(|delivery| &delivery.response));
+    ledger.tasks.all[task].is_acknowledged() && possible_effects.max <= 1
 }

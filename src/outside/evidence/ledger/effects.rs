@@ -1,22 +1,40 @@
-//! Adds an effect to its task's account, and decides whether the effect is a duplicate.
+//! Adds an effect to its task's [`Account`], and marks a second effect as a duplicate.
 //!
-//! A task's second effect is a duplicate, unless it may be a further item of a *bulk request*, which writes several
-//! rows. For example, one request with `{"items": ["book", "lamp"]}` may raise the service's count by two.
+//! The exception is a bulk request: `{"items": ["book", "lamp"]}` may rightly raise the service's count by two. If a
+//! second effect may be such an item, the ledger raises a doubt instead, which asks the user how many are intended.
 //!
-//! A *call* is one request, and a *delivery* is one arrival of it at the service. A *batch* is the deliveries
-//! between two counts of an idle service. A count shows how many rows a batch added, but not which delivery added them.
-//!
-//! The two readings of a second effect lead to different reports. A duplicate sets the account's `is_duplicated`. A
-//! possible bulk item only raises `Doubt::SeveralEffects`, which asks the user for the intended total (`--expect`).
+//! A *call* is one request, and a *delivery* is one arrival of it at the service.
 
-use super::{Counting, Delivery, DeliveryId, Effect, Ledger, ReturnedObject};
-use crate::evidence::{Doubt, Expectation, Outcome};
+use super::{Delivery, DeliveryId, Effect, Ledger};
+use crate::evidence::Doubt;
+
+/// The deliveries and effects of one task.
+#[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
+pub(super) struct Account {
+    pub effects: u32,
+    /// The first delivery with an effect.
+    pub first_effect: Option<DeliveryId>,
+    /// Whether it took effect again, other than for a further item of a bulk request.
+    pub is_duplicated: bool,
+    /// Whether one call or key took effect twice. That cannot be explained as two intended orders with equal payloads.
+    pub has_duplicate_under_one_call_or_key: bool,
+    pub deliveries: Vec<DeliveryId>,
+    /// The first delivery that succeeded or was accepted.
+    pub first_success: Option<DeliveryId>,
+    /// Whether one of its effects could have been another task's, as when the count rose while both were running.
+    pub has_guessed_effect: bool,
+    /// Whether a success came with its effect or after it, which suggests that such a guess was right.
+    pub success_confirms_effect: bool,
+    /// Whether the service reported success, and the next count showed no effect of this task.
+    pub had_success_without_effect: bool,
+}
 
 /// What caused an effect that is credited to a delivery.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cause {
     ThisDelivery,
-    /// The delivery only revealed the effect, by receiving a replay.
+    /// For example, a request got a 504, and this delivery, its retry, revealed the effect by receiving a replay.
     EarlierRequest,
 }
 
@@ -37,12 +55,11 @@ impl Ledger {
             self.mark_duplicate_if_task_has_effect(call);
         }
 
-        // If the payload has a list, a later count may show its other items.
-        self.has_bulk_effect |= self.longest_list_len(task) > 1;
+        self.list_took_effect |= self.longest_list_len(task) > 1;
         self.deliveries[id].effects += 1;
         self.accounts[task].first_effect.get_or_insert(id);
         self.add_effect(call);
-        self.writing_endpoints.insert(self.endpoint(task));
+        self.endpoints_with_effect.insert(self.endpoint(task));
         self.new_effects.push(Effect { delivery: id, is_earlier: cause == Cause::EarlierRequest, is_bulk_item });
     }
 
@@ -72,54 +89,8 @@ impl Ledger {
         call.deduplication_key.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
     }
 
-    /// Whether a delivery's next effect may be a further item of a bulk request, rather than a duplicate.
-    fn may_be_further_bulk_item(&self, id: DeliveryId) -> bool {
-        // Only a count of the service's rows shows the items of a request one by one.
-        if self.counting != Counting::Total {
-            return false;
-        }
-        let delivery = &self.deliveries[id];
-        let account = &self.accounts[delivery.task];
-        let Some(first_write) = account.first_effect.map(|first| &self.deliveries[first]) else { return false };
-
-        // This delivery has already written a row. The service handled it only once, so the next row is no repeat.
-        if delivery.effects > 0 {
-            return true;
-        }
-
-        // With `["book", "lamp"]` and one effect so far, the list has length 2, and one item is left.
-        let list_len = self.longest_list_len(delivery.task);
-        let has_list = list_len > 1;
-        let has_items_left = (account.effects as usize) < list_len;
-        let has_seen_bulk_item = self.doubts.contains(&Doubt::SeveralEffects);
-        let has_expected_total = self.has_stated_total();
-
-        // The first attempt got order 1, and this retry got order 2. That is a duplicate, unless the new row may be an
-        // item of another task that ran at the same time, and there is no `--expect` to settle the question.
-        if delivery.returned_object == ReturnedObject::New {
-            return self.attribution.batch_has_several_tasks && has_list && !has_expected_total;
-        }
-
-        // The count rose while either task A or B could have written, and the ledger guessed A. If requests in this
-        // run may write several rows, A's second effect may really be B's second item.
-        let items_may_come_late = self.has_bulk_effect && self.attribution.service_writes_late && !has_expected_total;
-        if account.has_guessed_effect && (has_list || has_seen_bulk_item || items_may_come_late) {
-            return true;
-        }
-
-        // The retry came after the first attempt had ended. It may add the lamp if that attempt failed after the book.
-        // If that attempt succeeded, it left nothing to add, so the retry's row is a duplicate.
-        let is_in_other_batch = first_write.batch != delivery.batch;
-        if is_in_other_batch {
-            return has_items_left && first_write.response.outcome != Outcome::Success;
-        }
-
-        // Two copies ran at once, and the count rose by two. Either each wrote a row, or one wrote the book and the
-        // lamp. Any sign of the latter is enough: the list has a second item, `--expect 2` leaves room for the row,
-        // both copies got order 1, or an earlier effect in this run was taken for a bulk item.
-        let is_below_expected_total =
-            matches!(self.expectation, Some(Expectation::Stated(total)) if self.total_effects < total);
-        let got_same_object = delivery.response.same_object(&first_write.response) == Some(true);
-        has_items_left || is_below_expected_total || got_same_object || has_seen_bulk_item
+    /// Whether any effect in this run has been taken for a further item of a bulk request.
+    pub(super) fn has_seen_bulk_item(&self) -> bool {
+        self.doubts.contains(&Doubt::SeveralEffects)
     }
 }

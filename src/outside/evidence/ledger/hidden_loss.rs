@@ -1,48 +1,62 @@
-//! The last check before a matching total passes: could a duplicate have made up for a lost task?
+//! The last check before the right total of effects passes: could a duplicate have made up for a lost order?
 //!
-//! For example, a client intends two orders, and the service counts two. The requests allow two readings:
+//! A client intends orders A and B, and the service counts two. A loss can still hide in two ways.
 //!
-//! | Request | Response | Count | If all is well | If a loss is hidden |
+//! **Behind a late effect.** B succeeds while the count stays at 1. The count later rises to 2, and the lab guesses
+//! that the effect is B's. But the service may have dropped B, and carried out A twice.
+//!
+//! **Behind a retry.** A model rewords its retry, so the lab sees three different calls, and lists each as a task:
+//!
+//! | Call | Response | Count | If all is well | If a loss is hidden |
 //! |---|---|---|---|---|
-//! | 1 | Timeout | 1 | Order A | Order A |
-//! | 2 | Success | 2 | Order B | A's retry, which is a duplicate |
-//! | 3 | Success or rejection | 2 | A's retry | Order B, which is lost |
+//! | 0 | Timeout | 1 | Order A | Order A |
+//! | 1 | Success | 2 | Order B | A's retry, which is a duplicate |
+//! | 2 | Success or rejection | 2 | A's retry | Order B, which is lost |
 //!
-//! If the three payloads differ, as when a model rewords its retry, the ledger has a task for each request. So a task
-//! without an effect may be either a lost order or a harmless retry.
-//!
-//! Request 3 is an *unexplained write*, unless its key, its response or its *name* shows that it is a retry. The name
-//! is the field that `--key` selects, such as an order number. Merely resembling request 1 is not enough.
+//! Call 2 is an *unexplained write*, unless its key, its response or its *name* shows that it is a retry. The name is
+//! the field that `--key` selects, such as an order number.
 
 use std::collections::{HashMap, HashSet};
 
-use super::judgement::Judge;
+use super::judge::Judge;
 use super::{Delivery, Ledger};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    /// Why the total may be right by coincidence. `may_have_duplicate` says whether two requests that were credited
-    /// with an effect, like 1 and 2 above, may be one task.
+    /// `may_have_duplicate` says whether two calls with an effect, like 0 and 1 above, may be one order.
     pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
-        // If requests overlap, the ledger must guess which one raised the count. B's effect may really be A's second.
-        let may_have_guessed_wrong = self.may_be_misattributed();
-        let may_have_second_effect = may_have_guessed_wrong || self.has_task_that_wrote_twice();
-        if may_have_second_effect && self.has_implausibly_late_effect() {
-            return Some(Doubt::HiddenLoss);
-        }
-
-        let may_have_lost_task = if may_have_guessed_wrong {
-            // `looks_lost` needs to know which calls took effect. Without that, any unexplained write may be lost.
-            self.unexplained_writes().next().is_some()
-        } else {
-            let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
-            may_have_duplicate && self.unexplained_writes().any(|task| self.looks_lost(task, last_call_with_effect))
-        };
-        if !may_have_lost_task {
+        // A duplicate takes two effects.
+        if self.ledger.total_effects < 2 {
             return None;
         }
-        // `IdenticalTasks` asks the user for `--key`, which is no help if the tasks have names already.
-        Some(if self.has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks })
+        if self.late_effect_may_hide_loss() {
+            return Some(Doubt::HiddenLoss);
+        }
+        if self.retry_may_hide_loss(may_have_duplicate) {
+            // These differ in their advice. `IdenticalTasks` asks for `--key`, which only helps if there are no names.
+            return Some(if self.has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
+        }
+        None
+    }
+
+    fn late_effect_may_hide_loss(&self) -> bool {
+        let Ledger { attribution, accounts, .. } = self.ledger;
+        // A late effect is normal for a service that is known to write after it responds.
+        if attribution.service_writes_late {
+            return false;
+        }
+        let has_late_effect = accounts.iter().any(|task| task.had_success_without_effect && task.has_guessed_effect);
+        // There must also be a sign that A was carried out twice.
+        has_late_effect && (self.has_task_that_wrote_twice() || self.may_be_misattributed())
+    }
+
+    fn retry_may_hide_loss(&self, may_have_duplicate: bool) -> bool {
+        // If the lab may have credited an effect to the wrong call, it cannot tell which unexplained writes are lost.
+        if self.may_be_misattributed() {
+            return self.unexplained_writes().next().is_some();
+        }
+        let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
+        may_have_duplicate && self.unexplained_writes().any(|task| self.looks_lost(task, last_call_with_effect))
     }
 
     /// Whether a task without an effect got a success that is no replay, or failed and had no retry that took effect.
@@ -52,23 +66,11 @@ impl Judge<'_> {
             return true;
         }
 
-        // Calls are numbered in sending order, and only one that was sent after the failure can be the retry. Request 3
-        // above is call 2. If it is rejected, its retry would be call 3 or later, but only calls 0 and 1 took effect.
+        // If call 2 is rejected, its retry would be call 3 or later. But only calls 0 and 1 took effect.
         let task = &self.ledger.tasks.all[index];
-        let Some(first_possible_retry) = task.calls_before_failure else { return false };
+        let Some(first_possible_retry) = task.first_possible_retry else { return false };
         let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|last| last < first_possible_retry);
         !task.is_acknowledged() && only_earlier_calls_took_effect
-    }
-
-    /// Whether a task succeeded without changing the count, and was later guessed to have an effect.
-    ///
-    /// For example, order B gets a 200 while the count stays at 1. The count later rises to 2, and the ledger credits
-    /// B. That is plausible for a service that writes after it responds. Any other service may have dropped B, and run
-    /// A twice.
-    fn has_implausibly_late_effect(&self) -> bool {
-        let Ledger { attribution, accounts, .. } = self.ledger;
-        !attribution.service_writes_late
-            && accounts.iter().any(|account| account.had_success_without_effect && account.has_guessed_effect)
     }
 
     /// The writes without an effect that no key, name or response links to a task with an effect.
@@ -105,6 +107,9 @@ mod tests {
     use super::*;
     use crate::evidence::{Assessment, Counting, Expectation, Identity, Response};
 
+    const SUCCEEDED: bool = true;
+    const FAILED: bool = false;
+
     /// Two orders share a key. Two copies of the first take effect, and its reworded retry gets an unmarked replay. The
     /// second is rejected. All of this overlaps, so the ledger credits one of the effects to the retry.
     #[test]
@@ -118,14 +123,14 @@ mod tests {
         let [first, copy, second] = [0, 0, 1].map(|call| ledger.start_delivery(call));
         ledger.finish_delivery(first, Response::new(Outcome::Ambiguous), Some(2));
         ledger.finish_delivery(second, Response::new(Outcome::Rejected), Some(2));
-        ledger.end_call(0, false);
+        ledger.end_call(0, FAILED);
         ledger.reject_call(1);
         ledger.add_call(&order("one book"));
         let retry = ledger.start_delivery(2);
         for delivery in [copy, retry] {
             ledger.finish_delivery(delivery, Response::new(Outcome::Success), Some(2));
         }
-        ledger.end_call(2, true);
+        ledger.end_call(2, SUCCEEDED);
         let assessment = ledger.assess();
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
     }
@@ -133,7 +138,7 @@ mod tests {
     /// Two orders run side by side under one key, and both take effect once. The first gets a 500, and the second then
     /// succeeds. The first one's reworded retry is rejected, which looks like a lost task of its own.
     #[test]
-    fn the_retry_of_a_concurrent_task_is_not_taken_for_a_lost_task() {
+    fn the_retry_of_a_concurrent_task_is_in_doubt_until_tasks_are_named() {
         let assessment = assess_rejected_retry([None, None]);
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
 
@@ -173,9 +178,9 @@ mod tests {
         ledger.add_call(&order("lamp", second_name));
         let [first, second] = [0, 1].map(|call| ledger.start_delivery(call));
         ledger.finish_delivery(first, Response::new(Outcome::Ambiguous), Some(2));
-        ledger.end_call(0, false);
+        ledger.end_call(0, FAILED);
         ledger.finish_delivery(second, Response::new(Outcome::Success), Some(2));
-        ledger.end_call(1, true);
+        ledger.end_call(1, SUCCEEDED);
         ledger.add_call(&order("one book", first_name));
         let retry = ledger.start_delivery(2);
         ledger.finish_delivery(retry, Response::new(Outcome::Rejected), Some(2));

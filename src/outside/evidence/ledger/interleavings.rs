@@ -1,4 +1,4 @@
-//! Runs two concurrent tasks against a ledger in many orders, and compares its verdict with the service's own count.
+//! Runs two concurrent tasks in many interleavings, and compares the lab's verdict with the service's own count.
 //!
 //! The tasks share an idempotency key, and reword each retry. The first call is delivered four times. The service
 //! always has two effects, so its total does not show whether one task has both:
@@ -117,7 +117,8 @@ impl Run {
     }
 
     fn schedule(&mut self, step: Step) {
-        let bits = draw::bits(self.seed, Stream::Request, (self.taken.len() + self.due.len()) as u64);
+        let draw_number = (self.taken.len() + self.due.len()) as u64;
+        let bits = draw::bits(self.seed, Stream::Request, draw_number);
         let random_24_bits = bits >> 40;
         let halvings = bits % 12;
         let delay = random_24_bits >> halvings;
@@ -198,7 +199,7 @@ fn check_runs(client: &Client, is_right: impl Fn(Verdict, &Assessment) -> bool) 
 
 /// Without names, a reworded retry looks like another task. A run without a duplicate may therefore fail too.
 #[test]
-fn no_order_lets_a_duplicate_pass() {
+fn no_interleaving_lets_a_duplicate_pass() {
     for retried_statuses in [&[500, 422][..], &[500]] {
         check_runs(&Client::new(|_| None, retried_statuses), |truth, assessment| match assessment.verdict {
             // This doubt asks for `--key`.
@@ -210,7 +211,7 @@ fn no_order_lets_a_duplicate_pass() {
 }
 
 #[test]
-fn names_settle_every_order() {
+fn names_settle_every_interleaving() {
     for retried_statuses in [&[500, 422][..], &[500]] {
         let client = Client::new(|order| Some(order.to_string()), retried_statuses);
         check_runs(&client, |truth, assessment| match assessment.verdict {

@@ -1,39 +1,43 @@
 //! Finds tasks that may really be attempts at a failed task, in constant time per question.
 //!
-//! For example, an order times out, and the client resends it under the same key with a refreshed token. The caller
-//! looks different, so the retry starts a second task. But both tasks have the same fingerprint (a hash) for
-//! `Link::SameKeyAndPayload`, so one lookup shows whether the retry took effect.
+//! For example, an order *fails*: its client receives no success. The client resends it under the same key with a
+//! refreshed token. The caller looks different, so the lab lists the retry as a second task. But both tasks have the
+//! same fingerprint (a hash) for `Link::SameKeyAndPayload`, so one lookup shows whether the retry took effect.
 //!
-//! A task has *failed* if its client never received a success, and is otherwise *acknowledged*. A task's *name* is the
-//! value of the field that `--key` selects, such as an order number.
+//! A task's *name* is a value that identifies its operation, such as the order number under `--key order_id`.
 
 use std::collections::{HashMap, HashSet};
 
 use super::Ledger;
 use crate::evidence::{Fingerprint, Identity};
 
-/// What two tasks must have in common to be linked. Volatile fields, such as `timestamp`, are ignored.
+/// What two tasks must have in common to be linked. An empty cell may differ.
+///
+/// | Link | Caller | Route | Key | Name | Payload |
+/// |---|---|---|---|---|---|
+/// | `AnyTask` | | | | | |
+/// | `AnyUnnamedTask` | | | | the later task has none | |
+/// | `SameName` | | | | same | |
+/// | `SameRouteAndPayload` | | same | | | essential |
+/// | `SameRouteAndWording` | | same | | | stable |
+/// | `SameCallerAndPayload` | same | same | | | essential |
+/// | `SameExceptUuids` | same | same | | | stable, without UUIDs and the current time |
+/// | `SameKeyAndPayload` | | same | same | same, if any | essential |
+/// | `SameExceptRoute` | same | | same | | stable |
+/// | `SameCallerAndKey` | same | same endpoint, as in `PUT /orders/ID` | same | same, if any | |
+///
+/// The *stable* payload omits fields such as `timestamp`. The *essential* payload also omits free text such as `note`.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
-    /// Nothing, because a retry can change anything.
     AnyTask,
-    /// Nothing, but the later task must have no name.
     AnyUnnamedTask,
-    /// The name, from any caller and on any route.
     SameName,
-    /// The route and the payload, apart from free text such as `note`.
-    SamePayload,
-    /// The route and the payload, including its free text. Credentials and key may differ.
-    SameRequest,
-    /// Like `SamePayload`, and the caller too.
+    SameRouteAndPayload,
+    SameRouteAndWording,
     SameCallerAndPayload,
-    /// The caller, the route and the payload, apart from UUIDs and the current time.
     SameExceptUuids,
-    /// Like `SamePayload`, and the key and any name too, as after refreshing a token.
     SameKeyAndPayload,
-    /// The caller, the key and the payload, as when a retry goes to another route.
     SameExceptRoute,
-    /// The caller, the key, any name, and the route without its ids. The payload may differ.
     SameCallerAndKey,
 }
 
@@ -42,8 +46,8 @@ impl Link {
         Self::AnyTask,
         Self::AnyUnnamedTask,
         Self::SameName,
-        Self::SamePayload,
-        Self::SameRequest,
+        Self::SameRouteAndPayload,
+        Self::SameRouteAndWording,
         Self::SameCallerAndPayload,
         Self::SameExceptUuids,
         Self::SameKeyAndPayload,
@@ -56,10 +60,11 @@ impl Link {
         let shared = match self {
             Self::AnyTask | Self::AnyUnnamedTask => Fingerprint::of(()),
             Self::SameName => Fingerprint::of(identity.name?),
-            Self::SamePayload => identity.route_and_essential_payload(),
-            Self::SameRequest => Fingerprint::of((identity.route, identity.payload.stable)),
+            Self::SameRouteAndPayload => identity.route_and_essential_payload(),
+            Self::SameRouteAndWording => Fingerprint::of((identity.route, identity.payload.stable)),
             Self::SameCallerAndPayload => Fingerprint::of((identity.caller, identity.route_and_essential_payload())),
             Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
+            // In these two links, the value that `--key` selects stands in for a missing idempotency key.
             Self::SameKeyAndPayload => {
                 Fingerprint::of((identity.deduplication_key()?, identity.name, identity.route_and_essential_payload()))
             }
@@ -106,7 +111,7 @@ impl<'a> Links<'a> {
             if has_effect {
                 links.record_effect_after_failures(index, &task.identity);
             }
-            if task.is_acknowledged() {
+            if !ledger.failed_for_client(index) {
                 continue;
             }
 
@@ -158,21 +163,24 @@ impl<'a> Links<'a> {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
-    /// Whether a linked task failed under a fault.
-    pub(super) fn failed_task_had_fault(&self, task: usize, link: Link) -> bool {
+    pub(super) fn linked_task_failed_under_fault(&self, task: usize, link: Link) -> bool {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 
     /// Whether a later task with an effect may be this failed task's retry.
-    ///
-    /// A retry can change its payload, its credentials and even its route, so only another name rules a task out. The
-    /// exception is a request that differs only in a header or a UUID: its client may generate a name for each attempt.
     pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
+        // A retry can change its payload, its credentials and even its route. Only two different names rule it out.
         if self.ledger.identity(task).name.is_none() {
             return self.later_task_took_effect(task, Link::AnyTask);
         }
-        [Link::AnyUnnamedTask, Link::SameName, Link::SameCallerAndPayload, Link::SameExceptUuids]
-            .into_iter()
-            .any(|link| self.later_task_took_effect(task, link))
+        let possible_retries = [
+            Link::SameName,
+            Link::AnyUnnamedTask,
+            // Even different names prove nothing if the client generates one for each attempt, either in a header...
+            Link::SameCallerAndPayload,
+            // ...or as a UUID in the payload.
+            Link::SameExceptUuids,
+        ];
+        possible_retries.into_iter().any(|link| self.later_task_took_effect(task, link))
     }
 }

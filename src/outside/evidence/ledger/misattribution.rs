@@ -2,12 +2,14 @@
 //!
 //! For example, the retry of task A overlaps with task B, and the count rises by one. The ledger credits that effect to
 //! B, which has none yet. But the service may as well have carried out A again, and lost B.
+//!
+//! The *count* is the service's total of effects. Requests that the lab could only count together are a *batch*.
 
 use std::collections::HashSet;
 
 use super::absence::Absence;
 use super::coverage::creates_object;
-use super::judgement::Judge;
+use super::judge::Judge;
 use super::{Delivery, Ledger, ReturnedObject};
 use crate::evidence::Outcome;
 
@@ -33,7 +35,7 @@ impl Judge<'_> {
     fn has_unprotected_repeat(&self) -> bool {
         self.suspect_repeats().any(|repeat| {
             let is_protected =
-                self.ledger.tasks.calls[repeat.call].has_same_key && self.ledger.key_has_effect(repeat.call);
+                self.ledger.tasks.calls[repeat.call].has_first_calls_key && self.ledger.key_has_effect(repeat.call);
             repeat.overlaps_other_task && repeat.response.outcome == Outcome::Success && !is_protected
         })
     }
@@ -44,7 +46,7 @@ impl Judge<'_> {
         let repeated_tasks: HashSet<usize> = self.suspect_repeats().map(|repeat| repeat.task).collect();
         self.tasks_with_guessed_effect().any(|task| {
             // Under a shared key, a success confirms nothing, because it may be a replay of another task's response.
-            let is_confirmed = accounts[task].is_confirmed && !tasks.shares_key(task);
+            let is_confirmed = accounts[task].success_confirms_effect && !tasks.shares_key(task);
             !is_confirmed && repeated_tasks.iter().any(|repeated| *repeated != task)
         })
     }
@@ -57,7 +59,7 @@ impl Judge<'_> {
             self.suspect_repeats().map(|repeat| ledger.endpoint(repeat.task)).collect();
         self.tasks_with_guessed_effect().any(|task| {
             let endpoint = ledger.endpoint(task);
-            let is_proven = ledger.attribution.proven_writing_endpoints.contains(&endpoint);
+            let is_proven = ledger.attribution.endpoints_with_certain_effect.contains(&endpoint);
             !is_proven && repeated_endpoints.iter().any(|repeated| *repeated != endpoint)
         })
     }
@@ -67,26 +69,28 @@ impl Judge<'_> {
         (0..accounts.len()).filter(|task| accounts[*task].has_guessed_effect)
     }
 
-    /// Whether B may be a read, and A's retry got a replay in the same *batch*, that is, between the same two counts of
-    /// an idle service. A defective service may write again as it replays.
+    /// Whether B may be a read, and A's retry got a replay in the same batch. A defective service may write again as
+    /// it replays.
     fn has_effect_credited_to_read_during_replay(&self) -> bool {
         let ledger = self.ledger;
         let replays = ledger.deliveries.iter().filter(|delivery| {
             delivery.response.outcome == Outcome::Replay || delivery.returned_object == ReturnedObject::Same
         });
         let batches_with_replay: HashSet<_> =
-            replays.filter(|replay| replay.overlaps_other_task).map(|replay| replay.batch).collect();
+            replays.filter(|replay| replay.overlaps_other_task).map(|replay| replay.batch_start).collect();
         ledger.deliveries.iter().any(|delivery| {
-            delivery.effects > 0 && batches_with_replay.contains(&delivery.batch) && self.may_be_read(delivery)
+            delivery.effects > 0
+                && batches_with_replay.contains(&delivery.batch_start)
+                && self.may_be_read_only(delivery)
         })
     }
 
-    fn may_be_read(&self, delivery: &Delivery) -> bool {
+    fn may_be_read_only(&self, delivery: &Delivery) -> bool {
         let ledger = self.ledger;
         ledger.identity(delivery.task).deduplication_key().is_none()
             && delivery.response.outcome == Outcome::Success
             && !creates_object(delivery)
-            && !ledger.attribution.proven_writing_endpoints.contains(&ledger.endpoint(delivery.task))
+            && !ledger.attribution.endpoints_with_certain_effect.contains(&ledger.endpoint(delivery.task))
     }
 
     /// Whether A's retry is listed as a task of its own, as when it carries a refreshed token, and succeeded beside B
@@ -100,6 +104,7 @@ impl Judge<'_> {
                 let has_own_id = delivery.response.id_and_body().is_some();
                 delivery.overlaps_other_task && delivery.claims_own_effect() && (has_own_id || !has_key)
             });
+            // `Retried` means that this task is known to be an attempt at another task.
             looks_new && matches!(self.explain_absence(task), Absence::Retried)
         })
     }

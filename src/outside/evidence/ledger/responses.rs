@@ -15,7 +15,7 @@
 //!
 //! | Counting | Effects are known from | Responses that can add an effect here |
 //! |---|---|---|
-//! | `PerCall` | A report with each call | Replays |
+//! | `PerCall` | `record_effect`, which names the call | Replays |
 //! | `Total` | The *count*: the service's total number of effects | Replays of an earlier run's effect |
 //! | `Responses` | Nothing but the responses | Successes and replays |
 //!
@@ -45,6 +45,9 @@ impl Ledger {
     }
 
     /// Remembers the object that a delivery's response names, and compares it with the earlier ones.
+    ///
+    /// Between tasks, both the id and the body must be equal. Within a task, the best available sign decides: the id,
+    /// else the `Location` header, else the numbers in a text such as "Created order 2".
     pub(super) fn register_response(&mut self, id: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[id];
         if !matches!(response.outcome, Outcome::Success | Outcome::Replay | Outcome::Accepted) {
@@ -84,7 +87,7 @@ impl Ledger {
 
     /// Without a count, a success is an effect if it is the first of its task or describes a new object.
     ///
-    /// `counts_every_success` marks a tool for which "sent" and "sent" are two effects, although the results are equal.
+    /// `counts_every_success` marks a tool that answers, say, "sent" each time, so two equal results are two effects.
     pub(super) fn infer_effect(&mut self, id: DeliveryId) {
         let Delivery { call, task, response, returned_object, .. } = self.deliveries[id];
         if response.outcome != Outcome::Success {
@@ -116,6 +119,7 @@ impl Ledger {
         // B got A's order, so only a count could confirm whether B wrote. Under A's key, assume that it did not.
         // Otherwise the service had no key by which to mistake B for A, so assume that it did.
         if returned_object == ReturnedObject::OfOtherTask {
+            // A tool that always gives the same answer is expected to give it to B too.
             if !response.counts_every_success {
                 self.doubts.insert(Doubt::Uncounted);
             }

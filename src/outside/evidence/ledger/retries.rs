@@ -3,8 +3,8 @@
 //! For example, an order times out, and the client resends it with a newly generated `order_id`. The ledger sees two
 //! tasks, and this module pairs them. The pairs are guesses: they explain a verdict, and never decide one.
 //!
-//! A task is *acknowledged* if its client received a success. A task's *name* is the value of the field that `--key`
-//! selects, such as an order number.
+//! A task is *acknowledged* once its client has received a success. Until then, it is either still running, or has
+//! failed and *awaits a retry*.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -50,13 +50,6 @@ pub(crate) struct ChangedRetry {
     pub have_both_taken_effect: bool,
 }
 
-/// How the names of two calls without an idempotency key compare.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NameComparison {
-    Same,
-    Different,
-}
-
 impl Ledger {
     pub(crate) fn changed_retries(&self) -> impl Iterator<Item = ChangedRetry> {
         self.changed_retries.retry_by_task.iter().filter_map(|(first, retry)| self.changed_retry(*first, *retry))
@@ -78,31 +71,5 @@ impl Ledger {
             retry_call: self.tasks.all[retry].first_call,
             have_both_taken_effect: self.has_effect(first) && self.has_effect(retry),
         })
-    }
-
-    /// Whether more tasks took effect than the client is known to have, so that some of them are repeats.
-    pub(crate) fn has_surplus_task(&self) -> bool {
-        let effective = self.accounts.iter().filter(|account| account.effects > 0).count();
-        self.expectation.is_some_and(|expectation| effective > expectation.effects())
-    }
-
-    /// `None` if either call has no name, or has an idempotency key.
-    pub(crate) fn compare_names(&self, calls: [usize; 2]) -> Option<NameComparison> {
-        let [first, second] = calls.map(|call| self.name_in_place_of_key(call));
-        Some(if first? == second? { NameComparison::Same } else { NameComparison::Different })
-    }
-
-    fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
-        let call = &self.tasks.calls[call];
-        let first_call = self.identity(call.task);
-        // A call's `deduplication_key` is its idempotency key, or else its name. If the task's first call had only a
-        // name, a different value means that this call has added a key.
-        let has_key = first_call.key.is_some() || call.deduplication_key != first_call.deduplication_key();
-        if has_key { None } else { call.deduplication_key }
-    }
-
-    pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {
-        let [first, second] = calls.map(|call| self.tasks.all[self.tasks.calls[call].task].identity.caller);
-        first == second
     }
 }

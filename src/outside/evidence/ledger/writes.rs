@@ -1,4 +1,4 @@
-//! Tells the lab which requests write, so that it can aim its faults, and how the tasks ended, for its advice.
+//! Tells the lab which requests write, so that it can aim its faults.
 //!
 //! The *prelude* is the requests before the first write of a fault-free run. Later runs aim their fault past it. A
 //! request's *kind* is its route without ids, together with the names of its fields. For example:
@@ -15,7 +15,6 @@
 use std::collections::{HashMap, HashSet};
 
 use super::{Counting, Delivery, Ledger};
-use crate::evidence::tasks::Task;
 use crate::evidence::{Fingerprint, Outcome};
 
 /// The requests of a fault-free run that are not worth a fault, such as a login.
@@ -61,7 +60,7 @@ impl Ledger {
         }
 
         let writes = self.deliveries.iter().filter(|delivery| delivery.effects > 0);
-        let write_kinds: HashSet<Fingerprint> = writes.map(|write| self.kind_of_call(write.call)).collect();
+        let kinds_with_effect: HashSet<Fingerprint> = writes.map(|write| self.kind_of_call(write.call)).collect();
 
         let mut prelude = Prelude::default();
         for call in 0..first_write.call {
@@ -69,7 +68,7 @@ impl Ledger {
                 break;
             }
             let kind = self.kind_of_call(call);
-            if write_kinds.contains(&kind) {
+            if kinds_with_effect.contains(&kind) {
                 *prelude.skips_left_by_kind.entry(kind).or_default() += 1;
             } else {
                 prelude.read_kinds.insert(kind);
@@ -115,50 +114,8 @@ impl Ledger {
         self.tasks.all[self.tasks.calls[call].task].identity.kind()
     }
 
-    /// Whether the client has received a success for every task.
-    pub(crate) fn is_fully_acknowledged(&self) -> bool {
-        self.tasks.all.iter().all(Task::is_acknowledged)
-    }
-
-    /// Whether a task neither succeeded for the client nor took effect.
-    pub(crate) fn has_abandoned_task(&self) -> bool {
-        self.tasks.all.iter().zip(&self.accounts).any(|(task, account)| !task.is_acknowledged() && account.effects == 0)
-    }
-
-    /// Whether a missing effect can be blamed on a client that kept a completed task's key for its next task.
-    pub(crate) fn has_stuck_key(&self) -> bool {
-        // Two identical orders under one key look like one task with two successes. So does a job that ran again, so
-        // this sign counts only if there is no failed task to explain the missing effect.
-        if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key() {
-            return true;
-        }
-        // Otherwise the payloads differ: a book was ordered under `k1`, and then a lamp under `k1` had no effect.
-        self.task_indices().any(|task| !self.has_effect(task) && self.tasks.reuses_key_of_completed_task(task))
-    }
-
-    /// Whether any request may be a retry: it repeats a task, or it follows a failure.
-    pub(crate) fn may_have_retry(&self) -> bool {
-        self.has_resent_task() || self.tasks.all.iter().any(|task| task.follows_failure)
-    }
-
     /// Whether the count rose while only one task could have caused it.
     pub(crate) fn has_proven_write(&self) -> bool {
-        !self.attribution.proven_writing_endpoints.is_empty()
-    }
-
-    /// Whether the service reported success for a call's task, and the count did not change.
-    pub(crate) fn succeeded_without_effect(&self, call: usize) -> bool {
-        let account = &self.accounts[self.tasks.calls[call].task];
-        self.counting == Counting::Total && account.first_success.is_some() && account.effects == 0
-    }
-
-    pub(crate) fn has_resent_task(&self) -> bool {
-        // Each task starts with one call, so any further call repeats a task.
-        self.tasks.calls.len() > self.tasks.all.len()
-    }
-
-    /// Whether the client has sent a call's task again.
-    pub(crate) fn was_resent(&self, call: usize) -> bool {
-        self.tasks.all[self.tasks.calls[call].task].last_call > call
+        !self.attribution.endpoints_with_certain_effect.is_empty()
     }
 }

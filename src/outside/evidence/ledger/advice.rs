@@ -1,0 +1,85 @@
+//! Answers the questions about a client's behaviour by which the lab chooses its advice.
+//!
+//! A *call* is one request, and a task is a group of calls that seem to be one operation. A task's *account* has its
+//! effects, and its *name* is the value of the field that `--key` selects, such as an order number.
+
+use super::{Counting, Ledger};
+use crate::evidence::Fingerprint;
+use crate::evidence::tasks::Task;
+
+/// How the names of two calls without an idempotency key compare.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum NameComparison {
+    Same,
+    Different,
+}
+
+impl Ledger {
+    /// Whether the client has received a success for every task.
+    pub(crate) fn is_fully_acknowledged(&self) -> bool {
+        self.tasks.all.iter().all(Task::is_acknowledged)
+    }
+
+    /// Whether a task neither succeeded for the client nor took effect.
+    pub(crate) fn has_abandoned_task(&self) -> bool {
+        self.tasks.all.iter().zip(&self.accounts).any(|(task, account)| !task.is_acknowledged() && account.effects == 0)
+    }
+
+    /// Whether a missing effect can be blamed on a client that kept a completed task's key for its next task.
+    pub(crate) fn has_stuck_key(&self) -> bool {
+        // Two identical orders under one key look like one task with two successes. So does a client that was run
+        // twice, so this sign counts only if there is no failed task to explain the missing effect.
+        if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key() {
+            return true;
+        }
+        // Otherwise the payloads differ: a book was ordered under `k1`, and then a lamp under `k1` had no effect.
+        self.task_indices().any(|task| !self.has_effect(task) && self.tasks.reuses_key_of_completed_task(task))
+    }
+
+    /// Whether any request may be a retry: it repeats a task, or it follows a failure.
+    pub(crate) fn may_have_retry(&self) -> bool {
+        self.has_resent_task() || self.tasks.all.iter().any(|task| task.follows_failure)
+    }
+
+    pub(crate) fn has_resent_task(&self) -> bool {
+        // Each task starts with one call, so any further call repeats a task.
+        self.tasks.calls.len() > self.tasks.all.len()
+    }
+
+    /// Whether the client has sent a call's task again.
+    pub(crate) fn was_resent(&self, call: usize) -> bool {
+        self.tasks.all[self.tasks.calls[call].task].last_call > call
+    }
+
+    /// Whether the service reported success for a call's task, and the count did not change.
+    pub(crate) fn succeeded_without_effect(&self, call: usize) -> bool {
+        let account = &self.accounts[self.tasks.calls[call].task];
+        self.counting == Counting::Total && account.first_success.is_some() && account.effects == 0
+    }
+
+    /// Whether more tasks took effect than were expected, so that some of them are repeats.
+    pub(crate) fn has_surplus_task(&self) -> bool {
+        let effective = self.accounts.iter().filter(|account| account.effects > 0).count();
+        self.expectation.is_some_and(|expectation| effective > expectation.effects())
+    }
+
+    /// `None` if either call has no name, or has an idempotency key.
+    pub(crate) fn compare_names(&self, calls: [usize; 2]) -> Option<NameComparison> {
+        let [first, second] = calls.map(|call| self.name_in_place_of_key(call));
+        Some(if first? == second? { NameComparison::Same } else { NameComparison::Different })
+    }
+
+    fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
+        let call = &self.tasks.calls[call];
+        let task_identity = self.identity(call.task);
+        // A call's `deduplication_key` is its idempotency key, or else its name. If the task's first call had only a
+        // name, a different value means that this call has added a key.
+        let has_key = task_identity.key.is_some() || call.deduplication_key != task_identity.deduplication_key();
+        if has_key { None } else { call.deduplication_key }
+    }
+
+    pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {
+        let [first, second] = calls.map(|call| self.tasks.all[self.tasks.calls[call].task].identity.caller);
+        first == second
+    }
+}

@@ -1,0 +1,122 @@
+//! Ranks the *deliveries* (arrivals of requests at the service) that may have caused a rise in the service's total.
+//!
+//! For example, the total rises by one while one order succeeds and another gets a 500. The success has the better
+//! [`Claim`], so it gets the effect. The other stays a candidate, in case the total rises again.
+//!
+//! The current *batch* is the deliveries since the lab last counted with none in flight. A delivery of an earlier batch
+//! can only be the cause if the service wrote after it responded.
+
+use std::collections::{HashMap, VecDeque};
+
+use crate::evidence::ledger::{DeliveryId, Ledger, ReturnedObject};
+use crate::evidence::{Fingerprint, Outcome};
+
+/// How well a delivery explains an effect, best first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Claim {
+    /// Its task has no effect, and the service reported success or accepted it.
+    FirstSuccess,
+    /// Its task has no effect, and it ended ambiguously.
+    AmbiguousError,
+    /// Its task has an effect, but its response names a second object.
+    NewObject,
+    /// Its task has an effect, and it ran while the total grew or the service has queued it.
+    Repeat,
+    /// It ran while the total grew, although its response denies an effect.
+    DeniedByResponse,
+    /// It succeeded in an earlier batch and its endpoint has never had an effect, as with a login.
+    LikelyRead,
+    /// Its task has an effect, and it finished in an earlier batch.
+    OldRepeat,
+    /// It has an effect already, or cannot be the cause.
+    RuledOut,
+}
+
+impl Claim {
+    /// The number of claims other than `RuledOut`.
+    const RANKS: usize = Self::RuledOut.rank();
+
+    /// The best claim has rank 0.
+    const fn rank(self) -> usize {
+        self as usize
+    }
+}
+
+/// The finished deliveries without an effect.
+#[derive(Debug, Default)]
+pub(super) struct Candidates {
+    by_rank: [VecDeque<DeliveryId>; Claim::RANKS],
+    /// The candidates whose endpoint, such as `PUT /orders/ID`, has had no effect so far.
+    awaiting_endpoint_effect: HashMap<Fingerprint, Vec<DeliveryId>>,
+}
+
+impl Ledger {
+    pub(super) fn add_candidate(&mut self, id: DeliveryId) {
+        self.enqueue(id);
+        let endpoint = self.endpoint(self.deliveries[id].task);
+        if !self.endpoints_with_effect.contains(&endpoint) {
+            self.attribution.candidates.awaiting_endpoint_effect.entry(endpoint).or_default().push(id);
+        }
+    }
+
+    /// Call this when an endpoint gets an effect. Its candidates then no longer look like reads.
+    pub(super) fn rerank_candidates_of(&mut self, endpoint: Fingerprint) {
+        for id in self.attribution.candidates.awaiting_endpoint_effect.remove(&endpoint).unwrap_or_default() {
+            self.enqueue(id);
+        }
+    }
+
+    /// Takes the delivery with the best claim. A claim can weaken while it waits, as when another delivery of the same
+    /// task gets an effect. Such a candidate moves to a later queue.
+    pub(super) fn take_best_candidate(&mut self) -> Option<DeliveryId> {
+        for rank in 0..Claim::RANKS {
+            while let Some(id) = self.attribution.candidates.by_rank[rank].pop_front() {
+                let claim_still_holds = self.claim(id).rank() <= rank;
+                if claim_still_holds {
+                    return Some(id);
+                }
+                self.enqueue(id);
+            }
+        }
+        None
+    }
+
+    fn enqueue(&mut self, id: DeliveryId) {
+        let claim = self.claim(id);
+        if claim != Claim::RuledOut {
+            self.attribution.candidates.by_rank[claim.rank()].push_back(id);
+        }
+    }
+
+    pub(super) fn claim(&self, id: DeliveryId) -> Claim {
+        let delivery = &self.deliveries[id];
+        let outcome = delivery.response.outcome;
+        let is_in_current_batch = id >= self.attribution.batch_start;
+        if delivery.effects > 0 {
+            return Claim::RuledOut;
+        }
+
+        // If task B reuses task A's key and receives A's response, the service has only replayed that response.
+        let got_other_tasks_replay =
+            delivery.returned_object == ReturnedObject::OfOtherTask && self.tasks.shares_key(delivery.task);
+        if !delivery.may_have_uncredited_effect() || got_other_tasks_replay {
+            return if is_in_current_batch { Claim::DeniedByResponse } else { Claim::RuledOut };
+        }
+
+        let is_queued_by_service = outcome == Outcome::Accepted;
+        if self.has_effect(delivery.task) {
+            if delivery.returned_object == ReturnedObject::New {
+                return Claim::NewObject;
+            }
+            return if is_in_current_batch || is_queued_by_service { Claim::Repeat } else { Claim::OldRepeat };
+        }
+
+        if outcome == Outcome::Ambiguous {
+            Claim::AmbiguousError
+        } else if is_in_current_batch || is_queued_by_service || self.endpoint_has_effect(delivery.task) {
+            Claim::FirstSuccess
+        } else {
+            Claim::LikelyRead
+        }
+    }
+}

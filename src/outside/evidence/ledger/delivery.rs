@@ -1,0 +1,135 @@
+//! Records the *deliveries* of a run: the arrivals of the client's calls at the service, and the service's responses.
+//!
+//! A fault can make the two sides differ. If a response is lost, the delivery succeeds, but the call fails. If the
+//! network copies a request, one call has two deliveries.
+
+use super::{CallId, Counting, DeliveryId, Effect, Ledger, TaskId};
+use crate::evidence::{Outcome, Response};
+
+#[derive(Debug)]
+pub(super) struct Delivery {
+    pub call: CallId,
+    pub task: TaskId,
+    /// Ambiguous until the response arrives.
+    pub response: Response,
+    pub returned_object: ReturnedObject,
+    /// How many effects have been credited to it.
+    pub effects: u32,
+    /// The first delivery of its *batch*. A batch ends when the lab counts the effects with no delivery in flight.
+    pub batch_start: DeliveryId,
+    /// Whether the batch also has a delivery of another task.
+    pub overlaps_other_task: bool,
+}
+
+/// How the object in a response, such as order 1, compares with those in earlier responses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ReturnedObject {
+    /// The response is an error, is its task's first success, or has no id to compare.
+    Unknown,
+    /// The task has received this object before, or the response is marked as a replay.
+    Same,
+    /// The task has received another object before, as when order 2 follows order 1.
+    New,
+    /// Another task has received the same response before.
+    OfOtherTask,
+}
+
+impl Delivery {
+    /// Whether it succeeded, and its response is neither marked as a replay nor equal to an earlier one.
+    pub(super) fn claims_own_effect(&self) -> bool {
+        self.response.outcome == Outcome::Success
+            && !matches!(self.returned_object, ReturnedObject::Same | ReturnedObject::OfOtherTask)
+    }
+
+    /// Whether it has no known effect, and its response does not rule one out.
+    pub(super) fn may_have_uncredited_effect(&self) -> bool {
+        self.effects == 0 && !matches!(self.response.outcome, Outcome::Replay | Outcome::Rejected | Outcome::Interim)
+    }
+}
+
+impl Ledger {
+    /// Records that a call is about to be sent to the service.
+    pub fn start_delivery(&mut self, call: usize) -> DeliveryId {
+        let id = self.deliveries.len();
+        let task = self.tasks.calls[call].task;
+        let response = Response::new(Outcome::Ambiguous);
+        self.deliveries.push(Delivery {
+            call,
+            task,
+            response,
+            returned_object: ReturnedObject::Unknown,
+            effects: 0,
+            batch_start: self.attribution.batch_start,
+            overlaps_other_task: false,
+        });
+        self.accounts[task].deliveries.push(id);
+        self.join_batch(id);
+        self.in_flight += 1;
+        id
+    }
+
+    /// Records a delivery's response, and the service's total of effects if it was counted afterwards. Returns the
+    /// newly credited effects, which may belong to other deliveries.
+    pub fn finish_delivery(&mut self, id: DeliveryId, response: Response, total: Option<u64>) -> Vec<Effect> {
+        self.in_flight -= 1;
+        // A 409 "key in use" counts as a rejection only if another request may hold the key.
+        let response = self.reclassify_conflict(id, response);
+        self.deliveries[id].response = response;
+        self.deliveries[id].returned_object = self.register_response(id);
+
+        // `Interim` means that the service needs more input first, as when an MCP tool asks the user a question.
+        let has_reached_handler = !matches!(response.outcome, Outcome::Interim | Outcome::Rejected);
+        *self.reached_handler.entry(self.deliveries[id].call).or_default() |= has_reached_handler;
+
+        match self.counting {
+            Counting::Total => self.attribute_after_delivery(id, total),
+            Counting::Responses => self.infer_effect(id),
+            Counting::PerCall => {}
+        }
+        // A replay can reveal an effect that the ledger has missed, such as one from the previous run.
+        self.infer_earlier_effect(id);
+
+        let account = &mut self.accounts[self.deliveries[id].task];
+        // The task's effect may have been credited to it by a guess. A success suggests that the guess was right, but a
+        // replayed 202 only shows that the work was queued.
+        let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
+        account.success_confirms_effect |= is_done && account.effects > 0;
+        std::mem::take(&mut self.new_effects)
+    }
+
+    /// Records the response that a client fetched for a call after its stream had broken.
+    pub(crate) fn resume_call(&mut self, call: usize, response: Response) -> Vec<Effect> {
+        if response.outcome.looks_successful() {
+            self.tasks.acknowledge(call);
+        }
+
+        // If the call's first delivery ended without a response, the fetched response takes that place.
+        let deliveries = &self.accounts[self.tasks.calls[call].task].deliveries;
+        if let Some(id) = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call)
+            && self.deliveries[id].response.is_timeout()
+        {
+            self.deliveries[id].response = response;
+            self.deliveries[id].returned_object = self.register_response(id);
+            if self.counting == Counting::Responses {
+                self.infer_effect(id);
+            }
+            self.infer_earlier_effect(id);
+        }
+        std::mem::take(&mut self.new_effects)
+    }
+
+    /// Whether the service is handling no delivery.
+    pub const fn is_idle(&self) -> bool {
+        self.in_flight == 0
+    }
+
+    /// Whether a finished delivery was deduplicated: it repeats its task's result and had no effect of its own.
+    pub fn is_replay(&self, id: DeliveryId) -> bool {
+        let delivery = &self.deliveries[id];
+        // A service may return order 1 again without marking it as a replay. The count then shows whether it wrote.
+        let is_unmarked_replay = self.counting == Counting::Total
+            && delivery.returned_object == ReturnedObject::Same
+            && delivery.effects == 0;
+        delivery.response.outcome == Outcome::Replay || is_unmarked_replay
+    }
+}

@@ -1,0 +1,108 @@
+//! Decides which doubts are left once the lab knows how many effects the client intended.
+//!
+//! A [`Doubt`] makes the verdict unknown. "Was this request a retry or a second order?" is settled by the intended
+//! number. "Will queued work still take effect?" is not. A [`Remark`] is only a note beside the verdict.
+//!
+//! The number comes from the user's `--expect`, or from a run without a fault. The user's word settles more.
+
+use crate::evidence::ledger::ReturnedObject;
+use crate::evidence::ledger::judge::Judge;
+use crate::evidence::{Assessment, Counting, Doubt, Outcome, Remark};
+
+impl Judge<'_> {
+    pub(super) fn revise_doubts_and_remarks(&self, intended: usize, assessment: &mut Assessment) {
+        if self.ledger.total_effects == intended {
+            self.warn_despite_right_total(assessment);
+        }
+        // This remark asks for the intended number, which is now known.
+        assessment.remarks.remove(&Remark::RepeatAfterSuccess);
+
+        assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
+        assessment.doubts.extend(self.doubt_about_total(intended));
+    }
+
+    fn warn_despite_right_total(&self, assessment: &mut Assessment) {
+        // Orders for a book and a lamp overlapped, so their two effects could also be two books.
+        if self.ledger.has_expect_option() && assessment.doubts.contains(&Doubt::Attribution) {
+            assessment.remarks.insert(Remark::OnlyTotalChecked);
+        }
+        // The responses to one task had ids 1 and 2, but only one effect was counted for it.
+        if self.tasks_with_effect().any(|task| self.doubt_about_further_effects(task) == Some(Doubt::CountIncomplete)) {
+            assessment.remarks.insert(Remark::SurplusIds);
+        }
+    }
+
+    #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
+    pub(super) fn doubt_remains(&self, doubt: Doubt, intended: usize) -> bool {
+        let is_stated_by_user = self.ledger.has_expect_option();
+        let is_total_reached = self.ledger.total_effects >= intended;
+        match doubt {
+            // These ask how many effects the client meant to have, which the number answers.
+            Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
+            // `doubt_about_total` raises this one again if the count cannot be trusted.
+            Doubt::CountIncomplete => false,
+            // The comparison with the intended number replaces this one.
+            Doubt::CountDiffers => false,
+            // An effect may belong to either of two tasks. With `--expect`, checking the total is normally enough.
+            Doubt::Attribution => !is_stated_by_user || self.has_repeat_queued_as_new_job(),
+            // Only the user can say that the intended number leaves out a write that the lab did not count or refused.
+            Doubt::UncountedWrite | Doubt::Refused => !is_stated_by_user,
+            // Queued work may still add a missing effect or, until `--settle` has passed, a duplicate.
+            Doubt::Unsettled => !(is_total_reached && self.ledger.is_settled),
+            // A replay from an earlier run can only explain a total that is too low.
+            Doubt::StaleKey => !is_total_reached,
+            // These question what the lab observed, or what a right total may hide. No intended number answers that.
+            Doubt::Uncounted
+            | Doubt::CountFell
+            | Doubt::IdenticalTasks
+            | Doubt::HiddenLoss
+            | Doubt::SlowCount
+            | Doubt::HostRewritten => true,
+        }
+    }
+
+    /// Whether the service queued a repeat as another job, whose effect may have been credited to another task.
+    fn has_repeat_queued_as_new_job(&self) -> bool {
+        self.ledger.deliveries.iter().any(|delivery| {
+            delivery.response.outcome == Outcome::Accepted
+                && delivery.returned_object == ReturnedObject::New
+                && delivery.effects == 0
+        })
+    }
+
+    /// Why the run's total may not be the true number of effects.
+    fn doubt_about_total(&self, intended: usize) -> Option<Doubt> {
+        let ledger = self.ledger;
+        let is_too_low = ledger.total_effects < intended;
+
+        // If effects are inferred from responses, an order for `["book", "lamp"]` counts as one, but may be two.
+        if ledger.counting == Counting::Responses {
+            let may_miss_items = is_too_low && self.tasks_with_effect().any(|task| ledger.longest_list_len(task) > 1);
+            return may_miss_items.then_some(Doubt::Uncounted);
+        }
+
+        if is_too_low && ledger.task_indices().any(|task| self.may_be_replayed_from_earlier_run(task)) {
+            return Some(Doubt::StaleKey);
+        }
+
+        // A task may get ids 1 and 2 while the count rises by one. Some services give every response a new id, so the
+        // responses are only consulted if the count is unreliable.
+        if self.is_count_reliable() {
+            return None;
+        }
+        self.tasks_with_effect().find_map(|task| self.doubt_about_further_effects(task))
+    }
+
+    fn may_be_replayed_from_earlier_run(&self, task: usize) -> bool {
+        let ledger = self.ledger;
+        let succeeded_without_effect = ledger.accounts[task].first_success.is_some() && !ledger.has_effect(task);
+        succeeded_without_effect && ledger.took_effect_in_earlier_run(task)
+    }
+
+    /// Whether the count is up to date, and the lab never had to guess which task had raised it.
+    fn is_count_reliable(&self) -> bool {
+        let ledger = self.ledger;
+        let may_lag = ledger.attribution.service_writes_late && !ledger.is_settled;
+        !may_lag && !ledger.accounts.iter().any(|account| account.has_guessed_effect)
+    }
+}

@@ -1,0 +1,49 @@
+//! Records which tasks an injected fault has touched, leaving out the faults that prove nothing.
+//!
+//! For example, the lab loses the response to an order. If that response was a 201, a careless retry would order twice,
+//! so the fault counts. If it was a 401, the request never reached the code that writes, so the fault does not count.
+//!
+//! *Calls* are the client's requests, numbered in the order of sending. *Deliveries* are their arrivals at the service,
+//! numbered in the order of arrival.
+
+use super::Ledger;
+use crate::evidence::Outcome;
+
+impl Ledger {
+    /// Records that a fault touched a call.
+    pub fn mark_tested(&mut self, call: usize) {
+        // If the fault kept the call from arriving, there is no entry. That counts: the client must cope with the loss.
+        let was_turned_away = self.reached_handler.get(&call) == Some(&false);
+        if !was_turned_away || self.was_overtaken_by_retry(call) {
+            self.tasks.all[self.tasks.calls[call].task].was_faulted = true;
+        }
+    }
+
+    /// Whether a rejected call arrived after its own retry had taken effect. A service with a unique field rejects
+    /// such a late request, so that rejection is the deduplication under test.
+    fn was_overtaken_by_retry(&self, call: usize) -> bool {
+        let task = self.tasks.calls[call].task;
+        let mut deliveries = self.accounts[task].deliveries.iter().copied();
+        let Some(late_delivery) = deliveries.find(|id| self.deliveries[*id].call == call) else { return false };
+
+        let response = &self.deliveries[late_delivery].response;
+        // A request for credentials or for more input shows no deduplication. Nor does a rate limit.
+        let has_unrelated_cause =
+            response.outcome == Outcome::Interim || matches!(response.status, Some(401 | 403 | 407 | 429));
+        if has_unrelated_cause {
+            return false;
+        }
+
+        // The retry is normally part of the same task. But if its payload holds the current time, it looks like another
+        // request, and the lab has listed it as the next task.
+        let next = task + 1;
+        let next_is_retry = next < self.tasks.all.len()
+            && self.identity(next).rerun_fingerprint() == self.identity(task).rerun_fingerprint();
+        let tasks = if next_is_retry { task..=next } else { task..=task };
+        tasks.filter_map(|task| self.accounts[task].first_effect).any(|delivery_with_effect| {
+            let was_sent_later = self.deliveries[delivery_with_effect].call > call;
+            let arrived_earlier = delivery_with_effect < late_delivery;
+            was_sent_later && arrived_earlier
+        })
+    }
+}

@@ -1,0 +1,57 @@
+//! Tells the lab whether its count of the service's effects may be incomplete.
+//!
+//! A *delivery* (an arrival of a request at the service) may still be writing, or the count may cover only one page of
+//! a paginated list.
+
+use super::{Delivery, Ledger};
+use crate::evidence::Outcome;
+
+/// The usual sizes of one page, other than multiples of five.
+const PAGE_SIZES: [u64; 8] = [12, 16, 24, 32, 48, 64, 128, 256];
+
+impl Ledger {
+    /// Whether a delivery may still take effect, so that the final count should wait.
+    pub fn may_grow(&self) -> bool {
+        // After an ambiguous ending, such as a timeout, even a delivery that has an effect may still be writing.
+        let may_still_write = |delivery: &Delivery| {
+            delivery.may_have_uncredited_effect() || delivery.response.outcome == Outcome::Ambiguous
+        };
+        self.attribution.service_writes_late || self.deliveries.iter().any(may_still_write)
+    }
+
+    /// Whether any delivery has had no effect so far, so that an effect that lags may still be its own.
+    pub(crate) fn has_delivery_without_effect(&self) -> bool {
+        self.deliveries.iter().any(|delivery| delivery.effects == 0)
+    }
+
+    /// Whether a delivery was accepted and has not taken effect.
+    pub fn has_queued_work(&self) -> bool {
+        self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.outcome == Outcome::Accepted)
+    }
+
+    /// Whether a delivery got no response, or a timeout, and has not taken effect, so that its handler may still be
+    /// running.
+    pub fn has_unanswered_work(&self) -> bool {
+        self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.is_timeout())
+    }
+
+    /// The count, if it seems to cover only the first page of a list: it is a usual page size, such as 20, and did not
+    /// grow for a write that the service confirmed.
+    pub(crate) fn count_stuck_at_page_size(&self) -> Option<u64> {
+        let total = self.attribution.total?;
+        let is_page_size = total > 0 && (total.is_multiple_of(5) || PAGE_SIZES.contains(&total));
+        if !is_page_size {
+            return None;
+        }
+
+        // A login also succeeds without an effect. So a success is only taken for a write if it names an object, or if
+        // no task failed, because the failed task may have been the real write.
+        let has_no_failed_task = self.is_fully_acknowledged();
+        let has_uncounted_write = self.deliveries.iter().any(|delivery| {
+            let names_object = delivery.response.status == Some(201) || delivery.response.id_and_body().is_some();
+            let succeeded_without_effect = delivery.claims_own_effect() && !self.has_effect(delivery.task);
+            succeeded_without_effect && (names_object || has_no_failed_task)
+        });
+        has_uncounted_write.then_some(total)
+    }
+}

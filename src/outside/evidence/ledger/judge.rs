@@ -1,0 +1,98 @@
+//! The facts about a whole run that several rules of the verdict need. Each is computed once per assessment.
+//!
+//! A *task* here is a group of requests that look alike, so a changed repeat becomes a second task. One such repeat is
+//! a *rerun*: a job runs again, and sends the same request with a new key and the new time.
+
+use std::collections::HashSet;
+
+use super::coverage::Coverage;
+use super::links::Links;
+use super::{Delivery, Ledger, ReturnedObject, TaskId};
+use crate::evidence::{Expectation, Fingerprint, Identity, Outcome};
+
+/// Sibling modules add the rules as methods, and `judgement` applies them.
+pub(super) struct Judge<'a> {
+    pub ledger: &'a Ledger,
+    pub links: Links<'a>,
+    pub coverage: Coverage,
+    /// The endpoints, such as `PUT /orders/ID`, that succeeded at least once.
+    pub successful_endpoints: HashSet<Fingerprint>,
+    /// For each task with an effect, a hash that its reruns share.
+    rerun_fingerprints_with_effect: HashSet<Fingerprint>,
+    /// For each task with an effect, a hash of its caller, key and payload.
+    pub keyed_payloads_with_effect: HashSet<Fingerprint>,
+    /// Whether any request got a success that was not marked as a replay.
+    pub run_has_fresh_success: bool,
+    /// Whether any request had the field that `--key` selects, such as an order number.
+    pub has_named_task: bool,
+    /// The tasks that no fault touched, and that may have caused an effect that was credited to another task.
+    pub unfaulted_possible_writers: HashSet<TaskId>,
+}
+
+impl<'a> Judge<'a> {
+    pub(super) fn new(ledger: &'a Ledger) -> Self {
+        let successful = ledger.task_indices().filter(|task| ledger.got_success(*task));
+        let with_effect =
+            ledger.task_indices().filter(|task| ledger.has_effect(*task)).map(|task| ledger.identity(task));
+
+        Self {
+            ledger,
+            links: Links::new(ledger),
+            coverage: Coverage::new(ledger),
+            successful_endpoints: successful.map(|task| ledger.endpoint(task)).collect(),
+            rerun_fingerprints_with_effect: with_effect.clone().map(Identity::rerun_fingerprint).collect(),
+            keyed_payloads_with_effect: with_effect.filter_map(Identity::keyed_payload).collect(),
+            run_has_fresh_success: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
+            has_named_task: ledger.has_named_task(),
+            unfaulted_possible_writers: ledger.unfaulted_possible_writers(),
+        }
+    }
+
+    /// Whether `--expect`, or a passing run without a fault, says how many effects the client intends.
+    pub(super) const fn knows_intended_number(&self) -> bool {
+        matches!(self.ledger.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_)))
+    }
+
+    /// The arrivals of a task's requests at the service.
+    pub(super) fn deliveries(&self, task: usize) -> impl Iterator<Item = &'a Delivery> + use<'a> {
+        self.ledger.deliveries_of(task)
+    }
+
+    pub(super) fn has_outcome(&self, task: usize, outcome: Outcome) -> bool {
+        self.deliveries(task).any(|delivery| delivery.response.outcome == outcome)
+    }
+
+    pub(super) fn got_other_tasks_response(&self, task: usize) -> bool {
+        self.deliveries(task).any(|delivery| delivery.returned_object == ReturnedObject::OfOtherTask)
+    }
+
+    pub(super) fn was_asked_for_credentials_or_input(&self, task: usize) -> bool {
+        self.deliveries(task).last().is_some_and(|last| {
+            last.response.outcome == Outcome::Interim || matches!(last.response.status, Some(401 | 403))
+        })
+    }
+
+    pub(super) fn tasks_with_effect(&self) -> impl Iterator<Item = usize> {
+        self.ledger.task_indices().filter(|task| self.ledger.has_effect(*task))
+    }
+
+    /// The tasks that took effect, although their client received no success.
+    pub(super) fn failed_tasks_with_effect(&self) -> impl Iterator<Item = usize> {
+        self.tasks_with_effect().filter(|task| self.ledger.failed_for_client(*task))
+    }
+
+    /// Whether two deliveries of one task each had an effect.
+    pub(super) fn has_task_that_wrote_twice(&self) -> bool {
+        let deliveries_with_effect = |task| self.deliveries(task).filter(|delivery| delivery.effects > 0).count();
+        self.ledger.task_indices().any(|task| deliveries_with_effect(task) > 1)
+    }
+
+    /// Whether two tasks with an effect share a rerun fingerprint.
+    pub(super) fn request_and_rerun_took_effect(&self) -> bool {
+        self.rerun_fingerprints_with_effect.len() < self.tasks_with_effect().count()
+    }
+
+    pub(super) fn is_rerun_of_task_with_effect(&self, task: usize) -> bool {
+        self.rerun_fingerprints_with_effect.contains(&self.ledger.identity(task).rerun_fingerprint())
+    }
+}

@@ -1,0 +1,60 @@
+//! Matches the tasks that have no effect with the effects of other tasks. A matched task is not lost.
+//!
+//! For example, an order takes effect but *fails*: its client receives no success. The client resends it with a
+//! refreshed token, and the service deduplicates it. The lab lists that retry as a second task, without an effect. But
+//! its key and payload match the first task's. A [`Link`] says which parts must match.
+
+use crate::evidence::Outcome;
+use crate::evidence::ledger::ReturnedObject;
+use crate::evidence::ledger::judge::Judge;
+use crate::evidence::ledger::links::Link;
+
+impl Judge<'_> {
+    /// The tasks that should have written, but have neither an effect nor a match.
+    pub(super) fn unmatched_writes_without_effect(&self) -> Vec<usize> {
+        // A heuristic: once two tasks have received the same object, no id is taken as proof of a separate order.
+        let trusts_ids =
+            self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask);
+
+        self.writes_without_effect().filter(|task| !self.has_match(*task, trusts_ids)).collect()
+    }
+
+    fn has_match(&self, task: usize, trusts_ids: bool) -> bool {
+        self.effect_may_be_credited_elsewhere(task)
+            || self.is_rerun_of_task_with_effect(task)
+            || self.its_retry_took_effect(task)
+            || self.its_first_attempt_took_effect(task, trusts_ids)
+    }
+
+    /// If a request ran beside another task's, or was queued, the lab may have credited its effect to the wrong task.
+    fn effect_may_be_credited_elsewhere(&self, task: usize) -> bool {
+        self.deliveries(task).any(|delivery| {
+            (delivery.overlaps_other_task || delivery.response.outcome == Outcome::Accepted)
+                && delivery.may_have_uncredited_effect()
+        })
+    }
+
+    fn its_retry_took_effect(&self, task: usize) -> bool {
+        self.ledger.failed_for_client(task)
+            && (self.links.later_task_took_effect(task, Link::SameRouteAndPayload)
+                || self.links.later_task_took_effect(task, Link::SameExceptRoute))
+    }
+
+    fn its_first_attempt_took_effect(&self, task: usize, trusts_ids: bool) -> bool {
+        // Each of these includes the key, or a name such as the order number.
+        let strong_links = [Link::SameKeyAndPayload, Link::SameExceptRoute, Link::SameName];
+        if strong_links.into_iter().any(|link| self.links.failed_task_took_effect(task, link)) {
+            return true;
+        }
+
+        // An equal payload alone may also be a second order. If the failed task created order 1, a deduplicated retry
+        // would get order 1 too. So a task that got an id of its own is no retry.
+        let has_own_id = trusts_ids && self.succeeded_with_id(task);
+        !has_own_id && self.links.failed_task_took_effect(task, Link::SameCallerAndPayload)
+    }
+
+    fn succeeded_with_id(&self, task: usize) -> bool {
+        let mut responses = self.deliveries(task).map(|delivery| &delivery.response);
+        responses.any(|response| response.outcome == Outcome::Success && response.id_and_body().is_some())
+    }
+}

@@ -1,0 +1,66 @@
+//! Says how good the evidence is that a request (a *call*) belongs to the task into which it was grouped.
+
+use super::Task;
+use crate::evidence::Identity;
+use crate::evidence::identity::TaskName;
+
+/// What a call has in common with the first call of its task. Unless the bond is `Firm`, the two may really be separate
+/// operations, and the verdict has to allow for that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::evidence) enum Bond {
+    /// Nothing suggests a separate operation.
+    Firm,
+    /// The idempotency key is the same, but the request has changed.
+    OnlyKey,
+    /// The request is identical, but has a new idempotency key.
+    OnlyPayload,
+    /// The field that the user chose with `--key` is the same, but the request has changed. With `--key customer`,
+    /// charges of 20 and of 35 for one customer may be two orders.
+    OnlyName,
+    /// The mock payment API has grouped the calls by their customer, but the request has changed.
+    OnlyCustomer,
+}
+
+/// How a call's idempotency key compares with the first call's.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Key {
+    Same,
+    New,
+    /// At least one of the calls has none.
+    Absent,
+}
+
+impl Bond {
+    pub(super) fn between(task: &Task, call: &Identity) -> Self {
+        let first = &task.identity;
+        let key = match call.has_same_key(first) {
+            Some(true) => Key::Same,
+            Some(false) => Key::New,
+            None => Key::Absent,
+        };
+
+        let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
+        if is_identical {
+            // A new key suggests a second order, unless a name (the `--key` field or the customer) ties the calls
+            // together. After a rejection, though, a new key is the right way to retry.
+            let retries_rejection = task.was_rejected() && task.awaits_retry();
+            let may_be_second_order = key == Key::New && call.name.is_none() && !retries_rejection;
+            return if may_be_second_order { Self::OnlyPayload } else { Self::Firm };
+        }
+
+        match (call.name, key) {
+            (Some(TaskName::Field(_)), Key::Same) => Self::Firm,
+            (Some(TaskName::Field(_)), Key::Absent) if has_only_incidental_changes(call, first) => Self::Firm,
+            (Some(TaskName::Field(_)), Key::Absent | Key::New) => Self::OnlyName,
+            (_, Key::Same) => Self::OnlyKey,
+            (_, Key::Absent | Key::New) => Self::OnlyCustomer,
+        }
+    }
+}
+
+/// Whether two requests differ only in what changes with every attempt.
+fn has_only_incidental_changes(one: &Identity, other: &Identity) -> bool {
+    // `stable` omits fields with names such as `timestamp`. `content` also omits any value that is the time of sending.
+    let has_same_stable_payload = one.route == other.route && one.payload.stable == other.payload.stable;
+    has_same_stable_payload || one.outline.content == other.outline.content
+}
