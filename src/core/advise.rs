@@ -2,7 +2,7 @@
 //!
 //! The user answers ten [`questions`], such as "How long does the service keep a key?", and the answers make up a
 //! scenario. [`judge`] simulates that scenario under many combinations of faults. The policy is *safe* if no run ends
-//! in a duplicate or a false report. If it is not, [`advise`] also applies the recipe, and checks the result.
+//! in a duplicate or a false report. If it is not, [`advise()`] also applies the recipe, and checks the result.
 
 mod advice;
 mod changes;

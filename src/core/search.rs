@@ -1,4 +1,4 @@
-//! Bounded exhaustive search over fault plans, outcome probabilities and parameter maps.
+//! Searches fault plans, computes the probabilities of outcomes, and maps parameters.
 //!
 //! A *fault plan* says which calls get which faults, such as "the response to call 1 is lost".
 //!

@@ -1,4 +1,4 @@
-//! Words the differences between a retry policy and its fix as instructions.
+//! Describes the differences between a retry policy and its fix as instructions.
 //!
 //! Both policies are described by their answers to the questions of `retryscope advise`, and each changed answer gives
 //! one instruction. For example, if "Does your client run a lookup before it retries?" changes to "no lookup", the
@@ -35,7 +35,7 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     // The answers are applied together, because some are invalid on their own.
     let mut partly_fixed = answered(scenario, &new_answers).unwrap_or_else(|_| scenario.clone()).strategy;
 
-    // A `drift` changes the arguments in a retry. A fix that resends the same arguments with one key pins that key.
+    // A `drift` changes the arguments in a retry. To remove it and keep one key amounts to pinning the key.
     let stops_changing_arguments = partly_fixed.drift.is_some() && fix.strategy.drift.is_none();
     if stops_changing_arguments && fix.strategy.key == KeyPolicy::PerIntent {
         if !has_key_instruction {
@@ -93,6 +93,7 @@ fn habit_changes(scenario: &Scenario, before: &Strategy, after: &Strategy) -> Ve
     let new = after.habits();
 
     let added = new.iter().filter(|habit| !old.contains(habit)).map(|habit| describe(*habit));
+    // Only an optional habit, such as a cache, can be removed. Any other is replaced, which `added` covers.
     let removed = before.optional_habits().into_iter().filter(|habit| !new.contains(habit));
     added.chain(removed.map(|habit| format!("Remove this behavior: {}", describe(habit)))).collect()
 }

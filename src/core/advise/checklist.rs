@@ -16,6 +16,7 @@ use crate::recipe::fix::client::ClientChange;
 use crate::recipe::fix::{FixLine, STORED_ERROR};
 use crate::recipe::{self, lifetime};
 
+/// The checklist for a plain scenario. A `SpecAdvice` also knows a run's pinned keys and circumstances.
 pub fn of(advice: &Advice) -> Vec<String> {
     SpecAdvice::from(advice).checklist()
 }
@@ -123,7 +124,7 @@ fn is_task_restarted(scenario: &Scenario) -> bool {
     !scenario.others.is_empty() && scenario.tasks().len() == 1
 }
 
-/// When to stop resending. If the service keeps keys for 24 h, that is after 23 h, which leaves the last request time
+/// When to stop resending. If the service keeps keys for 24 h, that is after 23 h, so that the last request has an hour
 /// to arrive. If a pinned key has a shorter lifetime, that applies instead.
 fn key_expiry_precaution(run: &RunSpec) -> String {
     let Some(longest_safe) = lifetime::longest(run) else {

@@ -20,8 +20,8 @@ const CHUNKS_PER_STEP: usize = 32;
 #[derive(Clone, Debug)]
 pub struct CiSearch {
     bounds: Bounds,
-    /// `false` stands for the option `--no-copies`. `true` adds no copies of its own: `bounds` decides the faults.
-    keeps_any_copies: bool,
+    /// Whether the command has `--no-copies`, which takes copied requests out of `bounds`.
+    has_no_copies_option: bool,
 }
 
 impl SpecAdvice {
@@ -29,14 +29,14 @@ impl SpecAdvice {
     pub fn ci_search(&self) -> Option<CiSearch> {
         // If the recommended policy is safe without a change to the service, no fault has to be left out.
         if self.results().is_recommendation_safe() {
-            return Some(CiSearch { bounds: self.bounds(), keeps_any_copies: true });
+            return Some(CiSearch { bounds: self.bounds(), has_no_copies_option: false });
         }
 
         let recommended_run = self.recommended();
         let widest_first = [
             self.search_avoiding_service_weaknesses(&recommended_run),
             // `LOSSES` has no copies, so this search needs no `--no-copies`.
-            CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, keeps_any_copies: true },
+            CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, has_no_copies_option: false },
         ];
         widest_first.into_iter().find(|search| search.is_passed_by(&recommended_run))
     }
@@ -60,17 +60,18 @@ impl SpecAdvice {
 
         // A copy is harmless only if the service recognises it as a repeat, even while the original is running. The
         // recommended client gives up resending if the service cannot be relied on to recognise repeats.
-        let keeps_any_copies = !never_resends && !runs_repeats_concurrently(&run.settings().contract);
-        CiSearch { bounds: Bounds { delays, ..self.bounds() }, keeps_any_copies }
+        let may_miss_repeats = never_resends;
+        let has_no_copies_option = may_miss_repeats || runs_repeats_concurrently(&run.settings().contract);
+        CiSearch { bounds: Bounds { delays, ..self.bounds() }, has_no_copies_option }
     }
 }
 
 impl CiSearch {
     fn is_passed_by(&self, run: &RunSpec) -> bool {
-        let mut search = if self.keeps_any_copies {
-            run.exploration(self.bounds.clone(), ANY_HARM.to_vec())
-        } else {
+        let mut search = if self.has_no_copies_option {
             run.exploration_without_copies(self.bounds.clone(), ANY_HARM.to_vec())
+        } else {
+            run.exploration(self.bounds.clone(), ANY_HARM.to_vec())
         };
         let never_cancelled = || false;
         let mut has_more_work = true;
@@ -89,7 +90,7 @@ impl CiSearch {
     /// The options of the command.
     pub fn options(&self) -> String {
         let mut options = vec![self.bounds.options()];
-        if !self.keeps_any_copies {
+        if self.has_no_copies_option {
             options.push("--no-copies".to_owned());
         }
         if let Delays::Listed(delays) = &self.bounds.delays {
@@ -101,13 +102,14 @@ impl CiSearch {
     /// A sentence that names the faults that this search leaves out. `None` if it leaves out none.
     pub fn limits(&self) -> Option<String> {
         if self.bounds.kinds == LOSSES {
+            // The *ordinary events* are everyday faults, such as a 503, that a full search also tries.
             let left_out = "late and copied requests, crashes and the ordinary events";
             return Some(format!(
                 "The search leaves out {left_out}, because some of them need a change to the service."
             ));
         }
         let mut left_out = Vec::new();
-        if !self.keeps_any_copies {
+        if self.has_no_copies_option {
             left_out.push("copied requests".to_owned());
         }
         if let Delays::Listed(delays) = &self.bounds.delays {

@@ -124,6 +124,7 @@ impl Question {
             && let Some(drift) = &strategy.drift
             && *drift != rewording::drift()
         {
+            // With `key_follows`, even a `PerIntent` key is computed again from the changed arguments.
             let is_hashed = drift.key_follows;
             let text =
                 if is_hashed { "a hash of arguments that change" } else { "one key, with arguments that change" };
@@ -220,6 +221,6 @@ pub fn is_same_service(one: &Contract, other: &Contract) -> bool {
 
 /// The name of the preset that equals `strategy`, or `otherwise`.
 pub(super) fn preset_name_or(strategy: &Strategy, otherwise: &str) -> Text {
-    let renamed = |name: &str| Strategy { name: Text::new(name), ..strategy.clone() };
-    Text::new(Strategy::names().into_iter().find(|name| renamed(name).known_as().is_some()).unwrap_or(otherwise))
+    let equals_preset = |name: &str| Strategy { name: Text::new(name), ..strategy.clone() }.known_as().is_some();
+    Text::new(Strategy::names().into_iter().find(|name| equals_preset(name)).unwrap_or(otherwise))
 }

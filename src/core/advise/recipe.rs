@@ -97,13 +97,14 @@ pub(super) fn without_rewording(run: &RunSpec) -> RunSpec {
     run.with(|parts| parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording))
 }
 
-/// The closest `Scenario` to a run that follows the recipe. That type holds no record, so the rewording is left out.
+/// The closest `Scenario` to a run that follows the recipe. That type holds no record, without which a rewording could
+/// break the policy, so the rewording is left out.
 pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
     let mut scenario = without_rewording(recipe).to_scenario();
     for strategy in scenario.strategies_mut() {
         // A `drift` would change the arguments in a retry, but the record resends the first ones.
         strategy.drift = None;
-        // Earlier releases print this name in their JSON output, so it must stay.
+        // Earlier releases print this name in their JSON output, so it replaces the "recipe" of a saved file.
         strategy.name = Text::new("mended");
     }
     scenario

@@ -115,7 +115,8 @@ impl SpecAdvice {
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
     pub fn assumptions(&self) -> Assumptions {
-        // If no run does harm, the example can still be a client whose requests never take effect.
+        // `ANY_HARM` lists the outcomes that this check forbids. Even if none occurs, a client fails the check if its
+        // requests never take effect.
         let example = self.failure().or_else(|| self.extra_runs().failure_if_never_works(&ANY_HARM));
         self.extra_runs().judge_assumptions(&self.run_with_file_fault(), &ANY_HARM, example.as_ref())
     }
@@ -138,7 +139,7 @@ impl SpecAdvice {
         self.extra_runs.get_or_init(|| ExtraRuns::of(&search_input(&self.spec), &self.bounds()))
     }
 
-    /// The run to save and to check in CI: the recipe, or else the policy that is safe already.
+    /// The run to save and to check in CI: the fixed client, or else the policy that is safe already.
     pub fn recommended(&self) -> RunSpec {
         let policy = if self.needs_fix() { recipe::fixed_client(&self.spec) } else { search_input(&self.spec) };
         if self.results.is_recommendation_safe() {
@@ -196,7 +197,8 @@ pub(super) fn allowing_concurrent_requests(scenario: &Scenario) -> Scenario {
 }
 
 /// Adds the run under the scenario file's own fault, if it goes wrong. A file may state three faults while the search
-/// tries two, and a policy that fails `retryscope check` must not be called safe.
+/// tries two, and a policy that fails `retryscope check` must not be called safe. The best example is a failure that
+/// the client can prevent, then this run, and then any other weakness of the service.
 fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
     let file_plan = &file_run.base_scenario().fault.plan;
     if file_plan.is_empty() {

@@ -32,6 +32,8 @@ pub const STORED_ERROR: &str = "The service stores errors under the key, so ever
 /// Changes after which a run is right, or ends in an honest unknown.
 #[derive(Clone, Debug)]
 pub struct RunFix {
+    /// The same task, faults and circumstances, with the `needed` and `further` changes and no other.
+    pub spec: RunSpec,
     /// The changes that correct this run, as sentences. It is empty only if nothing has to change.
     pub needed: Vec<String>,
     /// The remaining changes in `spec`. This run does not need them, but other faults would.
@@ -44,8 +46,6 @@ pub struct RunFix {
     pub remaining_service_changes: Vec<String>,
     /// Whether the service has to change, because the client cannot correct this run alone.
     pub changes_service: bool,
-    /// The same task, faults and circumstances, with the `needed` and `further` changes and no other.
-    pub spec: RunSpec,
 }
 
 /// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
@@ -73,7 +73,8 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     })
 }
 
-/// Equals `Changes::for_check(run).client_only()`, but it skips the simulations that find the service's changes.
+/// The run with its client fixed for all the faults that `explore` tries. This is cheaper than building [`Changes`],
+/// which also finds the service's changes.
 pub(crate) fn with_client_changes_for_check(run: &RunSpec) -> RunSpec {
     with_fix(run, &client::recipe_for_check(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
 }

@@ -35,8 +35,7 @@ use crate::trace::Trace;
 use profile::Profile;
 use witness::Witness;
 
-/// The sentence that reports add for a policy that can report "unknown". It states no time, unlike the assumption
-/// [`AssumptionKind::PersonWaits`], which exists only if the scenario says how long the person waits.
+/// The sentence that reports add for a policy that can report "unknown".
 pub const PERSON_WAITS: &str =
     "If no response settles the outcome, a person must wait as long as a request can take, and then decide.";
 
@@ -62,7 +61,8 @@ pub enum AssumptionKind {
     CompletedIsTrue,
     /// If the agent reports "failed", for example after a timeout, nothing has taken effect.
     FailedIsTrue,
-    /// No resend by the SDK meets a refused connection, which would hide the effect of an earlier request.
+    /// No resend by the SDK meets a refused connection. If the first request has charged and the resend cannot connect,
+    /// the SDK reports only that error.
     ResendsConnect,
     /// No other worker runs the operation after a report of "failed".
     FailedIsFinal,

@@ -166,8 +166,9 @@ impl Delays {
 
 /// A fixed limit on delays, for a run in which a person decides an unknown outcome. `None` for any other run.
 ///
-/// Normally, a message may arrive until `horizon` after the last report. But a person's wait postpones that report, so
-/// a request could outlast any wait, and no policy would pass. With a person, `horizon` limits the delay itself.
+/// Normally, a message may arrive for a time called the `horizon` after the last report. But if a person waits 1 h,
+/// that report comes after the hour. A request could then arrive later still, however long the wait, and no policy
+/// would pass. With a person, `horizon` limits the delay itself.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().has_person().then(|| spec.settings().horizon)
 }
@@ -182,12 +183,12 @@ pub struct Bounds {
     /// The fault kinds to inject.
     pub kinds: Vec<FaultKind>,
     /// The outage kinds to inject; empty for none. A plan has at most one outage, which counts as one fault. It
-    /// starts when one of the first `calls` messages arrives and ends after one of them.
+    /// starts when one of the first `calls` messages arrives, and ends just after the same or a later arrival.
     pub outages: Vec<OutageResponse>,
     /// The delays to try.
     pub delays: Delays,
-    /// The number of jittered backoff delays to try at every significant length; 0 to [`Bounds::PAUSES_MAX`]. Later
-    /// ones use the scenario's seed.
+    /// The number of jittered backoff delays to try at every length that changes the order of events; 0 to
+    /// [`Bounds::PAUSES_MAX`]. Later ones use the scenario's seed.
     pub pauses: u32,
 }
 
@@ -261,8 +262,8 @@ impl Bounds {
 }
 
 /// The name of an outage kind on the command line and in JSON.
-pub const fn outage_name(sees: OutageResponse) -> &'static str {
-    match sees {
+pub const fn outage_name(response: OutageResponse) -> &'static str {
+    match response {
         OutageResponse::Unavailable => "outage",
         OutageResponse::Nothing => "outage-silent",
     }

@@ -25,7 +25,7 @@ pub struct Chances {
 pub enum Lateness {
     /// Delays with their probabilities, which sum to 1.
     Listed(Vec<(SimDuration, f64)>),
-    /// Log-uniform between two spans, rounded down to a millisecond: P(delay ≤ d) = ln(d / from) / ln(to / from).
+    /// Log-uniform between two durations, rounded down to a millisecond: P(delay ≤ d) = ln(d / from) / ln(to / from).
     Tail {
         /// The shortest delay; at least 1 ms.
         from: SimDuration,
@@ -100,11 +100,13 @@ impl Chances {
     }
 
     /// Parses the `--odds` file format:
-    /// `{"calls": {"request-lost": 0.01}, "lookups": {"read-error": 0.01}, "lateness": "90s", "copiesApart":
-    /// "1s"}`.
+    ///
+    /// ```json
+    /// {"calls": {"request-lost": 0.01}, "lookups": {"read-error": 0.01}, "lateness": "90s", "copiesApart": "1s"}
+    /// ```
     ///
     /// Omitted kinds have probability 0. `lateness` is a duration, `{"from": "40s", "to": "2h"}`, or a list of
-    /// `{"delay": "60s", "probability": 0.5}`. The optional kind `delivered` must bring the sum to 1.
+    /// `{"delay": "60s", "probability": 0.5}`. If the kind `delivered` is given, the probabilities must sum to 1.
     ///
     /// # Errors
     ///

@@ -5,7 +5,8 @@
 //!
 //! [`tried`] gives a phrase such as "up to 3 faults in 4 calls (…); an agent crash; every attempt failing", and
 //! [`untested`] gives a list such as "more faults, other crashes, reworded retries, outages, …". That list names the
-//! kinds of fault (each a [`Hazard`]) and the circumstances that no run contained.
+//! kinds of fault (each a [`Hazard`]) and the circumstances that no run contained. [`describe_bounds`] is the long form
+//! of `tried`. The released methods of [`Bounds`] serve callers that have no extra runs at hand.
 
 use strum::VariantArray as _;
 
@@ -147,6 +148,7 @@ pub(crate) fn untested_given(file_fault: FileFault, spec: &RunSpec, bounds: &Bou
     if extra.ordinary.runs > 0 {
         names.push("other combinations".to_owned());
     }
+    // If the stated processing time is shorter than the lock on a key, the check trusts that all work ends in time.
     if let Some(lock) = ordinary::trusted_lock(spec.settings()) {
         names.push(format!("work that outlasts the lock of {}", lock.human()));
     }
@@ -204,14 +206,15 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
     let mut tested = extra.ordinary.hazards.clone();
     for kind in &bounds.kinds {
-        // Hazards are read from a plan, so put this fault in one.
+        // A `FaultKind` is what a search injects, and a `Hazard` is anything that a plan can state. So convert through
+        // a plan.
         let example_plan = single_fault(*kind, Call::new(1), SimDuration::ZERO);
         tested.extend(Hazard::all_in(&example_plan));
     }
     if !bounds.outages.is_empty() {
         tested.insert(Hazard::Outage);
     }
-    // This kind stands for late, reset and stale lookups. A search tries only late ones, so the kind stays untested.
+    // This hazard stands for late, reset and stale lookups. A search tries only late ones, so it stays untested.
     tested.remove(&Hazard::OtherLookupFault);
 
     let looks_up = spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.verify != Verify::None);

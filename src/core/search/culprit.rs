@@ -38,7 +38,8 @@ impl Culprit {
     /// the harm disappears when the run is simulated again without it.
     fn of_false_report(run: &Trace, harm: OutcomeKind) -> Option<Self> {
         let spec = run.spec();
-        let (agent, _) = run.agents().zip(run.kinds()).find(|(_, kind)| *kind == harm)?;
+        let outcomes = run.kinds();
+        let (agent, _) = run.agents().zip(outcomes).find(|(_, outcome)| *outcome == harm)?;
         if let Some(timeout) = Self::timeout_if_too_short(spec.settings(), agent) {
             return Some(timeout);
         }
@@ -137,6 +138,7 @@ fn without_leases(spec: &RunSpec) -> RunSpec {
 /// The run with this agent's policy, and no other agent.
 fn without_other_agents(spec: &RunSpec, agent: AgentId) -> RunSpec {
     let (_, strategy, _) = spec.settings().agent_settings(agent.index());
+    // Flattening writes the circumstances into the scenario, so that an agent which they add is removed too.
     spec.flattened().with(|parts| {
         parts.base_scenario.others.clear();
         parts.base_scenario.strategy = strategy.clone();

@@ -196,7 +196,9 @@ impl Map {
 #[deprecated = "`Line::measured` holds a pair"]
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Measured {
+    /// A percentage from the first version of the paper that `search::study` cites.
     pub first: f64,
+    /// The same percentage, as revised later.
     pub recount: f64,
 }
 
@@ -238,7 +240,8 @@ impl Policies {
         let scenario = self.at(key, verify, contract);
         let findings = scenario.check().is_ok().then(|| {
             let mut search = Exploration::new(&scenario, self.bounds.clone(), self.forbid.clone());
-            search.advance(usize::MAX / 2, || stop.load(Ordering::Relaxed));
+            let all_chunks = usize::MAX / 2;
+            search.advance(all_chunks, || stop.load(Ordering::Relaxed));
             search.findings().clone()
         });
         self.done.push(Policy { key, verify, contract: contract.name.clone(), findings });

@@ -27,7 +27,7 @@ pub(super) enum Origin {
     Lease(SimDuration),
     /// These two agents ran the same operation.
     Workers(AgentId, AgentId),
-    /// The agent lost its state in a restart or a repeated turn.
+    /// The agent lost its state in a restart, or the model's whole turn ran again.
     Restart,
     /// A person had the agent run the operation again.
     Person,
@@ -54,10 +54,10 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
     let mut duplicates = Vec::new();
     for effect in run.ledger() {
         // Skip an effect that was in the ledger before the run.
-        let (Some(task), Some(request)) = (effect.task, effect.request) else { continue };
-        let Payload::Request { call, copy_of, .. } = run.message(request).payload else { continue };
+        let (Some(task), Some(request_id)) = (effect.task, effect.request) else { continue };
+        let Payload::Request { call, copy_of, .. } = run.message(request_id).payload else { continue };
         // A copy counts as the request that the agent sent.
-        let request = run.message(copy_of.unwrap_or(request));
+        let request = run.message(copy_of.unwrap_or(request_id));
 
         let is_new_call = applied_calls.insert(call);
         let is_new_key = match effect.key {

@@ -7,7 +7,8 @@
 //! - [`crash`]: an agent crashes and restarts.
 //! - [`exhaustion`]: every attempt fails.
 //! - [`ordinary`]: a fixed list of everyday faults, such as a 503.
-//! - The *witnesses* in `search::assumption`, each of which makes one assumption of the policy false.
+//! - The *witnesses* in `search::assumption`, each of which makes one assumption of the policy false. A witness has
+//!   a [`Trigger`] from `Rewording` to `LateRequests`, or else `Witness`.
 //!
 //! If several runs fail, [`priority`] chooses the one to show.
 
@@ -47,7 +48,7 @@ pub enum Trigger {
 
 impl Trigger {
     /// Its place in the order in which the parts of the check run.
-    pub(super) const fn position(self) -> u8 {
+    pub(super) const fn order_in_check(self) -> u8 {
         match self {
             Self::Faults => 0,
             Self::Crash(_) => 1,

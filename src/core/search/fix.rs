@@ -1,11 +1,13 @@
-//! Finds the smallest change that makes a retry policy safe under every plan within bounds.
+//! Finds the smallest change that makes a retry policy safe under every plan within *bounds*, such as at most 3 faults
+//! in 4 calls.
 //!
 //! A *plan* says which calls get which faults, and a *sweep* runs one policy under every plan. [`smallest_fix`] sweeps
 //! many *candidates*: variants of the policy with another key, lookup, number of attempts or final report. For example,
 //! a candidate that only adds a key beats one that also adds a lookup, if both are safe.
 //!
-//! The searches take `is_wrong`, which says which outcomes fail a policy, and a `stop` flag for cancellation. If the
-//! flag is set, discard their result. Runs beyond the bounds, such as an agent crash, are in [`safety`](super::safety).
+//! The searches take `is_forbidden`, which is usually [`is_wrong`] or [`is_unsafe`]. A policy is *safe*, or *right*, if
+//! it works without faults and no plan has a forbidden outcome. A `stop` flag cancels a search. If the flag is set,
+//! discard their result. Runs beyond the bounds, such as an agent crash, are in [`safety`](super::safety).
 
 mod candidates;
 
@@ -40,7 +42,7 @@ pub struct SweepResult {
     pub never_works: Option<OutcomeKind>,
     /// Whether some task has no effect even without faults.
     pub does_nothing: bool,
-    /// Plans with a wrong outcome.
+    /// Plans with a forbidden outcome.
     pub wrongs: u64,
     /// The wrong plan with the fewest faults, then the shortest description, and its outcome.
     pub wrong: Option<(FaultPlan, OutcomeKind)>,
@@ -103,22 +105,22 @@ pub(crate) enum Until {
 pub fn sweep(
     scenario: &Scenario,
     bounds: &Bounds,
-    is_wrong: fn(OutcomeKind) -> bool,
+    is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> SweepResult {
-    run_plans(&RunSpec::from_scenario(scenario.clone()), bounds, is_wrong, Until::End, stop)
+    run_plans(&RunSpec::from_scenario(scenario.clone()), bounds, is_forbidden, Until::End, stop)
 }
 
 /// Like [`sweep`], for a [`RunSpec`].
 pub(crate) fn run_plans(
     spec: &RunSpec,
     bounds: &Bounds,
-    is_wrong: fn(OutcomeKind) -> bool,
+    is_forbidden: fn(OutcomeKind) -> bool,
     until: Until,
     stop: &AtomicBool,
 ) -> SweepResult {
     let equal_rank = |_: &FaultPlan, _| 0;
-    run_ranked_plans(spec, bounds, is_wrong, until, || stop.load(Ordering::Relaxed), equal_rank)
+    run_ranked_plans(spec, bounds, is_forbidden, until, || stop.load(Ordering::Relaxed), equal_rank)
 }
 
 /// Like [`run_plans`], but [`SweepResult::wrong`] gets the plan with the lowest `rank`, and size only breaks ties.
@@ -126,7 +128,7 @@ pub(crate) fn run_plans(
 pub(super) fn run_ranked_plans<R: Ord>(
     spec: &RunSpec,
     bounds: &Bounds,
-    is_wrong: fn(OutcomeKind) -> bool,
+    is_forbidden: fn(OutcomeKind) -> bool,
     until: Until,
     should_stop: impl Fn() -> bool,
     rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
@@ -134,7 +136,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
     let participants = spec.participants();
     let mut swept = SweepResult::default();
     let mut works_without_faults = false;
-    let too_long = every_plan_while(&participants, bounds, |plan, tally, events| {
+    let skipped_plans = every_plan_while(&participants, bounds, |plan, tally, events| {
         if should_stop() {
             return ControlFlow::Break(());
         }
@@ -158,7 +160,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
             swept.does_nothing |= participants.agents().any(|agent| tally.verdict_of(agent.task) == Verdict::Missing);
         }
 
-        let wrong = tally.kinds(&participants).filter(|kind| is_wrong(*kind)).min_by_key(|kind| rank(plan, *kind));
+        let wrong = tally.kinds(&participants).filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));
         let Some(outcome) = wrong else { return ControlFlow::Continue(()) };
         swept.wrongs += 1;
 
@@ -174,7 +176,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
     });
 
     // A circumstance is left out if its agent would exceed the limit on agents. That is inconclusive too.
-    SweepResult { too_long: too_long + spec.unsimulated_circumstances().len() as u64, ..swept }
+    SweepResult { too_long: skipped_plans + spec.unsimulated_circumstances().len() as u64, ..swept }
 }
 
 /// Whether the agent reports "failed" or unknown, without having caused a duplicate.
@@ -189,10 +191,10 @@ const fn gives_up(kind: OutcomeKind) -> bool {
 pub fn smallest_fix(
     scenario: &Scenario,
     bounds: &Bounds,
-    is_wrong: fn(OutcomeKind) -> bool,
+    is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Option<Fix> {
-    let safe_fixes = all_right(scenario, bounds, is_wrong, stop);
+    let safe_fixes = all_right(scenario, bounds, is_forbidden, stop);
     safe_fixes.into_iter().min_by_key(|fix| (fix.strategy.verify.looks_alike(), fix.size(&scenario.strategy)))
 }
 
@@ -207,21 +209,21 @@ impl Fix {
     }
 }
 
-/// Every candidate policy that is correct under all plans.
+/// Every candidate policy that is safe under all plans.
 pub fn all_right(
     scenario: &Scenario,
     bounds: &Bounds,
-    is_wrong: fn(OutcomeKind) -> bool,
+    is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Vec<Fix> {
     let one_fault = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
     let safe_fixes = candidates(scenario).into_par_iter().filter_map(|strategy| {
         let candidate = RunSpec::from_scenario(Scenario { strategy: strategy.clone(), ..scenario.clone() });
         // One fault breaks most policies, so try that before the full search.
-        if !run_plans(&candidate, &one_fault, is_wrong, Until::FirstFailure, stop).is_right() {
+        if !run_plans(&candidate, &one_fault, is_forbidden, Until::FirstFailure, stop).is_right() {
             return None;
         }
-        let swept = run_plans(&candidate, bounds, is_wrong, Until::FirstFailure, stop);
+        let swept = run_plans(&candidate, bounds, is_forbidden, Until::FirstFailure, stop);
         swept.is_right().then_some(Fix { strategy, swept })
     });
     safe_fixes.collect()
@@ -232,12 +234,12 @@ pub fn all_right(
 pub fn least_wrong(
     scenario: &Scenario,
     bounds: &Bounds,
-    is_wrong: fn(OutcomeKind) -> bool,
+    is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Option<Fix> {
     let try_policy = |strategy: Strategy, bounds: &Bounds| {
         let candidate = Scenario { strategy: strategy.clone(), ..scenario.clone() };
-        Fix { strategy, swept: sweep(&candidate, bounds, is_wrong, stop) }
+        Fix { strategy, swept: sweep(&candidate, bounds, is_forbidden, stop) }
     };
 
     let one_fault = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };

@@ -1,5 +1,5 @@
-//! Every kind of fault that the simulator can inject, and whether it is an *ordinary event*: an everyday fault that the
-//! safety check tries on every policy.
+//! Every kind of fault that the simulator can inject, and whether it is an *ordinary event*: an everyday fault that
+//! `explore` and `advise` try on every policy.
 //!
 //! No `match` here has a wildcard. A new kind of fault therefore does not compile until it has a [`Hazard`], and a
 //! hazard that no run of a check contains is listed under "Not tested".
@@ -32,11 +32,13 @@ pub(super) enum Hazard {
     OtherLookupFault,
     ServiceCrash,
     Outage,
+    /// A queue delivers the request again, because no response came in time.
     Lease,
 }
 
 impl Hazard {
-    /// The plan that has only this fault, on the call or lookup `target`. `None` if it is not an ordinary event.
+    /// The plan that has only this fault, on the call or lookup with the number `target`. `None` if it is not an
+    /// ordinary event.
     pub(super) fn ordinary_plan(self, target: Call, delay: SimDuration) -> Option<FaultPlan> {
         let kind = match self {
             Self::LostRequest => FaultKind::RequestLost,

@@ -142,8 +142,9 @@ impl Sweep {
     }
 }
 
-/// Appends a dummy event at the end of a backoff delay. If `Retry-After` makes the client wait longer, no real event
-/// moves with the backoff, and the sweep would miss the point at which the backoff becomes the longer wait.
+/// Appends a dummy event, of an arbitrary kind, at the end of a jittered backoff, whose length is swept like an arrival
+/// time. If `Retry-After` makes the client wait longer, no real event moves with the backoff, and the sweep would miss
+/// the point at which the backoff becomes the longer wait.
 pub(super) fn add_end_of_pause(events: &mut Vec<Event>, at: Time) {
     events.push(Event { at, agent: AgentId(0), what: EventKind::Ended { never_landed: 0 } });
 }

@@ -161,8 +161,8 @@ impl Parameter {
         PARAMETERS.into_iter().find(|parameter| parameter.name == name)
     }
 
-    /// The current value. `None` if the scenario has no such setting, or if setting it would replace a different
-    /// fault on the first call.
+    /// The current value. `None` if the scenario has no such setting, or if the setting belongs to another fault than
+    /// the one on the first call. For example, a lost request has no commit delay.
     pub fn get(&self, scenario: &Scenario) -> Option<u64> {
         (self.get)(scenario)
     }
@@ -250,6 +250,7 @@ impl Map {
                 // Start each row from `spec`, because setting a large backoff also raises the backoff's cap for good.
                 varied = spec.with(|parts| self.y.parameter.set(&mut parts.base_scenario, self.y.values[row]));
             }
+            // Unlike `with`, this edits the run in place.
             varied.change_scenario(|scenario| self.x.parameter.set(scenario, self.x.values[column]));
 
             let cell =

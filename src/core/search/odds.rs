@@ -119,7 +119,8 @@ pub(super) fn odds_of_spec(
 /// The pruning thresholds that are tried before the caller's own, so that an early end still has a result.
 const ROUGH_CUTS: [f64; 4] = [1e-4, 1e-6, 1e-8, 1e-10];
 
-/// Refinement stops above this many events, since the next step costs about ten times more. A typical run has 20.
+/// Refinement stops above this many events, since the next step costs about ten times more. A typical run has 20
+/// events.
 const REFINABLE_EVENTS_MAX: u64 = 4_000_000;
 
 /// How one pass over the tree ended.
@@ -292,12 +293,14 @@ impl Tree<'_> {
         let earlier_call_faults = plan.calls.len();
         let earlier_lookup_faults = plan.lookups.len();
 
-        let no_fault = (1.0 - chances.sum(target.is_lookup())).max(0.0);
+        let any_fault = chances.sum(target.is_lookup());
+        let no_fault = (1.0 - any_fault).max(0.0);
         if no_fault > 0.0 {
             self.follow(plan, branch.scaled(no_fault));
         }
 
-        for (kind, probability) in chances.likely(target.is_lookup()) {
+        let possible_faults = chances.likely(target.is_lookup());
+        for (kind, probability) in possible_faults {
             // The previous sibling may have left the mean of a narrower range in the shared plan.
             if let Some(delay) = branch.delay {
                 delay.fix_at_mean(plan);
@@ -341,7 +344,8 @@ impl Tree<'_> {
         }
     }
 
-    /// Splits a delay into ranges with the same order of events. The sweep picks the lengths to simulate.
+    /// Splits a delay into ranges with the same order of events. The sweep picks the lengths to simulate, and gives
+    /// each as a `Time` since zero.
     fn split_by_event_order(&mut self, plan: &FaultPlan, delay: RandomDelay) -> Vec<TimeRange> {
         let participants = self.participants;
         let mut trial_plan = plan.clone();
@@ -353,6 +357,7 @@ impl Tree<'_> {
             }
             let length = length.since(Time::ZERO);
             delay.source.set_length(&mut trial_plan, length);
+            // If the run exceeds the event limit, the events up to that limit are compared.
             self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
             if let DelaySource::FirstPause { starts_at, .. } = delay.source {
                 // The sweep sees only events. During a longer `Retry-After`, no real event marks the end of the pause.

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | The agent crashes after its commit, and restarts. | a key that is not stored |
 //! | Every attempt fails. | a false report after the last one |
-//! | The ordinary events, such as a 500, a slow service or a second operation | a guessed outcome |
+//! | An everyday fault (*ordinary event*), such as a 500 after the charge | a guessed report, such as "failed" |
 //!
 //! Further runs test the policy's *assumptions*. For example, a hashed key assumes that every retry has the same
 //! arguments, so one run rewords the retry. A run that breaks an assumption is called its *witness*.
@@ -88,7 +88,7 @@ impl Failure {
         }
         causes.extend(self.spec.setup().circumstances);
 
-        // A pause fixes the length of a jittered backoff. It is no fault, but the run can depend on it.
+        // A pause fixes the length of a jittered backoff. `is_empty` ignores pauses, but the run can depend on it.
         if !plan.is_empty() || !plan.pauses.is_empty() {
             // These runs can have a fault on every attempt. A long list is then cut short: "the same up to call 9".
             let can_repeat_fault =
@@ -131,11 +131,11 @@ impl Bounds {
     /// Whether the check includes the [`ExtraRuns`]. A search that leaves out one of the usual fault kinds asks a
     /// narrower question, and gets none.
     pub(super) fn has_extra_runs(&self) -> bool {
-        self.kinds.contains(&FaultKind::Copied) && self.has_extra_runs_without_copies()
+        self.kinds.contains(&FaultKind::Copied) && self.covers_usual_faults_except_copies()
     }
 
-    /// Like [`Self::has_extra_runs`], for a check that leaves out copied requests on purpose (`--no-copies`).
-    pub(super) fn has_extra_runs_without_copies(&self) -> bool {
+    /// This is enough for extra runs if a check leaves out copied requests on purpose (`--no-copies`).
+    pub(super) fn covers_usual_faults_except_copies(&self) -> bool {
         self.faults > 0 && FaultKind::USUAL.iter().all(|kind| *kind == FaultKind::Copied || self.kinds.contains(kind))
     }
 }
@@ -220,7 +220,7 @@ impl ExtraRuns {
                 }
             }
         }
-        self.runs.sort_by_key(|extra| extra.trigger.position());
+        self.runs.sort_by_key(|extra| extra.trigger.order_in_check());
         self
     }
 
@@ -236,9 +236,9 @@ impl ExtraRuns {
         self.runs.extend(runs.into_iter().map(|run| ExtraRun::new(trigger, run)));
     }
 
-    /// Each event that was tried, with its worst outcome. The crashes of all agents count as one event.
+    /// Each trigger that was tried, with its worst outcome. The crashes of all agents count as one.
     pub(crate) fn outcomes(&self) -> Vec<(Trigger, OutcomeKind)> {
-        let groups = self.runs.chunk_by(|one, next| one.trigger.position() == next.trigger.position());
+        let groups = self.runs.chunk_by(|one, next| one.trigger.order_in_check() == next.trigger.order_in_check());
         groups.filter_map(|runs| Some((runs[0].trigger, worst_of(runs.iter())?))).collect()
     }
 

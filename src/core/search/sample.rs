@@ -133,7 +133,9 @@ fn draw_plan(plan: &mut FaultPlan, chances: &Chances, calls: u32, seed: u64) {
             [(Target::Call(number), Stream::CallFault), (Target::Lookup(number), Stream::LookupFault)]
         {
             let roll = draw::share(draw::bits(seed, stream, u64::from(number)));
-            let Some((kind, delay_roll)) = pick_weighted(chances.likely(target.is_lookup()), roll) else { continue };
+            let weighted_faults = chances.likely(target.is_lookup());
+            let Some((kind, delay_roll)) = pick_weighted(weighted_faults, roll) else { continue };
+            // Only a fault that makes a message late uses this.
             let late_delivery = match &chances.lateness {
                 Lateness::Listed(delays) => {
                     // Rounding can leave the total weight just below the roll.

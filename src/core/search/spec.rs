@@ -26,8 +26,8 @@ impl RunSpec {
         self.exploration(bounds, forbid).without_copies()
     }
 
-    /// Runs only the safety check's fixed list of everyday faults, such as a 503 or a lost response from a slow
-    /// service.
+    /// Runs only the *ordinary events*, which `explore` adds to its search: everyday faults, such as a 503 or a lost
+    /// response from a slow service.
     pub fn ordinary_events(&self, bounds: &Bounds) -> ExtraRuns {
         ExtraRuns::default().with_ordinary_events(self, bounds)
     }
@@ -37,13 +37,13 @@ impl RunSpec {
         explore::is_spec_affordable(self, bounds)
     }
 
-    /// What the safety check leaves out, as a list such as "more faults, other crashes, reworded retries".
+    /// What `explore` leaves out, as a list such as "more faults, other crashes, reworded retries".
     pub fn untested(&self, bounds: &Bounds) -> String {
         coverage::untested(self, bounds, &ExtraRuns::of(self, bounds))
     }
 
-    /// The probability of each outcome. Branches less likely than `cut` are approximated, and more if the work grows
-    /// too large. `None` if `stop` is set before there is a first result.
+    /// The probability of each outcome. Branches less likely than `cut` are approximated, and `cut` is raised if the
+    /// work grows too large. `None` if `stop` is set before there is a first result.
     pub fn odds_within_work_limit(
         &self,
         chances: &Chances,

@@ -148,6 +148,7 @@ fn keys() -> Part {
         title: "An idempotency key helps if the first attempt sends it and the service honours it",
         why: "The service can deduplicate a retry only if the first request carried the same key. A first request \
               without a key is a separate charge, whenever it arrives.",
+        // "Before" and "after" are the two lines that have a measurement, not the halves of a pair.
         measured: "duplicates, in percent: before and after keys were offered",
         lines: vec![
             line("no key", &scenario(strategy("naive-retry")), Some((28.0, 23.0))),
@@ -183,6 +184,7 @@ fn scenario(strategy: Strategy) -> Scenario {
 }
 
 fn compute_line(what: &str, scenario: &Scenario, chances: &Chances, measured: Option<(f64, f64)>) -> Line {
+    // `USUAL_CUT` approximates very unlikely combinations of faults. These scenarios stay below the limit on events.
     let Odds { verdicts, error, .. } = odds(scenario, chances, USUAL_CUT).expect("few events");
     Line {
         what: what.to_owned(),

@@ -1,10 +1,10 @@
-//! The same 1,296 fault plans for every preset strategy and contract.
+//! `explore --table`: the same 1,296 fault plans for every preset strategy and contract.
 //!
-//! Each of the first four calls has one of six outcomes: no fault, request lost, request delayed 90 s, request
+//! Each of the first four calls gets one of six choices: no fault, request lost, request delayed 90 s, request
 //! delivered twice 1 s apart, error after the commit, or response lost. That gives 6⁴ = 1,296 plans. Many are
-//! equivalent for a strategy that makes fewer calls, so each row also counts the distinct ones. The delays are
-//! those of the `late-commit` and `redelivery` presets; [`explore`](super::explore) tries every delay at which the
-//! order of events changes.
+//! equivalent for a strategy that makes fewer calls, so each row also counts the distinct ones. The delays are those of
+//! the `late-commit` and `redelivery` presets; [`explore`](super::explore) tries every delay at which the order of
+//! events changes.
 
 use rayon::prelude::*;
 
@@ -91,13 +91,14 @@ fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contr
     let participants = spec.participants();
     let mut counts = Counts::default();
     for plan in plans {
-        // No run has too many events, because a preset makes a few dozen calls at most.
+        // Simulate the plan. No run has too many events, because a preset makes a few dozen calls at most.
         let Ok(tally) = simulator.count_under(&participants, plan, scenario.seed) else { continue };
         counts.add(tally.worst(&participants));
     }
     row.counts = Some(counts);
 
-    // The search visits only plans in which every fault changes the run.
+    // Count the distinct plans. The search visits only those in which every fault changes the run, and with `pauses: 0`
+    // it does not vary jittered backoffs.
     let delays = Delays::Listed(vec![LATE]);
     let bounds = Bounds { calls: CALLS, faults: CALLS, delays, pauses: 0, ..Bounds::default() };
     super::explore::every_plan(scenario, &bounds, |_, _, _| row.distinct += 1);

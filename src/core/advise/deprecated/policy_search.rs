@@ -75,8 +75,9 @@ pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fi
     // The search injects two faults, so a policy with three attempts may never have run out of them. If it does run
     // out, the only truthful report is "unknown".
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
-    let swept = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
-    Some(with_strategy_name(Fix { strategy: scenario.strategy, swept }))
+    let outcomes =
+        safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
+    Some(with_strategy_name(Fix { strategy: scenario.strategy, swept: outcomes }))
 }
 
 /// The safe policy that differs least from the current one. It has a look-alike lookup only if all safe ones do.
@@ -125,6 +126,7 @@ fn answer_sets(scenario: &Scenario, wanted: Wanted) -> Vec<Vec<Answer>> {
     sets
 }
 
+/// An answer replaces whole fields of the scenario, such as its other agents, so it can change more than a fix should.
 fn is_acceptable(original: &Scenario, changed: &Scenario, wanted: Wanted) -> bool {
     let adds_crash = changed.strategy.crash.is_some() && original.strategy.crash.is_none();
     let drops_task = changed.tasks().len() < original.tasks().len();

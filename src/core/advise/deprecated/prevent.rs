@@ -49,8 +49,8 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
 }
 
 fn safe_policies_smallest_first(run: &Scenario, stop: &AtomicBool) -> Vec<Fix> {
-    // If the run has a duplicate or a false success (`is_unsafe`), the fix need only rule out those two outcomes.
-    // Otherwise it must also never report "failed" despite an effect (`is_wrong`).
+    // If the run has a duplicate or a false success (`is_unsafe`), the fix need only rule out those two outcomes under
+    // other faults. Otherwise it must also never report "failed" despite an effect (`is_wrong`).
     let was_unsafe = simulate(run).is_ok_and(|trace| trace.kinds().into_iter().any(is_unsafe));
     let is_forbidden = if was_unsafe { is_unsafe } else { is_wrong };
     let mut safe = if is_affordable(run) {

@@ -5,7 +5,7 @@
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change could be
 //!    right only by luck: a retry without a key corrects a lost request, but duplicates after a lost response.
-//! 2. The service loses each weakness through which that client could still cause a duplicate or a false report.
+//! 2. The service fixes each weakness through which that client could still cause a duplicate or a false report.
 //! 3. If the client had to send once, it may then resend.
 //!
 //! For example, with a service that ignores keys, the client sends once, then the service starts to honour keys, and
@@ -74,8 +74,8 @@ impl Changes {
 
     /// The changes after which the file passes the safety check. The check tries many faults besides the file's own,
     /// so this may add two changes to [`Self::of`]: a person waits longer, and no retry changes a material argument.
-    pub fn for_check(file: &RunSpec) -> Self {
-        Self { client: client::recipe_for_check(file), ..Self::of(file) }
+    pub fn for_check(run: &RunSpec) -> Self {
+        Self { client: client::recipe_for_check(run), ..Self::of(run) }
     }
 
     /// The top-level fields of the file that the client's changes replace, with their new values.
@@ -86,6 +86,7 @@ impl Changes {
         let mut names = vec!["strategy", "others", "whatIf"];
         names.retain(|name| before[name] != after[name]);
 
+        // The long forms were compared above, but the user gets the short form to paste.
         if let Some(pin) = fixed.key().pin() {
             after["strategy"] = short_strategy_json(&fixed.base_scenario().strategy, pin.clone());
         }
@@ -154,6 +155,7 @@ impl Changes {
         if !self.run.settings().contract.stores_keys() {
             return Some(SendOnceReason::NoKeys);
         }
+        // This is the longest time for which a key can safely be resent.
         match lifetime::longest(&self.client_only()) {
             Some(SimDuration::ZERO) => Some(SendOnceReason::ShortRetention),
             _ => None,

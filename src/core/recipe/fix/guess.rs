@@ -66,6 +66,7 @@ impl UnclearResult {
         // cannot: with a lifetime of 20 s and a timeout of 30 s, only an error leaves time to retry.
         let shortest_attempt = if self == Self::Timeout { strategy.timeout } else { SimDuration::ZERO };
         let earlier_pauses = 0;
+        // The closure picks a length from the range that jitter allows.
         let shortest_backoff = strategy.backoff.pause(earlier_pauses, |shortest, _longest| shortest);
         let earliest_retry = shortest_attempt + shortest_backoff;
         let is_too_late = pinned_run.key_of(agent).pin().is_some_and(|pin| earliest_retry >= pin.key_lifetime);
@@ -75,7 +76,8 @@ impl UnclearResult {
 
         let retry_gets_same_response = match self {
             // `repeat` is the answer to a key whose request has finished, and `in_progress` to one that still runs.
-            // If a conflict can also mean "still in progress", the first request may yet fail and free the key.
+            // A conflict is final only if it cannot mean "still in progress", as that request may yet fail and free the
+            // key.
             Self::Conflict => contract.repeat == Repeat::Conflict && contract.in_progress != InProgress::Conflict,
             // A service that stores errors under the key replays the same error to every retry.
             Self::ServerError => contract.stores == StoredOutcomes::Everything,
@@ -108,7 +110,7 @@ pub(crate) struct GuessCorrection {
 }
 
 impl GuessCorrection {
-    /// All corrections for a run whose keys are pinned with their final lifetime. The caller drops those that change
+    /// All corrections for a run whose keys are pinned with their advised lifetime. The caller drops those that change
     /// nothing.
     pub(super) fn all_for(pinned_run: &RunSpec) -> [Self; 4] {
         let honest_reactions = UnclearResult::ALL.map(|event| event.honest_reaction(pinned_run));

@@ -15,6 +15,7 @@ use crate::trace::{Message, Payload, Trace};
 pub(super) fn needed_wait(run: &RunSpec) -> Option<SimDuration> {
     let current_wait = run.person_waits()?;
     let trace = run.simulate().ok()?;
+    // The operation runs again only if its record accepts the decision.
     let person_finds_no_effect = steps::all(&trace)
         .iter()
         .any(|step| matches!(step.what, StepKind::PersonDecides { found: None, is_accepted: true }));
@@ -23,6 +24,7 @@ pub(super) fn needed_wait(run: &RunSpec) -> Option<SimDuration> {
     }
 
     let longest_transit = trace.messages().filter_map(|message| request_transit_time(&trace, message)).max()?;
+    // `MAX` is 366 days, the longest wait that a scenario file can state.
     let needed = (longest_transit + run.settings().contract.processing).min(SimDuration::MAX);
     (needed > current_wait).then_some(needed)
 }
@@ -41,8 +43,8 @@ pub(super) fn wait_for_check(run: &RunSpec) -> Option<SimDuration> {
     let settings = run.settings();
     // The slowest request that `explore` tries is one of these two. The `horizon` is its longest delay.
     let most_delayed = settings.horizon + settings.contract.processing;
-    let late_to_slow_service = usual_delay(settings) + slow_processing(settings);
-    let longest = most_delayed.max(late_to_slow_service).min(SimDuration::MAX);
+    let late_request_to_slow_service = usual_delay(settings) + slow_processing(settings);
+    let longest = most_delayed.max(late_request_to_slow_service).min(SimDuration::MAX);
     (longest > run.person_waits()?).then_some(longest)
 }
 

@@ -55,6 +55,7 @@ impl ServiceChange {
             }
             // An expiring lock is a risk only if a slow request can outlast it.
             Self::HoldLock => {
+                // If there is no lock yet, `LockKey` is about to add the one whose expiry is tested here.
                 let has_no_lock_yet = contract.in_progress == InProgress::BothRun;
                 let processing_min = if has_no_lock_yet { UNLOCKED_PROCESSING_MIN } else { SimDuration::ZERO };
                 let longest_processing = slow_processing(fixed.settings()).max(processing_min);
@@ -143,7 +144,7 @@ impl ServiceChange {
 fn can_outlast_retention(fixed: &RunSpec, retention: SimDuration) -> bool {
     // No run lasts longer than the one in which every attempt waits in vain.
     let longest = without_faults(fixed).with(|parts| {
-        // A client that was told to send only once retries again, for the default lifetime of a pinned key.
+        // Let the client resend for the default lifetime of a pinned key, even if the fix told it to send once.
         ClientChange::Resend(Pin::KEY_LIFETIME).apply(parts);
         parts.add(Circumstance::NoResponses);
         for strategy in parts.base_scenario.strategies_mut() {

@@ -58,7 +58,7 @@ const fn outcome_to_accept(circumstance: &Circumstance) -> OutcomeKind {
 
 /// Whether the run's outcome is no worse than `limit`, even once a request still in flight at its end has arrived.
 pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
-    // Simulate once without a trace. That is cheaper than `Trace::worst`, which first builds an index of the trace.
+    // First reject what a cheap simulation without a trace can reject.
     let is_within_limit = spec.outcome_with(&mut Simulator::default()).is_ok_and(|(_, worst)| worst <= limit);
     if !is_within_limit {
         return false;
@@ -66,6 +66,7 @@ pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
 
     let Ok(trace) = spec.simulate() else { return false };
     match caveat::late_request(&trace) {
+        // There is no outcome if the longer run has too many events to simulate.
         Some(late) => late.outcome.is_some_and(|kind| kind <= limit),
         None => true,
     }

@@ -31,16 +31,17 @@ pub(in crate::search) struct Cause {
 /// The `assumptions` that a run with the outcome `harm` contradicts, beginning with the cause of its first harm.
 pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumptions: &[Assumption]) -> Vec<Cause> {
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
+    // Flattening writes the circumstances into the scenario, so that a trial can edit their settings.
     let by_trial = Trial { run: run.spec().flattened(), harm, assumptions }.causes();
 
     // `blamed` also decides the order of the result. If duplicate 1 has an expired key and duplicate 2 is a second
-    // worker's, it is [KeyRetention, StartedOnce, KeyRetention]. Only the first position of a kind counts.
+    // worker's, it is [KeyRetention, StartedOnce] after the loop. Only the first position of a kind counts.
     let mut blamed = Vec::new();
     for duplicate in &duplicates {
         let by_origin = blamed_by_origin(*duplicate, assumptions);
         blamed.extend_from_slice(if by_origin.is_empty() { &by_trial } else { &by_origin });
     }
-    // If the harm is a false report, the loop has added nothing.
+    // The trial's causes count even if no duplicate has added them, as with a false report.
     blamed.extend(by_trial);
 
     let mut causes = Vec::new();
@@ -147,9 +148,8 @@ impl Trial<'_> {
         let Ok(run) = changed.simulate() else { return false };
         if is_duplicate(self.harm) {
             // A duplicate that its origin explains may remain, because the trial is only about the others.
-            duplicate::all_in(&run)
-                .into_iter()
-                .all(|duplicate| !blamed_by_origin(duplicate, self.assumptions).is_empty())
+            let is_explained_by_origin = |duplicate| !blamed_by_origin(duplicate, self.assumptions).is_empty();
+            duplicate::all_in(&run).into_iter().all(is_explained_by_origin)
         } else {
             !JudgedRun::by_count_and_arguments(run).outcomes.contains(&self.harm)
         }
@@ -181,7 +181,8 @@ impl AssumptionKind {
 
     /// Whether the policy broke in a `witness`: a run that was built so that this assumption does not hold.
     pub(super) fn is_broken_in(self, witness: &JudgedRun) -> bool {
-        // `RequestsAccepted` is listed only for a client that never takes effect, which is broken even without harm.
+        // `RequestsAccepted` is listed only for a client whose requests are all rejected, which is broken even without
+        // harm.
         self == Self::RequestsAccepted || witness.outcomes.iter().any(|kind| self.can_cause(*kind))
     }
 
@@ -243,8 +244,8 @@ fn remove_circumstance(parts: &mut Parts, kind: CircumstanceKind) {
     parts.circumstances.retain(|circumstance| circumstance.kind() != kind);
 }
 
-/// If two agents share a task, removes all but the first agent. Keys are stored by agent index, so removing only some
-/// agents would give the rest the wrong keys.
+/// If two agents share a task, removes all but the first agent, even those with other tasks. Keys are stored by agent
+/// index, so removing only some agents would give the rest the wrong keys.
 fn remove_workers(parts: &mut Parts) {
     let scenario = &mut parts.base_scenario;
     let agent_count = 1 + scenario.others.len();

@@ -3,8 +3,8 @@
 //! For example, an agent is `Keyless` if it sends no key, or if the service ignores keys. From that fact, `table.rs`
 //! derives the *assumption* "the network never delivers a request twice". A *witness* is a run that breaks it.
 //!
-//! No pattern here has `..`, and no `match` has a wildcard. A new field or value therefore does not compile until it is
-//! classified: it either becomes a fact that `table.rs` reads, or it is listed here as harmless, with the reason.
+//! No pattern here has `..`, and no `match` has a catch-all arm. A new field or value therefore does not compile until
+//! it is classified: it either becomes a fact that `table.rs` reads, or it is listed here as harmless, with the reason.
 
 use std::collections::BTreeSet;
 use std::mem::discriminant;
@@ -168,7 +168,7 @@ impl Profile {
 
     /// Whether changed arguments get another key.
     pub(super) fn key_follows_arguments(&self) -> bool {
-        // `AfterFirst` says only that keys start with attempt 2. The drift says whether they are hashed.
+        // `AfterFirst` says only that keys start with attempt 2. `key_follows` says whether they are hashed.
         if *self.key_source() == KeySource::AfterFirst {
             return self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
         }
@@ -217,6 +217,7 @@ fn run_of_one_agent(spec: &RunSpec, agent: AgentId) -> RunSpec {
             Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
         let strategy = Strategy { crash: None, ..strategy.clone() };
         parts.set_policy(Policy { strategy, key: spec.key_of(agent).clone() });
+        // A preset's name on other settings would be misleading.
         rename_changed_presets(&mut parts.base_scenario);
         // `settings` already has the values that circumstances set, such as a shorter retention. If a witness needs an
         // event, such as a restart, it adds that itself.
@@ -278,7 +279,7 @@ impl Client {
             verify_after,
             // It only delays a lookup.
             verify_knows_lag: _,
-            memo,
+            memo: success_cache,
             transport,
             drift,
             // Any agent can crash. This field only says what survives.
@@ -289,7 +290,7 @@ impl Client {
             Verify::None | Verify::ByKey => false,
             Verify::LookAlike | Verify::LookAlikeSince => service.lookups_work,
         };
-        let cache_compares = match memo {
+        let cache_compares = match success_cache {
             SuccessCache::None | SuccessCache::ByTask => false,
             SuccessCache::ByArguments => true,
         };
@@ -310,7 +311,8 @@ impl Client {
         }
 
         let attempts = max_attempts.get();
-        // Backoffs never shrink, so one beyond the last attempt bounds them all. The closure picks the jitter.
+        // Backoffs never shrink, so the one that would follow the last attempt is the longest. The closure picks the
+        // jitter.
         let longest_backoff = backoff.pause(attempts, |_shortest, longest| longest);
         let longest_lookup = *verify_after + service.lag + *timeout;
         // Arguments that change from attempt 3 on never change in a client with two attempts.

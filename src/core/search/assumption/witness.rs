@@ -3,9 +3,9 @@
 //! For example, a policy may assume that a request without a response had no effect. A witness against that is
 //! `Witness::of(agent).on_call(1, LostResponse)`, which loses the response to call 1.
 //!
-//! The *check* is the search for harmful faults by which `explore` and `advise` decide whether a policy is safe. An
-//! *ordinary* witness fails the check if it breaks the policy. An *unusual* witness only shows why the verdict has to
-//! name the assumption.
+//! The *check* is the search for harmful faults by which `explore` and `advise` decide whether a policy is safe. If an
+//! *ordinary* witness, such as a lost response, causes harm, the policy is unsafe. An *unusual* witness, such as a
+//! second worker, only shows why the verdict has to name the assumption.
 
 use super::profile::Profile;
 use crate::judgement::caveat;
@@ -83,7 +83,7 @@ pub(in crate::search) struct Witness {
 }
 
 impl Witness {
-    /// The agent alone, without a fault. It is ordinary until stated otherwise.
+    /// The agent whose settings this profile sums up, alone and without a fault. It is ordinary until stated otherwise.
     pub(super) fn of(agent: &Profile) -> Self {
         Self::of_spec(agent.alone.clone())
     }
@@ -141,19 +141,20 @@ impl Witness {
         Self { trigger, ..self }
     }
 
-    /// Runs the witness for the check of `file`, with each delay replaced by the nearest one that `bounds` allows.
-    /// `None` if the check skips it: it is unusual, it needs a copy that `bounds` excludes, or it is not a valid run.
+    /// Runs the witness for the check of `checked_spec`, with each delay replaced by the nearest one that `bounds`
+    /// allows. `None` if the check skips it: it is unusual, it needs a copy that `bounds` excludes, or it is not a
+    /// valid run.
     pub(in crate::search) fn run_within(
         mut self,
         bounds: &Bounds,
-        file: &RunSpec,
+        checked_spec: &RunSpec,
     ) -> Option<Result<JudgedRun, TooManyEvents>> {
         let has_copy = self.plan.calls.iter().any(|fault| matches!(fault.request, RequestDelivery::Copied { .. }));
         if !self.is_ordinary || (has_copy && !bounds.kinds.contains(&FaultKind::Copied)) {
             return None;
         }
         for delay in self.delays_mut() {
-            *delay = bounds.delays.nearest(*delay, file);
+            *delay = bounds.delays.nearest(*delay, checked_spec);
         }
         self.run()
     }
@@ -177,7 +178,8 @@ impl Witness {
 
     /// `None` if a rewording makes the scenario invalid, for example by adding an argument beyond the size limit.
     fn run(self) -> Option<Result<JudgedRun, TooManyEvents>> {
-        if self.spec.rewording().is_some() && self.spec.check().is_err() {
+        let is_invalid = self.spec.rewording().is_some() && self.spec.check().is_err();
+        if is_invalid {
             return None;
         }
         match with_fault_plan(&self.spec, self.plan).simulate().map(JudgedRun::by_count_and_arguments) {

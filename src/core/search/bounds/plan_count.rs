@@ -6,11 +6,11 @@
 use super::{Bounds, Delays};
 
 impl Bounds {
-    /// An upper bound on the number of plans for a run with this many `calls` and `lookups`. `instants` is the number
-    /// of delays that [`Delays::Critical`] tries for one late message. Saturates at `u64::MAX`.
-    pub fn at_most(&self, calls: u32, lookups: u32, instants: u64) -> u64 {
+    /// An upper bound on the number of plans for a run with this many `calls` and `lookups`. `critical_delays` is the
+    /// number of delays that [`Delays::Critical`] tries for one late message. Saturates at `u64::MAX`.
+    pub fn at_most(&self, calls: u32, lookups: u32, critical_delays: u64) -> u64 {
         let delays = match &self.delays {
-            Delays::Critical => instants,
+            Delays::Critical => critical_delays,
             Delays::Listed(delays) => delays.len() as u64,
         };
 
@@ -26,7 +26,7 @@ impl Bounds {
             }
         }
 
-        // An outage lasts from one arrival to the same or a later one. With a copy, each message arrives twice.
+        // An outage lasts from one arrival to the same or a later one. Assume that each message may arrive twice.
         let arrivals = 2 * u64::from(calls.saturating_add(lookups));
         let outage_periods = arrivals * (arrivals + 1) / 2;
         let outages = outage_periods.saturating_mul(self.outages.len() as u64);

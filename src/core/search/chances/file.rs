@@ -27,6 +27,10 @@ impl<'de> Deserialize<'de> for Probability {
     }
 }
 
+/// The `calls` or `lookups` object of the file.
+#[derive(Default)]
+struct FaultTable<const IS_FOR_LOOKUPS: bool>(Vec<(FaultKind, f64)>);
+
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct OddsFile {
@@ -36,13 +40,10 @@ pub(super) struct OddsFile {
     lookups: FaultTable<OF_LOOKUPS>,
     #[serde(default)]
     lateness: Option<Lateness>,
+    /// The time between a request and its copy.
     #[serde(default)]
     copies_apart: Option<SimDuration>,
 }
-
-/// The `calls` or `lookups` object of the file.
-#[derive(Default)]
-struct FaultTable<const IS_FOR_LOOKUPS: bool>(Vec<(FaultKind, f64)>);
 
 /// The optional field that states the probability of no fault.
 const DELIVERED: &str = "delivered";

@@ -1,10 +1,8 @@
 //! Duplicate risk along a run: the share of possible continuations that end in a duplicate.
 //!
-//! A continuation from time `t` is a fault plan within bounds whose run looks the same up to and including `t`, to
-//! an observer of both client and service. In-flight messages may still arrive, be lost or be copied. Each plan
-//! counts once; for probabilities see [`odds`](crate::search::odds).
-//!
-//! For example, a plan whose run first differs from this run at 30 s is a continuation of every moment before 30 s.
+//! A fault plan whose run first differs from this run at 30 s is a *continuation* of every moment before 30 s. Only
+//! differences that the client or the service can see count. In-flight messages may still arrive, be lost or be copied.
+//! Each plan counts once; for probabilities see [`odds`](crate::search::odds).
 
 use crate::model::{Participants, Scenario, Time};
 use crate::search::bounds::Bounds;
@@ -54,7 +52,7 @@ impl Risk {
         moments.dedup_by_key(|moment| moment.at);
         let observable = all_observable(&events).collect();
 
-        // Keep the run's own backoff delays.
+        // Keep the run's own backoff delays. `pauses: 0` stops the search from varying them.
         let mut root = Node::default();
         root.plan.pauses.clone_from(&scenario.fault.plan.pauses);
         Ok(Self { scenario, bounds: Bounds { pauses: 0, ..bounds }, observable, moments, stack: vec![root], walked: 0 })
@@ -63,12 +61,14 @@ impl Risk {
     /// Takes up to `steps` search steps, polling `stopped` before each, and returns whether work remains.
     pub fn advance(&mut self, steps: u64, stopped: impl Fn() -> bool) -> bool {
         let participants = Participants::new(&self.scenario);
-        let mut walk = Walk::new(&participants, &self.bounds, &|| false);
+        let never_stop_within_step = || false;
+        let mut walk = Walk::new(&participants, &self.bounds, &never_stop_within_step);
         for _ in 0..steps {
             if stopped() {
                 break;
             }
             let Some((_, step)) = walk.next(&mut self.stack) else { return false };
+            // A plan is distinct if each of its faults changes the run.
             if let Step::Distinct(tally) = step
                 // No difference means the run itself, which is already counted.
                 && let Some(diverges_at) = first_difference(self.observable.iter().copied(), all_observable(&walk.events))

@@ -6,7 +6,7 @@
 //!
 //! [`Bounds::at_most`] does that arithmetic. The number of critical delays is not known in advance, so this module
 //! takes the highest of three estimates: from the length of one run, from a count for the first call, and from the
-//! longer runs that follow a fault.
+//! longer runs that follow a fault. Their ratios and weights are heuristics.
 //!
 //! In [`Bounds`], `faults` is the most faults in a plan, and only the first `calls` calls can get one. The first
 //! `pauses` backoffs with jitter are tried at several lengths.
@@ -41,8 +41,7 @@ pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> 
         || estimate_for(participants, bounds) <= Bounds::PLANS_MAX
 }
 
-/// Estimates an upper bound on the number of plans from the critical delays of the first call. Stops counting above
-/// [`Bounds::PLANS_MAX`].
+/// Estimates an upper bound on the number of plans. Stops counting above [`Bounds::PLANS_MAX`].
 pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
     estimate_for(&RunSpec::from_scenario(scenario.clone()).participants(), bounds)
 }
@@ -116,8 +115,8 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
-/// The factor by which jitter multiplies the plans: each backoff after the first is tried at two lengths or more. With
-/// three searched backoffs, the factor is 2 × 2.
+/// A rough factor by which jitter multiplies the plans: two lengths for each backoff after the first. With three
+/// searched backoffs, the factor is 2 × 2.
 fn jitter_combinations(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
     if !scenario.has_jitter() {
         return 1;

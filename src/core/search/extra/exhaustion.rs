@@ -20,14 +20,14 @@ const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
 const CALLS_DESCRIBED: usize = 3;
 
 /// One run for each distinct list of faults, sorted by the number of faults.
-pub(in crate::search) fn runs(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
+pub(in crate::search) fn runs(spec: &RunSpec, allowed_delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
     let mut runs: Vec<Trace> = Vec::new();
     for loses_lookups in [false, true] {
         for later in AMBIGUOUS {
             let lost = Pattern { first: RequestLost, later, loses_lookups, delay: SimDuration::ZERO };
             // A late first request should arrive just after the client has given up. A run that loses it shows when.
             let gives_up_after = lost.run(spec)?.end().since(Time::ZERO);
-            let delay = delays.nearest(gives_up_after + SimDuration::secs(1), spec);
+            let delay = allowed_delays.nearest(gives_up_after + SimDuration::secs(1), spec);
 
             for first in AMBIGUOUS.into_iter().chain([RequestLate]) {
                 let run = Pattern { first, later, loses_lookups, delay }.run(spec)?;
@@ -85,10 +85,12 @@ impl Pattern {
     }
 
     fn plan(self, count: MessageCount) -> FaultPlan {
+        // Each kind of fault ignores the delays that do not concern it.
         let late = MessageDelivery::Delayed(self.delay);
+        let copy_delay = SimDuration::ZERO;
         let call_faults = (1..=count.calls).map(|number| {
             let kind = if number == 1 { self.first } else { self.later };
-            kind.of_call(Call::new(number), late, SimDuration::ZERO)
+            kind.of_call(Call::new(number), late, copy_delay)
         });
         let lost_lookups = if self.loses_lookups { count.lookups } else { 0 };
         FaultPlan {

@@ -1,6 +1,7 @@
 //! The *ordinary events*: a fixed list of everyday faults, such as a 503, that the safety check tries on every policy.
 //!
-//! [`Hazard::ordinary_plan`] gives 12 faults of a call, and 2 of a lookup. A *plan* lists the faults of one run.
+//! A [`Hazard`] is any kind of fault that can be simulated. 12 are ordinary for a call, and 2 for a lookup. A *plan*
+//! lists the faults of one run.
 //!
 //! | Plans | Number |
 //! |---|---|
@@ -8,7 +9,7 @@
 //! | each fault on call 1, and each on call 2 | 24 |
 //! | a lost request or response, and then each fault on call 2 or lookup 1 | 28 |
 //!
-//! Each plan runs as it is, with a slow service, and with a second operation. That makes 159 runs.
+//! Each plan runs in three *variants*: as it is, with a slow service, and with a second operation. That makes 159 runs.
 
 use std::collections::BTreeSet;
 
@@ -131,6 +132,7 @@ fn single_faults(spec: &RunSpec, bounds: &Bounds, target: Call) -> Vec<FaultPlan
 /// The delays that the user has listed, or else only `usual`, shortened if the run has a limit on delays.
 fn delays_to_try(usual: SimDuration, spec: &RunSpec, bounds: &Bounds) -> Vec<SimDuration> {
     match &bounds.delays {
+        // This is the default, with no listed delays. `nearest` then only applies the limit.
         Delays::Critical => vec![bounds.delays.nearest(usual, spec)],
         Delays::Listed(listed) => listed.clone(),
     }

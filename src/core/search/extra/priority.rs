@@ -1,7 +1,8 @@
-//! Which of several failing runs to show. This affects no verdict.
+//! Which of several failing runs to show.
 //!
 //! A run that the client can prevent comes first. For example, if a service takes no keys, a copy made by the network
-//! breaks every client, and so it says nothing about this one.
+//! breaks every client, and so it says nothing about this one. What a client can prevent also depends on
+//! [`key_expiry_margin`], which the recipe shares.
 
 use crate::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
@@ -37,6 +38,7 @@ pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> boo
     plan.calls.iter().any(|fault| match fault.request {
         // The network or a queue delivers the request again, so only the service can recognise the repeat.
         RequestDelivery::Copied { apart: delay, .. } | RequestDelivery::Leased { lease: delay, .. } => {
+            // `holds(delay)` means "lasts longer than `delay`".
             let remembers_key = contract.stores_keys() && contract.retention.holds(delay);
             !remembers_key || runs_repeats_concurrently(contract) || can_outlive_key(settings, delay)
         }

@@ -18,6 +18,7 @@ pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
     for policy in all.clone() {
         push_if_new(&mut all, without_defects(&policy));
     }
+    // A `Strategy` cannot hold a record, so `PerIntent` stands in for the pinned key.
     vary(&mut all, &[KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent], |policy, key| policy.key = key);
     vary(&mut all, &[Verify::None, Verify::LookAlike, Verify::ByKey], |policy, verify| {
         // A candidate with a new lookup asks a person if that lookup fails.

@@ -39,8 +39,8 @@ pub(super) fn collect_times(
         let mut add_time = |time: Time| times_ms.push(time.as_ms());
 
         add_time(at);
-        if let Some(until) = event.what.until() {
-            add_time(until);
+        if let Some(scheduled_end) = event.what.until() {
+            add_time(scheduled_end);
         }
         if matches!(event.what, any_event!(AttemptStarted | HarnessResumed)) {
             pinned_key_deadlines(participants, event.agent, at).for_each(&mut add_time);
@@ -70,6 +70,7 @@ pub(super) fn collect_times(
                 Payload::Lookup { .. } => add_time(at + strategy.timeout),
                 _ => {}
             },
+            // The service begins to process a request.
             EventKind::Began { .. } => key_and_lock_lifetimes.iter().flatten().for_each(|span| add_time(at + *span)),
             EventKind::Committed { .. } | EventKind::Failed { .. } | EventKind::ServiceCrashed { .. } => {
                 key_and_lock_lifetimes.iter().flatten().for_each(|span| add_time(at + *span));
@@ -81,7 +82,8 @@ pub(super) fn collect_times(
                     }
                 }
             }
-            // The end of the backoff itself. The event ends later if `verify_after` extends the wait.
+            // The end of the backoff itself. The pause, whose end was added above, ends later if `verify_after` extends
+            // the wait.
             EventKind::Paused { .. } => {
                 add_time(at + strategy.backoff.pause(attempts.saturating_sub(1), shortest_jitter));
             }
@@ -106,11 +108,12 @@ pub(super) fn collect_times(
 
 /// Adds the times that are known before the run: a repeated turn, each agent's start and crashes, and the outages.
 fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_ms: &mut Vec<u64>) {
+    // `rules` holds the circumstances, such as the model's whole turn running again.
     times_ms.extend(participants.rules().and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
-    for (spec, agent) in participants.agents().zip((0..).map(AgentId)) {
-        times_ms.push(spec.starts_at.as_ms());
-        times_ms.extend(pinned_key_deadlines(participants, agent, spec.starts_at).map(Time::as_ms));
-        times_ms.extend(spec.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
+    for (settings, agent) in participants.agents().zip((0..).map(AgentId)) {
+        times_ms.push(settings.starts_at.as_ms());
+        times_ms.extend(pinned_key_deadlines(participants, agent, settings.starts_at).map(Time::as_ms));
+        times_ms.extend(settings.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
         let circumstance_crash = participants.rules().and_then(|rules| rules.for_agent(agent).circumstance_crash);
         times_ms.extend(circumstance_crash.map(|crash| crash.at.as_ms()));
     }

@@ -56,12 +56,12 @@ impl RandomDelay {
                 let up_to_last = log_uniform_cdf(*from, *to, last.as_ms() + 1);
                 (up_to_last - log_uniform_cdf(*from, *to, first.as_ms())).max(0.0)
             }
-            // This does not occur, because each listed delay gets its own branch.
+            // A delay from a fixed list is simulated at each value, and so never becomes a `RandomDelay`.
             (DelaySource::LateMessage(..), Lateness::Listed(_)) => 1.0,
         }
     }
 
-    /// Fixes the delay at its mean, which keeps the mean time to report correct.
+    /// Fixes the delay at its mean, so that the average time until the agent reports stays correct.
     #[expect(
         clippy::cast_precision_loss,
         clippy::cast_possible_truncation,

@@ -69,8 +69,8 @@ impl Assumptions {
         self.relied_on.iter().any(Assumption::is_for_lack_of_record).then(|| PINNED_KEY_NEEDS_LESS.to_owned())
     }
 
-    /// Whether the client never takes effect, even without a fault. Only a client whose requests the service refuses
-    /// has the assumption `RequestsAccepted`, such as one that sends no key although keys are required.
+    /// Whether the client never takes effect, even without a fault. `RequestsAccepted` is listed only if it is already
+    /// known to be false, as for a client that sends no key although keys are required.
     pub fn never_works(&self) -> bool {
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
@@ -99,7 +99,8 @@ impl ExtraRuns {
             if !listed_indices.insert(*index) {
                 continue;
             }
-            // As evidence, prefer the file's run, then a witness, and then the example.
+            // As evidence, prefer the user's own run, and then a witness, which was built for this one assumption. The
+            // example is the last resort.
             let explains_file_run = file_causes.iter().any(|cause| cause.index == *index);
             let evidence = if explains_file_run { file_failure.clone() } else { self.failing_witness(*index, forbid) };
             let failure = evidence.unwrap_or_else(|| example.clone());
@@ -134,7 +135,7 @@ impl ExtraRuns {
     /// The failure of a client that never takes effect, because the service refuses its requests even without a fault.
     ///
     /// That is neither a duplicate nor a false report, but a search of such a client has tested nothing. So it fails
-    /// every check that forbids at least the usual outcomes. A check that forbids less lets it pass.
+    /// every check that forbids at least duplicates and false successes. A check that forbids less lets it pass.
     pub(crate) fn failure_if_never_works(&self, forbid: &[Forbid]) -> Option<Failure> {
         if !Forbid::USUAL.iter().all(|usual| forbid.contains(usual)) {
             return None;
