@@ -51,6 +51,7 @@ pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, termin
 
 /// Like [`run`], for the walkthrough, which draws each page in full, and its headline in double size if it can.
 pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
+    // If the user's strategy crashes or rewords its retry, the preset strategies do too.
     runtime.app_mut().share_circumstances();
     runtime.app_mut().start_motion();
     terminal::run_with(runtime, choice, &Runtime::EXTENSIONS)
@@ -89,7 +90,8 @@ pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> V
     Phones { address_choice: Some(choice), ..Phones::new(ballot, url, reach) }
 }
 
-/// A flag that is set whenever the talk that `phones` follow is on its summary. The caller may clear it.
+/// A flag that is set whenever the talk that `phones` follow is on its summary, which offers the handout.
+/// The caller may clear it.
 pub fn summary_signal(phones: &Phones) -> Arc<AtomicBool> {
     Arc::clone(&phones.is_handout_offered)
 }

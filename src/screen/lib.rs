@@ -16,6 +16,8 @@
 //! | `app` | Routing, history and Esc |
 //! | `terminal` | All I/O, threads and clocks |
 //! | [`tui`] | The public API under its published paths, and deprecated code |
+//!
+//! The hidden module `internal` has entry points for retryscope's other crates.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests simulate plain scenarios, and read files"))]
 

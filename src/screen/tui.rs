@@ -66,7 +66,7 @@ pub mod choice {
     }
 }
 
-/// The clock's stops and its playback.
+/// The times at which the clock can stop, and its playback.
 pub mod clock {
     pub use crate::runs::clock::{Player, ROUND, end, event_before, next_event, next_stop, stop_before};
 }
@@ -120,7 +120,7 @@ pub mod live {
     pub const LOOK_EVERY: std::time::Duration = POLL_INTERVAL;
 }
 
-/// The state of Search and Map.
+/// The state of the Search and Map tabs.
 pub mod maps {
     pub use crate::keys::Tab;
     pub use crate::screens::search_map::state::Evidence;

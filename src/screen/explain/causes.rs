@@ -91,11 +91,11 @@ impl<'a> History<'a> {
 
         // With two effects, both questions are about `original`. With more, each picks its own earlier effect.
         // "Why was it sent again?" prefers an effect of the same request or agent.
-        let resent = self.earlier_effect_from_closest_sender(duplicate).unwrap_or(original);
-        let Repeat { reason, mut causes } = self.explain_repeat(resent, duplicate);
+        let senders_earlier_effect = self.earlier_effect_from_closest_sender(duplicate).unwrap_or(original);
+        let Repeat { reason, mut causes } = self.explain_repeat(senders_earlier_effect, duplicate);
 
         // "Why did the service not notice?" prefers an effect with the same key, whoever sent it.
-        let overlooked = if have_same_key(original, duplicate) { original } else { resent };
+        let overlooked = if have_same_key(original, duplicate) { original } else { senders_earlier_effect };
         let key_cause = self.why_unrecognised(overlooked, duplicate);
 
         let detail = key_cause.sentence.clone();
@@ -131,7 +131,7 @@ impl<'a> History<'a> {
     ) -> Option<&'c Charge> {
         candidates.max_by_key(|candidate| {
             let is_same_request = match (candidate.request, effect.request) {
-                (Some(one), Some(other)) => self.original_request(one).id == self.original_request(other).id,
+                (Some(one), Some(other)) => self.request_as_sent(one).id == self.request_as_sent(other).id,
                 _ => false,
             };
             let is_same_agent = candidate.agent == effect.agent;
@@ -140,15 +140,15 @@ impl<'a> History<'a> {
         })
     }
 
-    /// The original requests of two deliveries, in the order in which they were sent.
-    fn originals_in_sending_order(self, one: MessageId, other: MessageId) -> [&'a Message; 2] {
-        let mut requests = [self.original_request(one), self.original_request(other)];
+    /// The agents' requests behind two deliveries, in the order in which they were sent.
+    fn requests_in_sending_order(self, one: MessageId, other: MessageId) -> [&'a Message; 2] {
+        let mut requests = [self.request_as_sent(one), self.request_as_sent(other)];
         requests.sort_by_key(|request| request.id);
         requests
     }
 
     /// If `id` is a copy that the network made, the request that the agent sent. Otherwise, the message itself.
-    fn original_request(self, id: MessageId) -> &'a Message {
+    fn request_as_sent(self, id: MessageId) -> &'a Message {
         match self.trace.message(id).payload {
             Payload::Request { copy_of: Some(original), .. } => self.trace.message(original),
             _ => self.trace.message(id),

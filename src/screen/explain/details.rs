@@ -50,7 +50,8 @@ pub(crate) fn prepend_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid
 
 pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph> {
     // Some paragraphs are copied from the text that `retryscope run` prints.
-    let printed = by_topic(trace, disclosure == Disclosure::Outcome);
+    let includes_outcome = disclosure == Disclosure::Outcome;
+    let printed = by_topic(trace, includes_outcome);
     let scenario = trace.scenario();
     let is_simulated = trace.observed().is_none();
 
@@ -106,8 +107,10 @@ fn outcome(trace: &Trace) -> String {
         return caveat.sentences(trace).join(" ");
     }
     let scenario = trace.scenario();
-    let ledger = scenario.task.effect().counted_each(&trace.tally().charged_each(scenario));
-    match trace.kinds().as_slice() {
+    let effects_per_operation = trace.tally().charged_each(scenario);
+    let ledger = scenario.task.effect().counted_each(&effects_per_operation);
+    let outcome_per_agent = trace.kinds();
+    match outcome_per_agent.as_slice() {
         [kind] => format!("{ledger}: {}.", wording::outcome(*kind)),
         kinds => {
             let each =
@@ -188,8 +191,8 @@ fn service(trace: &Trace) -> Vec<Paragraph> {
     let scenario = trace.scenario();
     let rules = sentence(&scenario.task.effect().substitute_nouns(&scenario.contract.describe()));
     let (source, assumptions) = sources(&scenario.contract);
-    let continued = source.into_iter().chain(assumptions).map(|text| (Topic::Continued, text));
-    std::iter::once((Topic::Service, rules)).chain(continued).collect()
+    let under_same_heading = source.into_iter().chain(assumptions).map(|text| (Topic::Continued, text));
+    std::iter::once((Topic::Service, rules)).chain(under_same_heading).collect()
 }
 
 fn network(trace: &Trace) -> String {

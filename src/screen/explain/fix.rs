@@ -56,7 +56,7 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let simulated =
         fix::find(&RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_intent_key_pinned())?;
 
-    // If the service keeps no keys and stays that way, the client must never resend.
+    // If the service keeps no keys, and the fix does not change that, the client must never resend.
     let [_name, _pin, _resend, ask_a_person] = recipe::STEPS;
     if !recorded.contract.stores_keys() && !simulated.changes_service {
         return Some(Fix::new(simulated.spec, "Send once.", ask_a_person, simulated.condition));

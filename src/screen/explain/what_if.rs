@@ -1,4 +1,4 @@
-//! The answers of What if, and the reasons for them.
+//! The answers on the "What if" screen, and the reasons for them.
 
 pub(crate) mod answer;
 mod counterfactual;

@@ -73,7 +73,7 @@ pub(crate) fn summary_fault_descriptions(fault: &Fault) -> Option<[&'static str;
         ["request is slow", "it is slow"],
         ["it arrives twice", "comes twice"],
     ];
-    Fault::presets().iter().zip(WORDS).find(|(main, _)| main.plan == fault.plan).map(|(_, words)| words)
+    Fault::presets().iter().zip(WORDS).find(|(preset, _)| preset.plan == fault.plan).map(|(_, words)| words)
 }
 
 /// A strategy's title as the head of a column. A title that an earlier column has too becomes `own pinned key`.
@@ -101,7 +101,7 @@ pub(crate) fn simulated_circumstances(grid: &Grid) -> Vec<Circumstance> {
     grid.circumstances().into_iter().filter(|circumstance| !left_out.contains(&circumstance)).collect()
 }
 
-/// Whether an agent sent other arguments than its task's, or a model wrote such a call that may never have been sent.
+/// Whether any call, sent or not, has arguments that differ from those of its task.
 pub(crate) fn has_changed_call(run: &Trace) -> bool {
     let differs = |agent, args| *run.args(args) != run.task_of(agent).args;
     run.messages().any(|sent| matches!(sent.payload, Payload::Request { args, .. } if differs(sent.agent, args)))

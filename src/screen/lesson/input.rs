@@ -1,6 +1,6 @@
 //! The data for drawing a screen that can be a lesson page.
 //!
-//! A page plays its run up to a simulated time, the page's *moment*. It may have a *stop* on the way, at which it waits
+//! A page plays its run up to a simulated time, the page's *end*. It may have a *stop* on the way, at which it waits
 //! for the speaker.
 
 use retryscope_core::model::{Text, Time};
@@ -28,7 +28,7 @@ pub(crate) struct PageInput<'a> {
     /// Whether an answer page's run is still playing, so that the answer is not revealed yet.
     pub(crate) is_playing_answer: bool,
     pub(crate) stop: StopProgress,
-    /// Whether the user has stepped the clock away from the page's moment.
+    /// Whether the user has stepped the clock away from the page's end.
     pub(crate) is_clock_off_page_end: bool,
     /// The sentence that replaces the page's text until its run has ended. It introduces the run, or comments on the
     /// stop.
@@ -57,7 +57,6 @@ impl<'a> PageInput<'a> {
         self.open_lesson().is_some_and(LessonState::is_on_selectable_summary)
     }
 
-    /// The page's moment.
     pub(crate) fn page_end_time(&self) -> Time {
         self.lesson.page_end_time(self.view.trace())
     }

@@ -11,7 +11,7 @@ pub struct JoinAddress {
 
 /// The addresses of a room that listens on all interfaces. They change when the computer joins another network.
 pub(crate) struct AddressChoice {
-    /// Returns at least one address, the best first.
+    /// Returns the addresses, the best first.
     find: Box<dyn Fn() -> Vec<JoinAddress>>,
     candidates: Vec<JoinAddress>,
     chosen_index: usize,

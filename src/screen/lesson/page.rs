@@ -29,7 +29,7 @@ use crate::widgets::text_block::{Priority, TextBlock, prose};
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
 pub(crate) const NOTE_ROWS: usize = 4;
 
-/// How to show a link such as `]  Questions from the audience`.
+/// How to show a link such as `]  Questions from the audience`, in which `]` is the key to press.
 #[derive(Clone, Copy)]
 pub(super) enum LinkStyle {
     /// Always shown, and clickable.

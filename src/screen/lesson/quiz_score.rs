@@ -2,8 +2,9 @@
 //!
 //! In a room, a question's score is the share of its votes that were right, so that people who arrive late do not lower
 //! it. The total is the mean of those shares, so that a question with more votes does not weigh more. For example, 5 of
-//! 10 and then 30 of 30 make 75 %. One person who takes the quiz alone, and finishes it, gets every unanswered question
-//! wrong.
+//! 10 and then 30 of 30 make 75 %.
+//!
+//! If one person finishes the quiz alone, skipped questions count as wrong.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,8 +23,8 @@ impl QuestionScore {
     }
 }
 
-/// Turns the counts of each question's answers into scores. They differ only if one person has finished the quiz alone:
-/// a skipped question then scores 0 of 1 instead of 0 of 0.
+/// Turns the counts of each question's answers into scores. A score differs from its count only if one person has
+/// finished the quiz alone: a skipped question then scores 0 of 1 instead of 0 of 0.
 ///
 /// In an unfinished quiz, a question without answers may never have been asked, so it does not count.
 pub fn question_scores(answers: impl IntoIterator<Item = QuestionScore>, is_finished: bool) -> Vec<QuestionScore> {

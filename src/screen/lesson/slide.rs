@@ -6,7 +6,7 @@
 //! |---|---|
 //! | `Text` | Centred text, or a chart if the page has bars |
 //! | `Diagram` | A checklist of what each party to an operation must provide |
-//! | `Code` | A listing, or a *recipe* (numbered steps and a table) if the page has decisions |
+//! | `Code` | A listing, or a *recipe* (numbered steps and a table) if the page has *decisions*, the table's rows |
 
 mod chart;
 mod checklist;
@@ -47,7 +47,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
     match slide {
         Slide::Text { title, link } => {
             let bars = bars(input.lesson.staging());
-            // The headline gets padding only if it then stays within these rows.
+            // The headline gets a blank line above it only if it then stays within these rows.
             let headline_rows = if bars.is_empty() { body.height / 9 } else { body.height / 7 };
             let mut headline = TextBlock::for_screen(area.height);
             headline.add(Priority::Low, [Line::default()]);

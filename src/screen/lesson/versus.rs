@@ -20,9 +20,9 @@ use crate::theme::StyleRole;
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{skip_rows, write};
 
-/// A run with at least this many rows gives one to its title.
+/// A run whose area has at least this many rows gives one to its title.
 const TITLED_FROM_ROWS: u16 = 7;
-/// A run with at least this many rows leaves a blank one below it.
+/// A run whose area has at least this many rows leaves a blank one below it.
 const SPACED_FROM_ROWS: u16 = 10;
 
 /// Draws the page's own run in the upper half, and `other` in the lower half.

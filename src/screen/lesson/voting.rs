@@ -124,7 +124,7 @@ pub struct Phones {
     pub address: String,
     /// Who can join, in a sentence.
     pub reach: &'static str,
-    /// Has no effect: a QR code is always black on white.
+    /// Has no effect: a QR code is always black on white. The field stays because it is released.
     pub has_colours: bool,
     /// The most votes that came from one IP address in the current round.
     pub most_of_one_address: usize,
@@ -180,7 +180,7 @@ impl Phones {
             options: question.options.iter().map(|option| option.text.to_string()).collect(),
             is_second: round == SECOND_ROUND,
         });
-        // Close the question before reading the votes, so that every accepted vote is counted.
+        // Open or close the question before reading the votes, so that every accepted vote is counted.
         if self.open_question != asked {
             self.open_question.clone_from(&asked);
             self.ballot.ask_with_premise(asked, premise(lesson));

@@ -1,7 +1,8 @@
 //! The data that a workshop saves, and the data that it sends to the audience's phones.
 //!
 //! A *workshop's* host leads an audience through a quiz, the lesson, the game's levels and a second quiz. The host's
-//! screen is the *projector*. Each question has two *rounds* of voting, and the server knows each round by a number.
+//! screen is the *projector*. Each question has two *rounds* of voting, before and after a discussion.
+//! The server knows each round by a number.
 //!
 //! Questions and votes go through [`Ballot`](super::voting::Ballot). Everything else that the phones need is in a
 //! [`Broadcast`]. A [`Checkpoint`] lets the workshop resume after a restart.
@@ -111,7 +112,7 @@ pub struct Broadcast {
     pub withholds_lesson: bool,
     /// The two voting rounds of each question of the open quiz.
     pub quiz_rounds: Vec<[u32; 2]>,
-    /// The right votes of the quiz before and the quiz after, once the second has shown its results.
+    /// The answer keys of the quiz before and the quiz after, once the second has shown its results.
     pub right_votes: Option<[Vec<RightVote>; 2]>,
 }
 

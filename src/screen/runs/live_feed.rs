@@ -23,6 +23,7 @@ pub struct Live {
 /// A fault that the user has *armed*: scheduled for the client's next call.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ArmedFault {
+    /// An index into those preset faults that can be injected into a live run.
     pub(crate) preset_index: usize,
     pub(crate) armed_at: Time,
 }

@@ -31,7 +31,7 @@ pub struct WhatIf {
     pub alternatives: Result<Vec<Alternative>, AlternativesError>,
     /// The index of the selected alternative.
     pub alternative: usize,
-    /// The original run and the changed one, side by side. The What if screen always has them.
+    /// The original run and the changed one, side by side. `None` only in the deprecated fault picker.
     pub runs: Option<Runs>,
 }
 
@@ -127,7 +127,7 @@ impl WhatIf {
     }
 }
 
-// The deprecated fault picker of a challenge uses the same type. Unlike the screen, it keeps the present alternative in
+// The deprecated fault picker of a challenge uses the same type. Unlike the screen, it keeps the actual delivery in
 // its list, does not sort that list, and compares no runs.
 impl WhatIf {
     /// Lists all messages except the network's copies of requests, and selects `chosen` or the last one before it.

@@ -19,8 +19,8 @@ pub struct Pace {
     pub(super) duplicate: Duration,
     /// The hold for reading the caption of a turning point. Zero if the screen has no captions.
     pub(super) caption: Duration,
-    /// The hold just before a request with a key arrives, so that people can compare that key. It applies only directly
-    /// after a lesson page has waited for the speaker.
+    /// The hold just before a request with a key arrives, so that people can compare it with the earlier key. It
+    /// applies only directly after a lesson page has waited for the speaker.
     pub(super) comparison: Duration,
     /// The hold at the end.
     pub(super) lead_out: Duration,
@@ -78,7 +78,8 @@ impl Pace {
         ..Self::RUN
     };
 
-    /// A page with a chat. The request is typed during the lead-in, and the reply during the lead-out.
+    /// A page with a chat, such as the talk's opening.
+    /// The request is typed during the lead-in, and the reply during the lead-out.
     pub const OPENING: Self = Self {
         lead_in: ms(600),
         message: ms(200),

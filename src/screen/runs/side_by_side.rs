@@ -13,7 +13,7 @@ pub struct Runs {
     pub rows: Vec<Row>,
     /// The index of the selected row.
     pub row: usize,
-    /// Where the runs part: the earliest divergence from the first run, and the other run's index in [`Self::traces`].
+    /// The earliest divergence from the first run, and the other run's index in [`Self::traces`].
     pub parts: Option<(usize, Divergence)>,
     /// The periods in which nothing happens in any of the runs.
     pub idle: IdlePeriods,

@@ -1,4 +1,5 @@
-//! Cancellable background tasks, so that input never waits for a computation.
+//! Cancellable background tasks, so that input never waits for a computation. They are unrelated to the `task` of a
+//! scenario.
 //!
 //! A screen owns a [`Task`]. Starting the task hands a [`Job`] to the [`Spawner`], which runs it on another thread, the
 //! *worker*. The worker gives snapshots of its result to a [`Publisher`], and the app polls the task for the latest
@@ -43,7 +44,7 @@ impl fmt::Debug for Spawner {
 /// The work of a [`Task`]. Dropping it ends the task without a result.
 pub struct Job {
     /// Identifies the result that the job computes. If two players submit the same fix, their jobs have the same
-    /// subject, and the second job reuses the result of the first.
+    /// subject, and a workshop's queue can run one first so that the other reuses its result.
     pub subject: Option<usize>,
     work: Box<dyn FnOnce() + Send>,
     is_cancelled: Box<dyn Fn() -> bool + Send>,

@@ -1,7 +1,7 @@
 //! The styles of text on the *band*, the grey row that marks the current time in a sequence diagram.
 //!
-//! For example, in the light theme, green text on the band gets a light grey background, and a darker green so that it
-//! stays legible. The default and monochrome themes keep the terminal's background, so they have no grey.
+//! For example, in the light theme, green text on the band gets a light grey background, and turns a darker green to
+//! stay legible. The default and monochrome themes keep the terminal's background, so they have no grey.
 
 use ratatui::style::{Color, Modifier, Style};
 
@@ -31,7 +31,7 @@ impl Appearance {
         faint_role.and_then(|role| self.theme.colour_on_band(role)).or(colour)
     }
 
-    /// A weaker form of [`Self::filled`]: text on the band's grey background, if the theme paints one.
+    /// Text on the band's grey background, if the theme paints one.
     pub(crate) fn shaded(self, role: StyleRole) -> Style {
         if self.theme.band().is_some() { self.on_band(self.line_style(role)) } else { self.line_style(role) }
     }

@@ -120,6 +120,7 @@ fn every_style_of_the_painted_themes_is_legible_in_any_terminal() {
     }
 }
 
+/// Earlier steps are drawn in `Dim`. A contrast of 7 is WCAG's level AAA.
 #[test]
 fn the_text_of_earlier_steps_has_a_contrast_of_7() {
     for theme in [Theme::Light, Theme::Dark, Theme::HighContrast] {
@@ -154,6 +155,7 @@ fn a_duplicate_is_white_on_strong_red() {
     }
 }
 
+/// Cascadia Mono is the font of Windows Terminal.
 /// The list comes from the sources of Cascadia 2407.24, which has all box drawings, blocks and geometric shapes.
 #[test]
 fn cascadia_mono_has_every_glyph() {

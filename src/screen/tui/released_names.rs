@@ -118,7 +118,7 @@ impl LessonState {
 }
 
 impl Poll {
-    /// Hands plus phone votes, by option and round.
+    /// Each option's hands plus phone votes, in the first round and in the second.
     pub fn counted(&self) -> impl Iterator<Item = [u16; 2]> {
         self.totals_by_option()
     }
@@ -152,7 +152,7 @@ impl Grid {
         self.current_run()
     }
 
-    /// This grid with another contract or other sets. The selection is kept if possible.
+    /// This grid with another contract or other sets of strategies and faults. The selection is kept if possible.
     pub fn with(&self, contract: Contract, sets: Sets) -> Self {
         self.with_contract_and_sets(contract, sets)
     }
@@ -179,7 +179,7 @@ impl WhatIf {
         self.alternative_count()
     }
 
-    /// Compares the selected alternative with the original run.
+    /// Compares the selected alternative with `present`, the original run.
     pub fn show(&mut self, present: &Arc<Trace>) {
         self.update_comparison(present);
     }

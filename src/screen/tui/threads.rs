@@ -1,7 +1,7 @@
-//! The published constructors and methods that need threads for background tasks, such as a search.
+//! The released constructors and methods that need threads for background tasks, such as a search.
 //!
 //! Screens do not start threads themselves. Their methods take a `Spawner`, and [`threads`] returns the spawner that
-//! starts real threads. The methods here were published without that parameter, so they supply it.
+//! starts real threads. The methods here were released without that parameter, so they supply it.
 
 use ratatui::layout::Size;
 use retryscope_core::internal::spec::RunSpec;
@@ -24,6 +24,7 @@ impl App {
     /// Simulates a scenario and opens it paused at the start, without starting the lesson.
     pub fn new(scenario: &Scenario, lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
         let mut app = Self::showing(RunSpec::from_scenario(scenario.clone()).simulate()?, lesson, appearance);
+        // If the scenario's strategy crashes or rewords its retry, the preset strategies do too.
         app.share_circumstances();
         Ok(app)
     }

@@ -34,7 +34,7 @@ pub(crate) const GENERATED_COLUMNS: u16 = 49;
 pub(crate) const MARKER_COLUMNS: usize = 4;
 /// The columns of the glyph and the spaces around a flaw's text.
 const FLAW_MARGINS: usize = 6;
-/// The least distance between a line of code and a caption in the same row.
+/// The least distance between a line of code and the listing's title in the same row.
 const CAPTION_GAP: u16 = 2;
 /// The words that are coloured as keywords.
 const KEYWORDS: [&str; 15] =
@@ -230,6 +230,7 @@ fn with_highlighted_code(mut builder: LineBuilder, line: &CodeLine) -> LineBuild
         let style = if line.is_marked || is_key {
             appearance.code()
         } else if is_outside_string && role == StyleRole::Text && KEYWORDS.contains(&token.trim_end()) {
+            // Keywords borrow the colour of requests.
             appearance.style(StyleRole::Request)
         } else {
             appearance.style(role)

@@ -25,7 +25,7 @@ pub(crate) fn split_at_column(area: Rect, columns: u16) -> [Rect; 2] {
     [Rect { width, ..area }, Rect { x: area.x + width, width: area.width - width, ..area }]
 }
 
-/// The middle item, or the later of the two middle ones. It centres a text among the free rows between two arrows.
+/// The middle item, or the later of the two middle ones.
 pub(crate) fn middle<T>(items: impl Iterator<Item = T>) -> Option<T> {
     let mut items: Vec<T> = items.collect();
     if items.is_empty() { None } else { Some(items.swap_remove(items.len() / 2)) }

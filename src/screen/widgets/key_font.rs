@@ -55,6 +55,7 @@ pub(crate) fn columns(text: &str) -> u16 {
 
 /// Draws a text at the top left of an area, clipped to it. An unknown character is a question mark.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str, style: Style) {
+    // There is one bit for each quarter of a cell.
     const UPPER_HALF: u8 = 0b0011;
     const LOWER_HALF: u8 = 0b1100;
     let style = style.remove_modifier(Modifier::UNDERLINED);

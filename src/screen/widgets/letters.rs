@@ -8,9 +8,9 @@ use ratatui::style::{Modifier, Style};
 use super::lines::{capped_u16, replacing_modifiers};
 use crate::theme::Appearance;
 
-/// The size of a letter with one pixel per cell.
+/// The size in cells of a letter with one pixel per cell.
 pub(crate) const FULL_FONT: Size = Size::new(8, 8);
-/// The size of a letter with four pixels per cell.
+/// The size in cells of a letter with four pixels per cell.
 pub(crate) const QUARTER_FONT: Size = Size::new(4, 4);
 
 /// A letter's pixels. Each byte is a row, with its leftmost pixel in the lowest bit.

@@ -67,6 +67,7 @@ pub(crate) fn wrapped(appearance: Appearance, role: StyleRole, text: &str, colum
     styled(appearance, role, wrap_with_urls(text, columns)).collect()
 }
 
+/// Gives every line the role's style.
 pub(crate) fn styled(
     appearance: Appearance,
     role: StyleRole,
@@ -208,7 +209,7 @@ pub(crate) fn capped_u16(cells: usize) -> u16 {
 
 // Formatting values.
 
-/// Formats a countdown, which must change every second even if it is long: `90 s`, `59 min 58 s`, `1 h 5 s`.
+/// Formats a countdown, which must change every second even if it is long: `1.5 s`, `90 s`, `59 min 58 s`, `1 h 5 s`.
 pub(crate) fn precise_duration(span: SimDuration) -> String {
     let seconds = span.as_ms() / 1_000;
     if seconds < 120 {

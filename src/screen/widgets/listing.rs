@@ -66,9 +66,9 @@ impl<'a> Listing<'a> {
             && let Some(verb_row) = self.verb_row()
         {
             let shortened = Self { explanations: vec![vec![verb_row]], ..*self };
-            return shortened.draw_with_explanations(frame, area);
+            return shortened.draw_code_and_steps(frame, area);
         }
-        self.draw_with_explanations(frame, area);
+        self.draw_code_and_steps(frame, area);
     }
 
     /// The rows of the code below its title, and of the steps.
@@ -91,7 +91,7 @@ impl<'a> Listing<'a> {
         Some(row.line())
     }
 
-    fn draw_with_explanations(&self, frame: &mut Frame<'_>, area: Rect) {
+    fn draw_code_and_steps(&self, frame: &mut Frame<'_>, area: Rect) {
         let has_box = self.boxed_rows() <= area.height
             && self.code_fits(area.width.saturating_sub(CODE_INDENT + BOX_SIDE_COLUMNS));
         let spacing = Spacing::within(area.height.saturating_sub(self.boxed_rows()), self);

@@ -2,6 +2,8 @@
 //!
 //! An outcome compares the ledger with the agent's report. For example, a duplicate is *quiet* if the agent reports
 //! "completed", and a *false success* is that report without any effect.
+//!
+//! Some roles, such as `Request` and `Unknown`, are borrowed for their colours, whatever their names say.
 
 use std::fmt::Display;
 
@@ -37,8 +39,7 @@ pub(crate) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
     OutcomeStyle { role, glyph }
 }
 
-/// The outcome whose style is used if the agent's report is also on screen. A loud and a quiet duplicate differ only in
-/// that report, so they then share a glyph.
+/// Treats a loud duplicate as a quiet one, for screens that also show the report. The two differ only in that report.
 pub(crate) const fn merge_duplicate_kinds(kind: OutcomeKind) -> OutcomeKind {
     if matches!(kind, OutcomeKind::LoudDuplicate) { OutcomeKind::QuietDuplicate } else { kind }
 }

@@ -30,7 +30,7 @@ impl Picture {
     pub(crate) fn painted(size: (u16, u16), paint: impl FnOnce(&mut Frame<'_>)) -> Self {
         let mut canvas = Canvas::new(size);
         canvas.paint(paint);
-        canvas.last_frame
+        canvas.latest_frame
     }
 
     pub const fn size(&self) -> (u16, u16) {
@@ -86,7 +86,7 @@ impl Picture {
 /// A reusable render target. Allocating a buffer would cost more than rendering a frame.
 pub struct Canvas {
     terminal: Terminal<TestBackend>,
-    last_frame: Picture,
+    latest_frame: Picture,
     needs_clear: bool,
 }
 
@@ -96,24 +96,24 @@ impl Canvas {
         let area = Rect::new(0, 0, columns, rows);
         let options = TerminalOptions { viewport: Viewport::Fixed(area) };
         let terminal = Terminal::with_options(TestBackend::new(0, 0), options).expect("a buffer");
-        Self { terminal, last_frame: Picture(Buffer::empty(area)), needs_clear: true }
+        Self { terminal, latest_frame: Picture(Buffer::empty(area)), needs_clear: true }
     }
 
     pub const fn size(&self) -> (u16, u16) {
-        self.last_frame.size()
+        self.latest_frame.size()
     }
 
-    /// Renders into `last_frame`, and leaves the previous frame in the terminal's buffer.
+    /// Renders into `latest_frame`, and leaves the previous frame in the terminal's buffer.
     fn paint(&mut self, paint: impl FnOnce(&mut Frame<'_>)) {
         paint(&mut self.terminal.get_frame());
-        std::mem::swap(&mut self.last_frame.0, self.terminal.current_buffer_mut());
+        std::mem::swap(&mut self.latest_frame.0, self.terminal.current_buffer_mut());
     }
 
     /// Renders a frame and returns the escape sequences that update the previous one.
     pub fn update(&mut self, paint: impl FnOnce(&mut Frame<'_>)) -> String {
         self.paint(paint);
         let previous_frame = self.terminal.current_buffer_mut();
-        let changed = previous_frame.diff(&self.last_frame.0);
+        let changed = previous_frame.diff(&self.latest_frame.0);
         let mut update = if std::mem::take(&mut self.needs_clear) { CLEAR_SCREEN.to_owned() } else { String::new() };
         if !changed.is_empty() {
             update += &encode(changed.into_iter());
@@ -132,7 +132,7 @@ impl Canvas {
             let is_doubled = doubled_row.is_some_and(|upper| (upper..=upper + 1).contains(&y));
             let end = if is_doubled { columns / 2 } else { columns };
             let mut next_x = 0;
-            let placed = self.last_frame.cells(y).map(move |(width, cell)| {
+            let placed = self.latest_frame.cells(y).map(move |(width, cell)| {
                 let x = next_x;
                 next_x += width;
                 (x, y, cell)

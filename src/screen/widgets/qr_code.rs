@@ -133,9 +133,10 @@ mod tests {
 
     /// Whether each of four stripes of a cell is dark, from the top. The outer two are gaps that no glyph covers.
     fn stripes(cell: &Span<'_>) -> [bool; 4] {
-        let ground = cell.style.bg == Appearance::qr_code(true).fg;
-        let half = |block: &str| ground != (cell.content == block);
-        [ground, half("▀"), half("▄"), ground]
+        let is_background_dark = cell.style.bg == Appearance::qr_code(true).fg;
+        // A block character inverts its half of the cell.
+        let half = |block: &str| is_background_dark != (cell.content == block);
+        [is_background_dark, half("▀"), half("▄"), is_background_dark]
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Who caused each request of an agent after its first: the agent itself, its SDK, a restart or a person.
+//! Who caused each request of an agent after its first: the agent, its SDK, a restart, a repeated turn or a person.
 //!
 //! The answer is in the *interval*, which is the agent's events between two of its requests. For example, an agent
 //! sends request 1, crashes, resumes without its progress, and sends request 2. The initiator of request 2 is the
@@ -32,7 +32,7 @@ pub(crate) struct Interval<'a> {
     pub(crate) initiator: Initiator,
     /// A restart that lost the agent's progress.
     pub(super) restart: Option<&'a Event>,
-    /// The event that ended the last lookup that failed or found nothing.
+    /// The end of the last unsuccessful lookup.
     pub(super) lookup_end: Option<&'a Event>,
 }
 
@@ -51,7 +51,7 @@ impl<'a> History<'a> {
             match event.what {
                 EventKind::Sent(Message { id, payload: Payload::Request { copy_of: None, .. }, .. }) => {
                     let request = self.trace.message(id);
-                    let initiator = if self.decision_between(previous, request).is_some() {
+                    let initiator = if self.person_decision_between(previous, request).is_some() {
                         Initiator::Person
                     } else if let Some(restart) = restart {
                         // A repeated turn has the same events as a crash. Only the harness's steps tell them apart.

@@ -64,7 +64,7 @@ impl History<'_> {
         }
 
         let keys = (original.key, duplicate.key);
-        // `Key::Intent` is derived from the arguments, so two of them differ only if those changed.
+        // `Key::Intent` combines the operation ID with a hash of the arguments, so it too changes only if they do.
         if are_hashes || matches!(keys, (Some(Key::Intent(_)), Some(Key::Intent(_)))) {
             return "the arguments changed, so their hash gave the retry a new key";
         }
@@ -92,7 +92,7 @@ impl History<'_> {
             return false;
         }
         let (Some(one), Some(other)) = (one.request, other.request) else { return false };
-        let [first, second] = self.originals_in_sending_order(one, other);
+        let [first, second] = self.requests_in_sending_order(one, other);
 
         let between = self.events_after(first).take_while(|event| event.what != EventKind::Sent(*second));
         let mut key_losses =

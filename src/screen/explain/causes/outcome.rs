@@ -83,7 +83,7 @@ impl<'a> History<'a> {
             (self.outcome_sentence(agent, kind), last_cause)
         };
 
-        // The reason for a false success ends in "without a successful response". Leave it out if the agent may have
+        // `reason_for_report` would say "without a successful response". Leave it out if the agent may have
         // seen a success: from a shortcut or, for a recorded client, from one of its other operations.
         let may_have_seen_success = kind == OutcomeKind::FalseSuccess && (has_shortcut || self.trace.has_more_tasks());
         if !may_have_seen_success {
@@ -111,7 +111,7 @@ impl<'a> History<'a> {
         if kind == OutcomeKind::FalseFailure {
             let mut own_effects = self.snapshot.ledger.iter().filter(|charge| charge.agent == agent);
             if let Some(request) = own_effects.find_map(|charge| charge.request) {
-                return Some(self.original_request(request));
+                return Some(self.request_as_sent(request));
             }
         }
 
@@ -119,6 +119,7 @@ impl<'a> History<'a> {
         self.requests_since(agent, first_attempt.started_at).next()
     }
 
+    /// The request that began the agent's last attempt.
     fn last_request(self, agent: AgentId) -> Option<&'a Message> {
         self.requests_since(agent, self.snapshot.last_attempt_of(agent)?.started_at).next()
     }

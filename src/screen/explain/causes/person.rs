@@ -11,7 +11,7 @@ use super::{Cause, History, StageAnchor};
 
 impl<'a> History<'a> {
     /// The decision of "failed" that made an agent send `next`, if one came after `previous`.
-    pub(super) fn decision_between(self, previous: &Message, next: &Message) -> Option<&'a HarnessStep> {
+    pub(super) fn person_decision_between(self, previous: &Message, next: &Message) -> Option<&'a HarnessStep> {
         let decision = steps::latest_person_decision(self.trace, previous.agent, next.sent_at)?;
         if self.is_sent_after(previous, decision) {
             return None;
@@ -36,6 +36,7 @@ impl<'a> History<'a> {
     pub(super) fn decision_of_person(self, agent: AgentId) -> Option<Cause> {
         let decision = steps::latest_person_decision(self.trace, agent, self.snapshot.at)?;
         let clause = match (decision.what, self.trace.spec().person_waits()) {
+            // The person found the effect, and the record accepted their decision. This case also names the wait.
             (StepKind::PersonDecides { found: Some(effect), is_accepted: true }, Some(wait)) => {
                 let effect = self.trace.effect_id(effect);
                 format!("the person waited {}, found {effect} and chose \"completed\"", wait.human())

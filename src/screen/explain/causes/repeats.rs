@@ -26,6 +26,7 @@ impl History<'_> {
         }
 
         // In a long ledger, the latest duplicate may not have been among those compared.
+        // Its closest sender is the same request if possible, or else the same agent.
         if is_truncated && let Some(earlier) = self.earlier_effect_from_closest_sender(latest_duplicate) {
             reasons.push(self.explain_repeat(earlier, latest_duplicate).reason);
         }
@@ -36,7 +37,7 @@ impl History<'_> {
     fn reasons_for_duplicates(self, mut effects: Vec<&Charge>) -> Vec<Reason> {
         // The ledger's order would not do: a late request 1 takes effect after request 2, but is the reason for it.
         // So sort each task's effects by when their requests were sent, with a copy right after its original.
-        effects.sort_by_key(|charge| (charge.task, charge.request.map(|id| (self.original_request(id).id, id))));
+        effects.sort_by_key(|charge| (charge.task, charge.request.map(|id| (self.request_as_sent(id).id, id))));
 
         let mut reasons = Vec::new();
         for (index, effect) in effects.iter().enumerate() {

@@ -80,10 +80,10 @@ impl<'a> History<'a> {
         let (Some(original_delivery), Some(duplicate_delivery)) = (original.request, duplicate.request) else {
             return Repeat::unexplained();
         };
-        let [first, second] = self.originals_in_sending_order(original_delivery, duplicate_delivery);
+        let [first, second] = self.requests_in_sending_order(original_delivery, duplicate_delivery);
 
         if first.id == second.id {
-            // A copy is made after its original, so it has the higher ID.
+            // A copy is made after the request, so it has the higher ID.
             let copy = original_delivery.max(duplicate_delivery);
             return self.explain_redelivery(first, copy);
         }
@@ -94,7 +94,7 @@ impl<'a> History<'a> {
             return Repeat::new(second.agent, Trigger::OtherAgent, clause, causes);
         }
 
-        let took_effect_in_sending_order = self.original_request(original_delivery).id == first.id;
+        let took_effect_in_sending_order = self.request_as_sent(original_delivery).id == first.id;
         let effect = if took_effect_in_sending_order { original } else { duplicate };
         let key_expired_early = self.has_key_expired_early(original, duplicate);
         self.explain_retry(&RepeatedRequest { request: first, effect, key_expired_early }, second)
@@ -103,12 +103,13 @@ impl<'a> History<'a> {
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
         // Only a request that goes through a queue has a lease: the time after which the queue delivers it again.
         let lease = self.trace.lease_of(request);
+        // Count the deliveries of the request.
         // The network makes all its copies at once, so the count can stop at `copy`. A queue can make another at any
         // later time, so its count goes on to the time on the clock.
         let copied_until = if lease.is_some() { self.snapshot.at } else { self.trace.message(copy).sent_at };
         let messages = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= copied_until);
         let deliveries = messages
-            .filter(|message| self.original_request(message.id).id == request.id && self.has_arrived(message))
+            .filter(|message| self.request_as_sent(message.id).id == request.id && self.has_arrived(message))
             .count();
 
         let times = times_in_words(deliveries);
@@ -143,7 +144,7 @@ impl<'a> History<'a> {
     /// Why the request that ends an interval was sent. The causes are the previous request's obstacle, if it had one,
     /// and then the decision to send again.
     ///
-    /// If requests 1 and 3 took effect, the last interval has request 1 as `first`, 2 as `previous` and 3 as `retry`.
+    /// If requests 1 and 3 took effect, the last interval lies between requests 2 and 3, and `first` is request 1.
     ///
     /// The first of these that the interval contains is the reason:
     ///
@@ -159,7 +160,7 @@ impl<'a> History<'a> {
         let obstacle = self.obstacle(previous);
         let mut causes = Vec::from_iter(obstacle.as_ref().map(Obstacle::cause));
 
-        if let Some(decision) = self.decision_between(previous, retry) {
+        if let Some(decision) = self.person_decision_between(previous, retry) {
             let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
             causes.push(Cause::new(decision.at, StageAnchor::Step(*decision), &clause));
             return Repeat::new(agent_id, Trigger::Person, clause, causes);

@@ -16,8 +16,8 @@ use crate::explain::wording::agent_name;
 const ACTIONS_SEARCHED: usize = 32;
 
 impl History<'_> {
-    /// `kind` is the agent's outcome. `None` if the agent had no shortcut.
-    pub(super) fn shortcut(self, agent: AgentId, kind: OutcomeKind) -> Option<Cause> {
+    /// The agent's shortcut, if it had one, as a cause of its outcome.
+    pub(super) fn shortcut(self, agent: AgentId, outcome: OutcomeKind) -> Option<Cause> {
         let trace = self.trace;
 
         // The record ended the call, so the harness sent nothing.
@@ -38,7 +38,7 @@ impl History<'_> {
         for action in trace.service_actions(self.snapshot.at).iter().rev().take(ACTIONS_SEARCHED) {
             if let Some(event) = action.event(trace)
                 && event.agent == agent
-                && let Some(cause) = self.shortcut_at_service(event, kind)
+                && let Some(cause) = self.shortcut_at_service(event, outcome)
             {
                 return Some(cause);
             }
@@ -47,7 +47,7 @@ impl History<'_> {
     }
 
     /// The shortcut that an event of the service gave its agent, if it is a replay or a lookup that found an effect.
-    fn shortcut_at_service(self, event: &Event, kind: OutcomeKind) -> Option<Cause> {
+    fn shortcut_at_service(self, event: &Event, outcome: OutcomeKind) -> Option<Cause> {
         let trace = self.trace;
         let agent = event.agent;
         let noun = &trace.task_of(agent).effect().noun;
@@ -58,7 +58,7 @@ impl History<'_> {
                 format!("the service recognised the key, so there is no second {noun}")
             }
             // This replay returned another operation's effect, or none. It is a cause only if the agent believed it.
-            EventKind::Replayed { request, charge, .. } if self.believed_response_to(agent, kind, request) => {
+            EventKind::Replayed { request, charge, .. } if self.believed_response_to(agent, outcome, request) => {
                 match charge {
                     Some(charge) if *trace.spec().key_of(agent) == KeySource::Hashed => {
                         format!(
@@ -72,7 +72,9 @@ impl History<'_> {
                     None => format!("the service had saved the key without the {noun}, and returned a success"),
                 }
             }
-            EventKind::Read { lookup, found: Some(charge), .. } if self.believed_response_to(agent, kind, lookup) => {
+            EventKind::Read { lookup, found: Some(charge), .. }
+                if self.believed_response_to(agent, outcome, lookup) =>
+            {
                 if is_for_own_task(charge) {
                     format!("the lookup found {}, so a retry was not needed", trace.effect_id(charge))
                 } else {
@@ -85,8 +87,8 @@ impl History<'_> {
     }
 
     /// Whether the agent reported a success at the instant at which the response to a request or lookup reached it.
-    fn believed_response_to(self, agent: AgentId, kind: OutcomeKind, request: MessageId) -> bool {
-        if !matches!(kind, OutcomeKind::Right | OutcomeKind::FalseSuccess) {
+    fn believed_response_to(self, agent: AgentId, outcome: OutcomeKind, request: MessageId) -> bool {
+        if !matches!(outcome, OutcomeKind::Right | OutcomeKind::FalseSuccess) {
             return false;
         }
         self.events_at_report(agent).any(|event| match event.what {

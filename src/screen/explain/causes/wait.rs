@@ -159,6 +159,7 @@ impl<'a> History<'a> {
                     let clause = format!("the service was down when {name} arrived");
                     Some(Obstacle::new(event.at, StageAnchor::Service(request.id), Problem::DroppedInOutage, clause))
                 }
+                // The service works on the request, or holds it behind another with the same key.
                 EventKind::Began { .. } | EventKind::Held { .. } if is_about_request => {
                     Some(self.still_working(request, timeout, &name, &waited))
                 }
@@ -207,6 +208,7 @@ impl<'a> History<'a> {
                 let delay = at.since(message.sent_at);
                 (Problem::Delayed(leg, Some(delay)), format!("{name} took {} to arrive", delay.human()))
             }
+            // The message has not arrived by the time on screen.
             Some(_) => (Problem::Delayed(leg, None), format!("{name} was delayed")),
         };
         Some(Obstacle::new(message.sent_at, StageAnchor::Arrow(message.id), problem, clause))

@@ -8,7 +8,7 @@ use super::harness::{self, LineId};
 use super::{CodeView, diff};
 
 impl CodeView {
-    /// The code for every circumstance that a trick can add, with the line marked that is executing at this time.
+    /// The harness's code, covering every circumstance that a trick can add. The line executing at `at` is marked.
     pub(crate) fn of_game(game: &Game, at: Time) -> Self {
         let trace = game.trace();
         let mut listing = harness::listing(&game.run_for_code_listing(), &trace.scenario().task);
@@ -22,6 +22,7 @@ impl CodeView {
         }
 
         let current = harness::current_line(trace, &Snapshot::at(trace, at));
+        // No line is shown as changed.
         let previous_listing = None;
         Self::generated("Harness code", diff(listing, previous_listing, current), None)
     }

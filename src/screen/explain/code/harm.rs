@@ -1,4 +1,4 @@
-//! Finds the line of generated code that has caused harm in a run, up to the clock.
+//! Finds the line of generated code that has caused harm in a run, up to the time on screen.
 //!
 //! A line that is merely risky is not marked: the same code has no mark in a run that goes well. For example,
 //! `key = new_key()` gets the note `new every time` only once two keys have led to two charges.
@@ -39,6 +39,7 @@ impl<'a> Repeat<'a> {
 /// The line of the harness that sent a repeat without the first request's key, or that wrongly skipped an operation.
 pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<harness::LineId>> {
     if !snapshot.is_duplicate() && harness::has_skipped_an_operation(trace, snapshot) {
+        // `if args in succeeded` has mistaken a second operation for a retry.
         return Some(Flaw { id: harness::LineId::Cache, note: "wrong" });
     }
 
@@ -48,8 +49,8 @@ pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
     if trace.strategy_of(original.agent) != strategy || trace.strategy_of(duplicate.agent) != strategy {
         return None;
     }
-    let is_fault_of_service = have_same_key(original, duplicate) || !trace.scenario().contract.stores_keys();
-    if is_fault_of_service {
+    let is_service_to_blame = have_same_key(original, duplicate) || !trace.scenario().contract.stores_keys();
+    if is_service_to_blame {
         return None;
     }
 
@@ -70,6 +71,7 @@ pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
         KeyPolicy::PerAttempt => "new every time",
         KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => "lost in a crash",
         KeyPolicy::PerRun => "new in each run",
+        // `KeyPolicy` has no variant for a hashed key, which therefore appears as `PerIntent`.
         KeyPolicy::PerIntent if trace.spec().key().is_hashed() => "new if reworded",
         KeyPolicy::PerIntent | KeyPolicy::AfterFirst | KeyPolicy::None => return None,
     };
@@ -82,6 +84,7 @@ pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
     let contract = &trace.scenario().contract;
 
     let Some(Repeat { original, duplicate }) = Repeat::first_in(snapshot) else {
+        // If the key is committed before the effect, a crash between the two loses the effect.
         return has_lost_effect_in_crash(trace, snapshot).then_some(Flaw { id: SaveFirst, note: "its own commit" });
     };
     if !have_same_key(original, duplicate) {

@@ -142,6 +142,7 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<LineId> {
             Some(if saves_key_after_effect { LineId::Save } else { LineId::Effect })
         }
         any_event!(Began | Committed | Failed) => Some(LineId::Effect),
+        // The listing has no line for these events.
         any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)
         | attempt_event!()
         | agent_event!()
@@ -172,11 +173,14 @@ mod tests {
         for contract in Contract::all().into_iter().chain(custom.map(|text| json::from_str(text).unwrap())) {
             let lines = listing(&contract);
             assert!(lines.is_sorted_by(|a, b| a.id < b.id), "{lines:?}");
-            let runs = Fault::all().into_iter().flat_map(|fault| Strategy::presets().map(|own| (own, fault.clone())));
+            let runs = Fault::all()
+                .into_iter()
+                .flat_map(|fault| Strategy::presets().map(|strategy| (strategy, fault.clone())));
             for (strategy, fault) in runs {
                 let trace =
                     simulate(&Scenario { contract: contract.clone(), ..Scenario::new(strategy, fault) }).unwrap();
                 let actions = trace.service_actions(trace.end());
+                // Check the last action of each instant.
                 for action in actions.chunk_by(|a, b| a.at == b.at).filter_map(<[_]>::last) {
                     let expected = match action.event(&trace).unwrap().what {
                         any_event!(Committed | Began) => "ledger.add",

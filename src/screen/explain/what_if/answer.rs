@@ -24,6 +24,7 @@ use crate::explain::wording;
 pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> Vec<String> {
     let phrases = match answer {
         Ok(ending) => {
+            // With several operations, a phrase such as "1 charge too many, 1 missing" says more than the total.
             let is_final = true;
             let uneven = wording::uneven_counts(effect, &ending.counts, is_final);
             return uneven.unwrap_or_else(|| ending.phrases(effect).into());

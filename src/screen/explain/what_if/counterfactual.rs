@@ -15,7 +15,7 @@ use super::facts::Facts;
 
 /// How a run ends once its harness is told how long the service really keeps a key.
 #[derive(Clone, Copy)]
-pub(super) struct TrueLifetime {
+pub(super) struct OutcomeWithTrueLifetime {
     /// Whether the corrected lifetime is zero, so that the harness never resends.
     pub(super) sends_once: bool,
     pub(super) asks_person: bool,
@@ -36,7 +36,7 @@ impl Facts<'_> {
     pub(super) fn same_key_would_help(self) -> bool {
         let with_one_key = |parts: &mut Parts| {
             // Remove both ways in which a retry's arguments can change, and derive the key from the first arguments.
-            parts.circumstances.retain(|one| one.kind() != CircumstanceKind::Rewording);
+            parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
             parts.base_scenario.strategy.drift = None;
             parts.set_key(KeySource::PerIntent);
         };
@@ -53,7 +53,7 @@ impl Facts<'_> {
     }
 
     /// Whether the operation would have had more effects with a hash in place of the record.
-    pub(super) fn record_prevents_effect(self) -> bool {
+    pub(super) fn pinning_prevents_effect(self) -> bool {
         self.holds_without_record(|hashed| hashed.effect_count() > self.effect_count())
     }
 
@@ -63,13 +63,13 @@ impl Facts<'_> {
     }
 
     /// Whether more requests would have been sent without the record.
-    pub(super) fn record_prevents_request(self) -> bool {
+    pub(super) fn pinning_prevents_request(self) -> bool {
         self.holds_without_record(|hashed| hashed.total_request_count() > self.total_request_count())
     }
 
     /// Tries the fix for a harness that relies on a pinned key for longer than the service keeps it. `None` unless a
     /// shorter lifetime alone makes every report honest.
-    pub(super) fn with_true_lifetime(self) -> Option<TrueLifetime> {
+    pub(super) fn with_true_lifetime(self) -> Option<OutcomeWithTrueLifetime> {
         let assumed_lifetime = self.pin()?.key_lifetime;
         // Take the lifetime from the fix that the Why screen shows.
         let fix = fix::find(self.trace.spec())?;
@@ -82,7 +82,10 @@ impl Facts<'_> {
         if !outcome.is_honest() {
             return None;
         }
-        Some(TrueLifetime { sends_once: fixed_pin.sends_once(), asks_person: outcome == OutcomeKind::HonestUnknown })
+        Some(OutcomeWithTrueLifetime {
+            sends_once: fixed_pin.sends_once(),
+            asks_person: outcome == OutcomeKind::HonestUnknown,
+        })
     }
 
     fn holds_if_keys_are_ignored(self, claim: impl FnOnce(Facts<'_>) -> bool) -> bool {

@@ -24,7 +24,7 @@ pub(super) struct Facts<'a> {
 
 impl<'a> Facts<'a> {
     /// The source of the key on every request. `None` if an SDK retries without it.
-    pub(super) fn key(self) -> Option<&'a KeySource> {
+    pub(super) fn key_source_of_all_requests(self) -> Option<&'a KeySource> {
         let sdk_drops_key = self.trace.scenario().strategy.transport.as_ref().is_some_and(|sdk| !sdk.repeats_key);
         if sdk_drops_key { None } else { Some(self.trace.spec().key()) }
     }
@@ -34,11 +34,11 @@ impl<'a> Facts<'a> {
     }
 
     pub(super) fn has_key_per_attempt(self) -> bool {
-        self.key().is_some() && self.trace.scenario().strategy.key == KeyPolicy::PerAttempt
+        self.key_source_of_all_requests().is_some() && self.trace.scenario().strategy.key == KeyPolicy::PerAttempt
     }
 
     pub(super) fn has_hashed_key(self) -> bool {
-        self.key() == Some(&KeySource::Hashed)
+        self.key_source_of_all_requests() == Some(&KeySource::Hashed)
     }
 
     pub(super) fn has_pinned_key(self) -> bool {
@@ -46,7 +46,7 @@ impl<'a> Facts<'a> {
     }
 
     pub(super) fn pin(self) -> Option<&'a Pin> {
-        self.key()?.pin()
+        self.key_source_of_all_requests()?.pin()
     }
 
     pub(super) fn looks_up_before_retry(self) -> bool {
@@ -199,6 +199,7 @@ impl<'a> Facts<'a> {
         })
     }
 
+    /// Who caused the agent's second request, such as the agent itself, its SDK or a person.
     pub(super) fn initiator_of_second_request(self) -> Option<Initiator> {
         let snapshot = Snapshot::at(self.trace, self.trace.end());
         let history = History { trace: self.trace, snapshot: &snapshot };

@@ -51,6 +51,7 @@ pub(crate) fn of_caveat(caveat: Caveat, changed: &Trace) -> String {
     match caveat {
         // The headline already says that the effect is not the intended one.
         Caveat::OtherArguments(_) => detail,
+        // `LeftOut` means that a circumstance could not be simulated.
         Caveat::LateRequest(_) | Caveat::LeftOut => format!("{statement} {detail}"),
     }
 }

@@ -90,7 +90,8 @@ impl<'a> Comparison<'a> {
                 .pad_to(topic_columns);
             for (score, role) in scores.iter().zip([StyleRole::Dim, StyleRole::Good]) {
                 let permille = u64::from(score.right) * 1_000 / u64::from(score.of.max(1));
-                row = row.text(StyleRole::Text, format!("{:>7} ", percent(score.share())));
+                row = row
+                    .text(StyleRole::Text, format!("{:>width$} ", percent(score.share()), width = SHARE_COLUMNS - 1));
                 row = row.bar(role, bar_columns, permille, Glyph::Bar, Glyph::Dot);
             }
             rows.push(row.line());

@@ -43,7 +43,7 @@ pub(super) fn add_above_stage(
     question: &ResolvedQuestion,
     columns: usize,
 ) {
-    // A question without a picture also gets here, while the run that answers it plays. Its premise was written for a
+    // A question without a picture gains a stage while the run that answers it plays. Its premise was written for a
     // whole page, and is too long to stay above the stage.
     let sentences = match &input.lesson.beat().say[..] {
         [.., last_sentence] if input.lesson.asks_without_picture() => std::slice::from_ref(last_sentence),

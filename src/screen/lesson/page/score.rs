@@ -58,7 +58,7 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
         None => {}
     }
 
-    // A quiz with hidden answers gains its answer pages when this page is turned.
+    // If the answers are hidden, their pages are added only when this page is turned, so `is_at_end` is not enough.
     let answers_follow = lesson.hides_quiz_answers() || !lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
         add_footnote(StyleRole::Text, "The lesson follows on the next page.");
@@ -123,6 +123,7 @@ fn score_sentences(score: &Score) -> Vec<String> {
     if score.answered > 0 {
         sentences.push(format!("You got {} of {} right{skipped}.", score.right, score.answered + score.skipped));
     }
+    // A room may vote again after a discussion. Only the first votes count here.
     if let Some(percent) = score.percent_right(Score::ALL_FIRST_ROUNDS) {
         // Only the first sentence mentions the skipped questions.
         let skipped = if score.answered > 0 { "" } else { &skipped };

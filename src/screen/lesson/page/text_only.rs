@@ -45,7 +45,7 @@ fn lay_out_text(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
 }
 
 /// Adds the sentences that set the question up, and then the question. The last sentence is the situation that is asked
-/// about, so it stands out from the background before it.
+/// about, so it stands out from the sentences before it.
 fn add_question(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let beat = input.lesson.beat();
     let sentences = &beat.say;

@@ -94,8 +94,8 @@ struct BlankRows {
 impl BlankRows {
     /// Hands out the spare rows to the most useful places first.
     fn within(mut spare: u16, bar_count: u16, font: Size) -> Self {
-        let first_gap = (spare / bar_count).min(1);
-        spare -= first_gap * bar_count;
+        let base_gap = (spare / bar_count).min(1);
+        spare -= base_gap * bar_count;
 
         let below_title = spare.min(1);
         spare -= below_title;
@@ -104,9 +104,9 @@ impl BlankRows {
         let below_label = if font == NORMAL { 0 } else { (spare / bar_count).min(1) };
         spare -= below_label * bar_count;
 
-        // The gaps grow by up to two more rows, as long as the bottom of the page keeps as many.
+        // The gaps grow by up to two more rows. The `+ 1` reserves the same share for the bottom of the page.
         let extra_gap = (spare / (bar_count + 1)).min(2);
-        Self { below_title, below_label, between_bars: first_gap + extra_gap }
+        Self { below_title, below_label, between_bars: base_gap + extra_gap }
     }
 }
 

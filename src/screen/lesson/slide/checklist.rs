@@ -1,4 +1,4 @@
-//! The five parties to an operation, and what each must provide.
+//! The five parties to an operation, and what each must provide. The first two look like this:
 //!
 //! ```text
 //!  □  Model     proposes the call

@@ -134,8 +134,8 @@ fn draw_decisions(
     skip_rows(area, height)
 }
 
-/// One row for each decision. As the box gets narrower, the results are shortened first. Then the responses lose their
-/// details, and last of all the responses are truncated.
+/// One row for each decision. In a narrow box, the responses' details take priority over long results. The responses
+/// themselves are truncated only as a last resort.
 fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Line<'static>> {
     let result_labels = decisions.iter().map(|decision| decision.then.long_and_short_label());
     let long_result_columns = widest(result_labels.clone().map(|[long, _]| width(long)));
@@ -220,6 +220,7 @@ impl Spacing {
         spacing.between_steps += spare.take_one_for_each(step_gaps);
 
         let SpareRows(unused) = spare;
+        // Place the recipe a little above the centre.
         Self { above_all: unused / 3, ..spacing }
     }
 }

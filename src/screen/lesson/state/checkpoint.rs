@@ -1,4 +1,4 @@
-//! The part of a lesson's state that outlives the program: its page and its answers. The room's server keeps the votes.
+//! The part of a lesson's state that outlives the program: its page and its answers. The server keeps phone votes.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,9 +15,11 @@ pub(crate) struct LessonCheckpoint {
     shows_answers: bool,
     /// Whether the talk has reached its end, after which phones may save the lesson.
     has_reached_ending: bool,
+    /// Whether all keys except the presentation keys are disabled.
     is_locked: bool,
     /// One for each question.
     polls: Vec<PollCheckpoint>,
+    /// The quiz results as last written to a file.
     saved: Option<SavedResults>,
 }
 

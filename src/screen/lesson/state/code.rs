@@ -51,22 +51,23 @@ impl LessonState {
     /// Whether a page that does not ask for code shows the harness as a diff from the previous policy.
     fn shows_diff_by_default(&self, current: &Policy) -> bool {
         // If any page asks for code, only such pages get a diff. The runs of a quiz are unrelated, so they get none.
-        let lesson_asks_for_code = self.staging.iter().any(|beat| beat.page.code.is_some());
+        let lesson_asks_for_code = self.beat_stagings.iter().any(|beat| beat.page.code.is_some());
         if lesson_asks_for_code || self.is_reviewing_quiz() {
             return false;
         }
 
         // Only a new policy gets a diff. In the sequence A, B, B, A, both pages of B do, and the return to A does not.
-        let mut earlier_policies = self.runs_so_far().map(|run| run.policy()).skip_while(|policy| policy == current);
+        let mut earlier_policies =
+            self.runs_latest_first().map(|run| run.policy()).skip_while(|policy| policy == current);
         earlier_policies.all(|policy| policy != *current)
     }
 
     fn latest_run_with_other_policy(&self, current: &Policy) -> Option<RunSpec> {
-        self.runs_so_far().find(|run| run.policy() != *current)
+        self.runs_latest_first().find(|run| run.policy() != *current)
     }
 
-    /// The runs of the beats so far, latest first.
-    fn runs_so_far(&self) -> impl Iterator<Item = RunSpec> {
+    /// The runs of the beats so far.
+    fn runs_latest_first(&self) -> impl Iterator<Item = RunSpec> {
         (0..=self.page().beat).rev().map(|beat| self.run_of_beat(beat))
     }
 

@@ -59,8 +59,8 @@ impl LessonCheckpoint {
 
         // Never pass a question whose answer is still hidden, or the end of the main lesson.
         let last_main_page = lesson.main_page_count() - 1;
-        let first_unrevealed_page = current.pages().nth(self.revealed_questions()).unwrap_or(last_main_page);
-        self.page = moved_page.min(first_unrevealed_page).min(last_main_page);
+        let first_unrevealed_question_page = current.pages().nth(self.revealed_questions()).unwrap_or(last_main_page);
+        self.page = moved_page.min(first_unrevealed_question_page).min(last_main_page);
     }
 
     /// Whether `questions` has as many entries as the talk had asked. A list from [`QuestionBeats::of_rounds`] is too
@@ -69,6 +69,7 @@ impl LessonCheckpoint {
         let QuestionBeats(beats) = questions;
         let revealed = self.revealed_questions();
         // The page index of a question is its beat, plus one for each answer page before it.
+        // For example, after two revealed answers, the question of beat 5 is on page 7.
         let was_asking_last = beats.last().is_some_and(|beat| beat + revealed == self.page);
         let reached = if was_asking_last { revealed + 1 } else { revealed };
         beats.len() == reached

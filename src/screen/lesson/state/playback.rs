@@ -87,6 +87,7 @@ impl LessonState {
         let span = if is_still {
             Span::between(end, end)
         } else {
+            // `hide` lists columns of the stage. A pause at an event in a hidden column would give that event away.
             Span { start, end, is_agent_only: !staging.hide.is_empty(), stop: self.stop(runs) }
         };
         let schedule = Schedule::new(runs, pace, span);

@@ -27,7 +27,7 @@ pub struct Poll {
     pub is_closed: bool,
     /// The index of the selected option. In a room, hands are counted for this option.
     pub choice: Option<usize>,
-    /// The voting round: 0 before discussion, 1 after it.
+    /// The voting round: 0 before discussion, 1 after it. The name is released.
     pub count: usize,
     /// Raised hands, by option and round.
     pub hands: Vec<[u16; 2]>,
@@ -46,7 +46,7 @@ pub struct Score {
     pub skipped: usize,
     /// How many questions the lesson has.
     pub all: usize,
-    /// Vote totals: the first round of all questions, then the first and second rounds of those that had both.
+    /// Hands plus phone votes: the first round of all questions, then each round of those that had two.
     pub hands: [u32; 3],
     /// The right votes among each of those three totals.
     pub hands_right: [u32; 3],

@@ -1,6 +1,6 @@
 //! A lesson that is taken as a quiz.
 //!
-//! A quiz has two phases, and `pages` holds only the pages of the current phase. Paging on from the results starts the
+//! A quiz has two phases, and `pages` holds only the pages of the current phase. Leaving the results page starts the
 //! review. With two questions:
 //!
 //! | Phase | Pages |
@@ -25,7 +25,7 @@ impl LessonState {
     }
 
     pub(crate) fn quiz_of_talk(talk: Talk) -> Self {
-        let mut quiz = Self { staging: talk.staging, ..Self::new(talk.lesson) };
+        let mut quiz = Self { beat_stagings: talk.staging, ..Self::new(talk.lesson) };
         quiz.start_quiz_questions();
         quiz
     }

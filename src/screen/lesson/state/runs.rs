@@ -21,7 +21,7 @@ impl LessonState {
             return (self.run_of_beat(page.beat), beat.at);
         };
 
-        let staged_run = self.staging.get(page.beat).and_then(lesson::answer_run);
+        let staged_run = self.beat_stagings.get(page.beat).and_then(lesson::answer_run);
         let answer_run = match (staged_run, &question.reveal_run) {
             (Some(run), _) => run.clone(),
             (None, Some(scenario)) => RunSpec::from_scenario(scenario.clone()),
@@ -44,7 +44,7 @@ impl LessonState {
     /// The inputs of a beat's run. A lesson that was opened from a bare `Lesson` has no staging, so its scenario is
     /// used.
     pub(super) fn run_of_beat(&self, beat: usize) -> RunSpec {
-        let spec = self.staging.get(beat).and_then(lesson::run);
+        let spec = self.beat_stagings.get(beat).and_then(lesson::run);
         spec.cloned().unwrap_or_else(|| RunSpec::from_scenario(self.lesson.beats[beat].scenario.clone()))
     }
 
@@ -68,6 +68,7 @@ impl LessonState {
         let mut runs_of_tool = (0..self.lesson.beats.len())
             .map(|beat| self.run_of_beat(beat))
             .filter(|run| run.base_scenario().task.tool == *tool);
+        // A rewording is either a circumstance of the run or a setting of its strategy.
         runs_of_tool.find_map(|run| run.rewording().cloned().or_else(|| rewording_in(run.base_scenario())))
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! A lesson plans a duration for each chapter, which its pages share evenly. The first page can stay up while people
 //! arrive, so both the talk timer and the schedule start when that page is turned. For example, if the first chapter
-//! has three pages and 90 s, page 2 has the *slot* from 0:00 to 0:30, and page 3 from 0:30 to 1:00.
+//! has three pages and 90 s, page 2 has the *slot* from 0:00 to 0:30, and page 3 from 0:30 to 1:00. The first
+//! page's 30 s are not counted.
 
 use retryscope_core::internal::lesson::chapter_duration;
 use serde::{Deserialize, Serialize};
@@ -56,6 +57,6 @@ impl LessonState {
     fn planned_ms(&self, index: usize) -> Option<u64> {
         let beat = self.pages[index].beat;
         let pages = self.pages_of_chapter(self.lesson.beats[beat].chapter).len();
-        Some(chapter_duration(self.staging.get(beat)?)?.as_ms() / pages as u64)
+        Some(chapter_duration(self.beat_stagings.get(beat)?)?.as_ms() / pages as u64)
     }
 }

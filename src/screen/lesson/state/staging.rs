@@ -22,7 +22,7 @@ impl LessonState {
     }
 
     pub(super) fn staging_of(&self, page: Page) -> &Staging {
-        match (self.staging.get(page.beat), page.kind) {
+        match (self.beat_stagings.get(page.beat), page.kind) {
             (Some(staging), PageKind::Text | PageKind::Question) => &staging.page,
             (Some(staging), PageKind::Answer) => &staging.answer,
             (None, _) | (_, PageKind::Results) => &DEFAULT_STAGING,
@@ -36,7 +36,7 @@ impl LessonState {
 
     /// Whether one of the pages is a recipe.
     pub(crate) fn has_recipe(&self) -> bool {
-        self.staging.iter().any(|beat| !decisions(&beat.page).is_empty())
+        self.beat_stagings.iter().any(|beat| !decisions(&beat.page).is_empty())
     }
 
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
@@ -51,14 +51,14 @@ impl LessonState {
 
     /// Whether the current beat is a question whose own page has no picture.
     pub(crate) fn asks_without_picture(&self) -> bool {
-        let is_hidden = self.staging.get(self.page().beat).is_some_and(|beat| lesson::hides_picture(&beat.page));
+        let is_hidden = self.beat_stagings.get(self.page().beat).is_some_and(|beat| lesson::hides_picture(&beat.page));
         is_hidden && self.beat().question.is_some()
     }
 
     /// The presenter note of the current page. An answer page without a note uses its question's note.
     pub(crate) fn note(&self) -> Option<&Text> {
         if self.page().kind == PageKind::Answer
-            && let Some(note) = self.staging.get(self.page().beat).and_then(answer_note)
+            && let Some(note) = self.beat_stagings.get(self.page().beat).and_then(answer_note)
         {
             return Some(note);
         }
@@ -101,10 +101,9 @@ impl LessonState {
                 texts.extend(sentences);
                 texts.extend(roles.each().map(|(name, provides)| Text::new(&format!("{name}: {provides}."))));
             }
-            // The only other slide is `Slide::Code`. Without sentences, it is described by its title.
-            Some(slide) if sentences.is_empty() => {
-                let title = match (slide, &staging.code) {
-                    (Slide::Code, Some(Code::Own(listing))) => listing.title.clone(),
+            Some(Slide::Code) if sentences.is_empty() => {
+                let title = match &staging.code {
+                    Some(Code::Own(listing)) => listing.title.clone(),
                     _ => None,
                 };
                 texts.push(title.unwrap_or_else(|| Text::new("A page of code.")));

@@ -35,6 +35,7 @@ impl LessonState {
 
     /// Whether this is the last summary of the current part, in which the user can select a run and open it.
     pub(crate) fn is_on_selectable_summary(&self) -> bool {
+        // A summary's beat can also have a question page.
         self.page().kind != PageKind::Question
             && self.last_summary_in(self.pages_of_current_part()) == Some(self.page_index)
     }

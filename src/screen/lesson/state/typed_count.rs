@@ -42,6 +42,7 @@ impl LessonState {
 
         if let Some(digit) = keys::digit(key).and_then(|digit| digit.to_digit(10)) {
             let typed_so_far = if typed.is_edited { u32::from(*hands) } else { 0 };
+            // A digit that would exceed the maximum is ignored.
             if let Ok(count @ ..=HANDS_MAX) = u16::try_from(typed_so_far * 10 + digit) {
                 *hands = count;
             }

@@ -78,7 +78,7 @@ pub enum Action {
     Upward(StepDirection),
     /// Switches the map between coarse and fine cells.
     Grain,
-    /// Opened the Odds tab, and now names the command that replaces it.
+    /// Shows a message that points to `retryscope odds`. The Odds tab was removed.
     Odds,
     Export,
     Edit,

@@ -64,7 +64,7 @@ macro_rules! conversions {
             pub(super) const fn to_current(self) -> Context {
                 match self {
                     $(Self::$released => Context::$current,)*
-                    // These tabs of the Search and Map screen were removed. Its context has the keys that all tabs
+                    // These tabs of the Search and Map screen were removed. They get the keys that all its tabs
                     // share.
                     Self::Policies | Self::Odds => Context::SearchAndMap,
                 }

@@ -1,4 +1,4 @@
-//! The geometry of the horizontal timeline that earlier releases drew. No screen uses it.
+//! The geometry of the horizontal timeline that earlier releases drew. No screen uses it, but it is released.
 
 pub mod axis;
 pub mod band;

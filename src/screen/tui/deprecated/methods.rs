@@ -201,13 +201,13 @@ impl Challenges {
     }
 
     #[deprecated(note = "a challenge is played as a game, and has no fault picker")]
-    #[expect(deprecated, reason = "its later name")]
+    #[expect(deprecated, reason = "the method that replaced it is deprecated too")]
     pub fn placing(&self) -> Option<&WhatIf> {
         self.fault_picker()
     }
 
     #[deprecated(note = "a challenge is played as a game, and has no fault picker")]
-    #[expect(deprecated, reason = "its later name")]
+    #[expect(deprecated, reason = "the method that replaced it is deprecated too")]
     pub fn turn_placing(&mut self, trace: &Trace) {
         self.toggle_fault_picker(trace);
     }

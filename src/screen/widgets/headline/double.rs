@@ -51,13 +51,14 @@ pub(crate) fn enlarge(buffer: &mut Buffer, headline: Rect, background: Style) ->
         let mut row = (0..buffer.area.width).map(|x| Position::new(x, y));
         row.all(|position| headline.contains(position) || buffer.cell(position) == Some(&blank))
     };
-    let upper = [words.y.checked_sub(1)?, words.y].into_iter().find(|y| is_row_free(*y) && is_row_free(y + 1))?;
+    let upper_row_candidates = [words.y.checked_sub(1)?, words.y];
+    let upper = upper_row_candidates.into_iter().find(|y| is_row_free(*y) && is_row_free(y + 1))?;
 
-    let margin = buffer[headline.as_position()].clone();
+    let padding_cell = buffer[headline.as_position()].clone();
     let mut line = vec![blank.clone(); start.into()];
-    line.push(margin.clone());
+    line.push(padding_cell.clone());
     line.extend(words.positions().map(|position| buffer[position].clone()));
-    line.push(margin);
+    line.push(padding_cell);
     line.resize(visible_columns.into(), blank.clone());
     // A write beyond the visible half would wrap. `Cell::EMPTY` matches a cleared screen, so it is never written.
     line.resize(buffer.area.width.into(), Cell::EMPTY);

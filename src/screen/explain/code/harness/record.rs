@@ -76,7 +76,8 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     let mut lines = Vec::new();
 
     // Of the results that the strategy calls a failure, keep those that can prove that their attempt had no effect.
-    // A timeout, for example, cannot.
+    // A timeout cannot. `RESET` can, because it also covers a refused connection. A 429 may answer an SDK's hidden
+    // retry of a request that has charged, so only a harness that could otherwise never resend trusts it.
     let mut provable_failures = results_leading_to(strategy, &[Reaction::Fail]);
     provable_failures
         .retain(|result| [REFUSED, RESET].contains(result) || (*result == RATE_LIMITED && pin.sends_once()));

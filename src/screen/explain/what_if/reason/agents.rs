@@ -32,7 +32,7 @@ pub(super) fn restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String>
         "The hash survives only because the restarted agent uses the same words as before."
     } else if is_resent_harmlessly && changed.has_pinned_key() && changed.key_prevents_effect() {
         "The key was saved before request 1, so the restarted agent sends the same key, and the service acts once."
-    } else if is_blocked && changed.record_prevents_request() {
+    } else if is_blocked && changed.pinning_prevents_request() {
         "The call was saved before request 1, so the restarted harness finds it, sends nothing and asks a person."
     } else {
         return None;
@@ -143,7 +143,7 @@ pub(super) fn second_worker(changed: Facts<'_>) -> Option<String> {
         "Each worker's model has its own words, so the two hashes differ, and the service acts for both."
     } else if has_stable_hash && acts_once && changed.has_sent(second_worker) && changed.key_prevents_effect() {
         "The two hashes are equal only because both workers use exactly the same words."
-    } else if has_waited && changed.record_prevents_request() {
+    } else if has_waited && changed.pinning_prevents_request() {
         "The second worker finds the first one's request in the record, so it waits and sends nothing."
     } else if changed.has_pinned_key() && acts_once && changed.has_sent(second_worker) && changed.key_prevents_effect()
     {

@@ -7,7 +7,7 @@
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::trace::{Refusal, Response};
 
-use crate::explain::what_if::counterfactual::TrueLifetime;
+use crate::explain::what_if::counterfactual::OutcomeWithTrueLifetime;
 use crate::explain::what_if::facts::Facts;
 
 /// What if the service ignores keys?
@@ -85,7 +85,7 @@ pub(super) fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> 
 /// A harness resends for as long as it believes that the service keeps a key: the key's *lifetime*. This simulates the
 /// run with that belief corrected. `None` if that does not fix the run.
 fn advice_to_stop_resending(after: Facts<'_>) -> Option<String> {
-    let TrueLifetime { sends_once, asks_person } = after.with_true_lifetime()?;
+    let OutcomeWithTrueLifetime { sends_once, asks_person } = after.with_true_lifetime()?;
     let limit = if sends_once { "send once" } else { "stop in time" };
     let person = if asks_person { " and ask a person" } else { "" };
     Some(format!("tell the harness to {limit}{person}"))
@@ -111,11 +111,11 @@ pub(super) fn rewording(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     let sentence = if after.has_harness_step(|step| matches!(step, StepKind::Refuses(_))) {
         "This harness counts those words as material, so it asks a person. State `material` to let it resend."
             .to_owned()
-    } else if after.has_resent_saved_args() && after.record_prevents_effect() {
+    } else if after.has_resent_saved_args() && after.pinning_prevents_effect() {
         "The harness resends the saved key with the first arguments, so the new words are never sent.".to_owned()
     } else if after.has_resent_saved_args() {
         format!("The new words are never sent. {}", after.general_explanation())
-    } else if after.record_prevents_request() {
+    } else if after.pinning_prevents_request() {
         "The harness finds the call by its operation ID, whatever its words, and sends nothing more.".to_owned()
     } else if after.has_effects_with_different_hashes() && after.same_key_would_help() {
         "New words make a new hash, so the service sees a new key.".to_owned()

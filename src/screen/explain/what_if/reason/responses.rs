@@ -78,7 +78,7 @@ pub(super) fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<Stri
         if ends_as_before {
             return Some("Nothing times out in this run, so the length of the timeout does not matter.".to_owned());
         }
-        // Nothing timed out, but the timeout also sets how long a harness waits for another attempt in its record.
+        // Nothing timed out, but the timeout also sets how long a harness waits for an attempt already in flight.
         if after.has_harness_step(|step| matches!(step, StepKind::Waits(_))) {
             return Some(format!(
                 "The harness now waits longer for an attempt in flight. {}",
@@ -146,7 +146,8 @@ pub(super) fn no_retry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
 /// What if no response ever comes?
 pub(super) fn no_responses(after: Facts<'_>) -> Option<String> {
     let noun = after.noun();
-    let report = after.trace.tally().reports[AgentId::default().index()];
+    let first_agent = AgentId::default();
+    let report = after.trace.tally().reports[first_agent.index()];
     let retries_and_gives_up = report == Some(Report::Failed) && after.has_request_by(Initiator::Agent);
     if retries_and_gives_up && after.is_duplicated_by_retry() && after.retry_adds_effect() {
         return Some(
@@ -167,6 +168,7 @@ pub(super) fn lost_request(after: Facts<'_>) -> Option<String> {
     if !succeeds_on_attempt_2 || !after.retry_adds_effect() {
         return None;
     }
+    // For example, "... the retry makes the only charge."
     let retry = format!("Request 1 never arrives, so the retry {} the only {}.", after.verb(), after.noun());
 
     // Add a warning if the service could not have recognised the retry, had request 1 arrived.

@@ -71,6 +71,7 @@ impl Axis {
 
         // Nothing is folded. The tail may grow into the columns that the messages do not need for their labels.
         let duration = end.since(Time::ZERO);
+        // Each typical gap between events needs `MESSAGE_COLUMNS`.
         let needed_columns = duration.as_ms() * MESSAGE_COLUMNS / intervals.typical_gap.as_ms();
         let grown_tail = total_columns.saturating_sub(needed_columns).clamp(tail, TAIL_MAX);
         let scale = Scale::fitting(duration, total_columns.saturating_sub(grown_tail));
@@ -169,6 +170,7 @@ impl Axis {
 /// The end of an axis that covers a run and at least `min_duration`.
 fn axis_end(idle: &IdlePeriods, min_duration: SimDuration) -> Time {
     match idle.last().max(Time::ZERO + min_duration) {
+        // A run that takes no time still needs an axis of some length.
         Time::ZERO => Time::ZERO + WHOLE_MIN,
         end => end,
     }

@@ -92,6 +92,7 @@ impl Band {
         let offsets: &[u64] = if is_copy { &[0, COPY_OFFSET] } else { &[0] };
         for offset in offsets {
             line.for_each_point(axis, until, |point| {
+                // A line is dashed if only one end of its message was observed.
                 let is_between_dashes = line.is_dashed && (point.x + point.y) % (2 * DASH_LENGTH) >= DASH_LENGTH;
                 if !is_between_dashes {
                     self.draw_point(line, Point { x: point.x + offset, ..point });
@@ -107,15 +108,16 @@ impl Band {
         let Some(cell) = self.cell(x, y) else { return };
         let [left_bits, right_bits] = BRAILLE;
         let column_bits = if x.is_multiple_of(CELL_WIDTH) { left_bits } else { right_bits };
-        let bit = column_bits[usize::try_from(y % CELL_HEIGHT).unwrap_or(0)];
-        let bits = if fills_cell_height { column_bits.iter().sum() } else { bit };
+        let own_dot = column_bits[usize::try_from(y % CELL_HEIGHT).unwrap_or(0)];
+        // One point of a vertical line can stand for the cell's whole column of dots.
+        let drawn_dots = if fills_cell_height { column_bits.iter().sum() } else { own_dot };
 
         // The point is the first in its cell if no other dot is set. A strong line counts only strong dots.
         let earlier_dots = if line.is_strong() { cell.strong } else { cell.dots };
-        let is_first = earlier_dots & !bit == 0;
-        cell.dots |= bits;
+        let is_first = earlier_dots & !own_dot == 0;
+        cell.dots |= drawn_dots;
         if line.is_strong() {
-            cell.strong |= bits;
+            cell.strong |= drawn_dots;
         } else if cell.strong != 0 {
             // The cell keeps the time, slope and colour of the strong line that crosses it.
             return;

@@ -89,7 +89,7 @@ fn folds_at_scale(intervals: &Intervals, min_widths: &[u64], scale: Scale, axis_
 }
 
 /// Ever smaller scales, starting with one at which a typical message can carry its label. For a typical gap of 1 s,
-/// they give 12, 11, and so on down to 2 columns to 1 s, then 3 and 2 columns to 2 s, then 3 and 2 columns to 4 s.
+/// they give 12, 11, and so on down to 2 columns per 1 s, then 3 and 2 columns per 2 s, then 3 and 2 per 4 s.
 fn shrinking_scales(typical_gap: SimDuration) -> impl Iterator<Item = Scale> {
     std::iter::successors(Some(Scale { step: typical_gap, columns: MESSAGE_COLUMNS }), |Scale { step, columns }| {
         Some(match columns {

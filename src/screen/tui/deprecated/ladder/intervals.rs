@@ -36,7 +36,8 @@ pub(super) struct Intervals {
     pub(super) typical_gap: SimDuration,
     /// The long gaps between events, in time order.
     pub(super) foldable: Vec<Interval>,
-    /// Shortest first, which must also be their order by width. No interval starts or ends inside a foldable gap.
+    /// Shortest first. The axis must never draw a later one narrower than an earlier one.
+    /// No interval starts or ends inside a foldable gap.
     pub(super) drawn: Vec<Interval>,
     /// Whether a reported status needs room after the last instant.
     pub(super) ends_with_report: bool,
@@ -142,6 +143,7 @@ fn gaps_between_endpoints(drawn: &[Interval], end: Time) -> Vec<Interval> {
 fn typical_duration(gaps: &[Interval]) -> SimDuration {
     let mut durations: Vec<SimDuration> = gaps.iter().map(|gap| gap.duration()).collect();
     durations.sort_unstable_by_key(|duration| std::cmp::Reverse(*duration));
+    // The exact fraction is a heuristic.
     let just_below_median = durations.len() * 11 / 20;
     durations.get(just_below_median).copied().unwrap_or(SimDuration::ms(1))
 }

@@ -98,10 +98,10 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     for event in shown.iter().filter_map(|action| action.event(trace)) {
         let mut mark = |glyph, role| marks.push(Mark::symbol(event.at, glyph, role));
         match event.what {
-            EventKind::Paused { until } => lane.add_stretch(event.at, until, Glyph::Dot, StyleRole::Dim),
-            EventKind::HarnessCrashed { until } => {
+            EventKind::Paused { until: pause_end } => lane.add_stretch(event.at, pause_end, Glyph::Dot, StyleRole::Dim),
+            EventKind::HarnessCrashed { until: resumes_at } => {
                 mark(Glyph::Crashed, StyleRole::Bad);
-                lane.add_stretch(event.at, until, Glyph::Down, StyleRole::Lost);
+                lane.add_stretch(event.at, resumes_at, Glyph::Down, StyleRole::Lost);
             }
             EventKind::HarnessResumed { .. } => mark(Glyph::Resumed, StyleRole::Title),
             EventKind::Resending { .. } => mark(Glyph::More, StyleRole::Late),
@@ -165,8 +165,8 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
         let word = |word: String, role| Mark::word(event.at, word, role);
         let symbol = |glyph, role| Mark::symbol(event.at, glyph, role);
         marks.push(match event.what {
-            EventKind::Began { until, .. } => {
-                lane.add_stretch(event.at, until, Glyph::Working, StyleRole::Response);
+            EventKind::Began { until: work_end, .. } => {
+                lane.add_stretch(event.at, work_end, Glyph::Working, StyleRole::Response);
                 continue;
             }
             EventKind::Held { until: held_until, .. } => {

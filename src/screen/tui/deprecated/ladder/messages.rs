@@ -14,8 +14,10 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
     }
     let Some(arrives_at) = message.arrives_at() else { return StyleRole::Lost };
 
-    // `is_on_time` tolerates a small delay in a recorded run. It is also false for a simulated message that is early.
-    let is_late = arrives_at - message.sent_at > trace.scenario().network.latency && !trace.is_on_time(message);
+    // `is_on_time` tolerates a small delay in a recorded run. But it is false for a simulated message that is early,
+    // so compare with the latency too.
+    let is_slower_than_usual = arrives_at - message.sent_at > trace.scenario().network.latency;
+    let is_late = is_slower_than_usual && !trace.is_on_time(message);
     let is_from_first_agent = message.agent.index() == 0;
     match message.payload {
         Payload::Request { copy_of: None, .. } | Payload::Response { .. } if is_late => StyleRole::Late,

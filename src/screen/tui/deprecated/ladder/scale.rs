@@ -10,7 +10,7 @@ use crate::runs::clock::ROUND;
 /// The units of width in one column. They are small enough for rounding errors to stay invisible.
 pub(super) const UNITS_PER_COLUMN: u64 = 1_000;
 
-/// A duration and its width in whole columns.
+/// A duration, and the number of columns that it takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Scale {
     pub(super) step: SimDuration,

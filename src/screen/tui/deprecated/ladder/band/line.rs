@@ -69,7 +69,8 @@ impl Line {
     }
 
     const fn is_steep(&self) -> bool {
-        self.width < self.bottom_y
+        let height = self.bottom_y;
+        self.width < height
     }
 
     /// Visits the points up to `until`. It steps along the line's longer dimension, so that the line has no holes.
