@@ -55,7 +55,7 @@ impl App {
 
     /// Handles a click that names a run: on a cell of the summary, or on a strategy or a fault of the run screen.
     pub(super) fn open_clicked_run(&mut self, cell: Cell) {
-        if self.drawn_view() != View::Summary {
+        if !self.shows_summary() {
             // A speaker who left a lesson page with Esc can return with PgDn, in case Esc was an accident. Picking a
             // run shows that it was not, so PgDn no longer returns.
             if self.place.origin.is_escape_from_page() {

@@ -10,23 +10,16 @@
 //!    [`Place`]s. The user must confirm first if closing would discard edits or answers, or end a vote.
 //! 6. The first screen, which the command has opened, stays. Only a run of `import` returns to the list of findings.
 //!
-//! A talk has three exceptions. The first comes before rule 5, and the second replaces rule 6.
+//! A talk has two exceptions. The first comes before rule 5, and the second replaces rule 6.
 //!
 //! - Directly after a jump to another page, as by `End`, Esc undoes the jump. Only then is `talk.before_jump` set.
 //! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns
 //!   by rule 5.
-//! - A presenter's remote control, or *clicker*, has only `PgDn` and `PgUp`, or arrows. So those keys lead back to the
-//!   lesson's page from most screens: [`App::clicker_command`].
-
-use crossterm::event::KeyCode;
-use retryscope_core::model::Time;
 
 use super::command::Command;
-use super::{App, Layer, Modal, Opener, Origin, Place, View};
+use super::{App, Modal, Opener, Origin, Place, View};
 use crate::keys::Action;
-use crate::keys::step::StepDirection;
 use crate::screens::advice::state::AdviceState;
-use crate::screens::why::state::Why;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Escape {
@@ -77,10 +70,11 @@ impl App {
         if let Some(modal) = self.modal {
             return Some(Escape::CloseList(modal));
         }
+        let search_screen = &self.evidence;
         match (self.view(), self.place_below()) {
             // Rule 4, and the jump in a talk.
             (View::Page, _) if self.talk.before_jump.is_some() => Some(Escape::UndoJump),
-            (View::Search, _) if self.evidence.task().is_running() => Some(Escape::StopSearch),
+            (View::Search, _) if search_screen.task().is_running() => Some(Escape::StopSearch),
             (View::Game | View::Fix, _) if self.is_grading_submission() => Some(Escape::StopGrading),
             (View::Advice, _) if self.shows_advice_result() => Some(Escape::PreviousAdvicePage),
 
@@ -121,7 +115,7 @@ impl App {
             Escape::StopSearch | Escape::StopGrading => "stop the search",
             Escape::PreviousAdvicePage => "go back one page",
             Escape::ExplorePage if self.is_on_selectable_summary() => "explore the selected run",
-            Escape::ExplorePage if self.drawn_view() == View::Summary => "explore: open any run",
+            Escape::ExplorePage if self.shows_summary() => "explore: open any run",
             Escape::ExplorePage => "explore this run yourself",
             Escape::BackToFindings => "go back to the findings",
             Escape::Back(_) if matches!(self.place.origin, Origin::WhatIfQuestion) => "take the question back",
@@ -148,59 +142,5 @@ impl App {
             Some(View::Page) => self.lesson_or_quiz.is_on_selectable_summary(),
             _ => false,
         }
-    }
-
-    /// The command with which a clicker's key leads back to the page. `None` if the key has its usual `action`.
-    pub(super) fn clicker_command(&self, key: KeyCode, action: Option<Action>) -> Option<Command> {
-        // Over a lesson page, PgUp closes the help or the details from their start. It closes the menu from the
-        // list of screens, which comes before the list of chapters.
-        if self.has_overlay_or_modal() {
-            let has_no_earlier_page = match self.layer() {
-                Layer::Help { page: 0 } | Layer::Details { first_paragraph: 0 } => true,
-                Layer::Modal(Modal::Menu { .. }) => !self.is_menu_on_chapters(),
-                _ => false,
-            };
-            let closes = key == KeyCode::PageUp && self.is_on_page() && has_no_earlier_page;
-            return closes.then_some(Command::InCover(Action::Close));
-        }
-
-        let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
-        let steps_past_end =
-            action == Some(Action::StepClock(StepDirection::Forward)) && self.clock_time() >= self.end_of_run();
-        // The speaker has pressed Esc on a page, and has not explored its run since.
-        let may_have_left_page_by_accident = self.place.origin.is_escape_from_page();
-        let leads_back = if may_have_left_page_by_accident {
-            // A step past the end of the run would open the summary, which gives the talk's ending away.
-            is_page_key || (steps_past_end && self.is_mid_talk())
-        } else {
-            self.page_keys_fall_through_to_lesson() && (is_page_key || self.is_arrow_at_edge(key))
-        };
-        leads_back.then_some(Command::BackToPage)
-    }
-
-    /// Whether the key is `←` or `→`, and the screen has nothing further in that direction. Some clickers send only
-    /// those.
-    fn is_arrow_at_edge(&self, key: KeyCode) -> bool {
-        let why = self.analysis.why.as_ref();
-        match (self.view(), key) {
-            (View::WhatIf, KeyCode::Left) => self.clock_time() == Time::ZERO,
-            (View::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_on_screen(),
-            // Why explains one duplicate at a time, and the arrows choose which.
-            (View::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
-            // `→` has a use only if there is a second duplicate.
-            (View::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),
-            (View::Incidents | View::Levels, KeyCode::Left | KeyCode::Right) => true,
-            _ => false,
-        }
-    }
-
-    /// Whether `PgDn` and `PgUp` fall through this screen to a lesson page below, and return to it. They do with the
-    /// stack `Page, Why`. They do not with `Page, Run, Why`, because a run uses those keys itself.
-    pub(super) fn page_keys_fall_through_to_lesson(&self) -> bool {
-        use View::{Advice, Incidents, Levels, Page, Search, WhatIf, Why};
-
-        let has_own_page_keys = |view: &View| !matches!(view, WhatIf | Why | Search | Advice | Incidents | Levels);
-        let topmost_with_page_keys = self.places().map(Place::view).rfind(has_own_page_keys);
-        self.modal.is_none() && self.view() != Page && topmost_with_page_keys == Some(Page)
     }
 }

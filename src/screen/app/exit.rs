@@ -1,4 +1,7 @@
-//! How the user ended the program.
+//! How the user ended the program, for the code that cleans up afterwards.
+//!
+//! `App::exit` is set by `q` and by Ctrl-C, which a terminal in raw mode delivers as an ordinary key. It stays `None`
+//! if a signal such as SIGTERM ends the program.
 
 use super::App;
 use crate::lesson::workshop::WorkshopQuiz;
@@ -6,23 +9,26 @@ use crate::lesson::workshop::WorkshopQuiz;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Exit {
     Quit,
-    /// By Ctrl-C, which may have asked to save the results of a quiz.
+    /// Ctrl-C, which quits without confirmation.
     Interrupt {
+        /// Whether a quiz's results are written to a file on the way out.
         saves_quiz: bool,
     },
 }
 
 impl App {
-    /// Whether the host has quit after a workshop's second quiz, with all results saved. A signal is not quitting.
+    /// Whether a workshop is over, so that the next start need not resume it.
     pub(crate) fn has_ended_for_good(&self) -> bool {
-        let Some(quiz) = self.workshop_quiz(WorkshopQuiz::After) else { return false };
-        self.exit.is_some()
-            && quiz.is_quiz_finished()
-            && quiz.is_saved_in_full()
-            && self.unsaved_workshop_quizzes().is_empty()
+        let Some(final_quiz) = self.workshop_quiz(WorkshopQuiz::After) else { return false };
+        let was_ended_by_host = self.exit.is_some();
+        let has_final_results = final_quiz.is_quiz_finished() && final_quiz.is_saved_in_full();
+        // Either quiz may have received more votes since those results were saved.
+        let is_every_vote_saved = self.unsaved_workshop_quizzes().is_empty();
+        was_ended_by_host && has_final_results && is_every_vote_saved
     }
 
-    /// The confirmation or the error of the save that Ctrl-C has caused. No screen has shown it.
+    /// The confirmation or the error, if Ctrl-C has saved a quiz. The screen has closed by then, so the caller prints
+    /// it.
     pub(crate) fn save_at_interrupt(&self) -> Option<&Result<String, String>> {
         if self.exit == Some(Exit::Interrupt { saves_quiz: true }) { self.last_quiz_save.as_ref() } else { None }
     }

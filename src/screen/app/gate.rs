@@ -200,8 +200,8 @@ impl App {
                 let has_just_jumped = self.talk.before_jump.is_some();
                 has_just_jumped || self.place.origin.is_prepared_answer()
             }
-            // `InCover` is an action within the help, the details or a list.
-            Command::Act(action) | Command::InCover(action) => action.works_while_locked(),
+            // `InPopup` is an action within the help, the details or a list.
+            Command::Act(action) | Command::InPopup(action) => action.works_while_locked(),
             Command::Restart | Command::OpenRun(_) => false,
             Command::AnyKey
             | Command::DismissNotice

@@ -1,7 +1,8 @@
 //! Which layer of the screen is active. Keys, the key bar and drawing all take that from here.
 //!
 //! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the *place*: the
-//! screen that was opened last. For example, the help can cover the menu, which covers a lesson page.
+//! screen that was opened last. For example, the help can cover the menu, which covers a lesson page. Overlays and
+//! modals are both *popups*.
 //!
 //! A [`Context`] names a set of key bindings. The three methods that return one usually agree. They differ here:
 //!
@@ -46,7 +47,6 @@ impl App {
         self.modal.map_or_else(|| Layer::Place(self.view()), Layer::Modal)
     }
 
-    /// Whether an overlay or a modal list hides the current screen.
     pub(crate) const fn has_overlay_or_modal(&self) -> bool {
         self.overlay.is_some() || self.modal.is_some()
     }
@@ -73,6 +73,34 @@ impl App {
             // offered if the speaker has *locked* the lesson (Ctrl-L), so that only the keys for presenting work.
             Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,
             context => context,
+        }
+    }
+
+    pub(super) fn open_overlay(&mut self, overlay: Overlay) {
+        self.pause_for_popup();
+        self.overlay = Some(overlay);
+    }
+
+    pub(super) fn open_modal(&mut self, modal: Modal) {
+        // A modal is the menu or the prepared answers. Both list the lesson's chapters, which depend on its task.
+        self.adapt_lesson_to_task();
+        self.pause_for_popup();
+        self.modal = Some(modal);
+    }
+
+    fn pause_for_popup(&mut self) {
+        // A page plays on once it is uncovered.
+        if !self.is_on_page() {
+            self.player.pause();
+        }
+    }
+
+    /// Closes the upper popup.
+    pub(super) fn close_popup(&mut self) {
+        if self.overlay.is_some() {
+            self.overlay = None;
+        } else {
+            self.modal = None;
         }
     }
 }

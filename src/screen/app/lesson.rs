@@ -4,12 +4,16 @@
 //! about the run may hide the options at first. `2` then skips to the end of the page, and a second `2` picks option 2.
 
 mod autoplay;
+mod chapters;
 mod notes;
 mod opening;
 mod playback;
+mod quit_warning;
+mod quiz;
 mod room;
+mod saving;
 mod summary;
-mod unsaved;
+mod task;
 
 use std::time::Duration;
 
@@ -84,7 +88,7 @@ impl App {
             Action::Nth(strategy) if lesson.is_title_page() => {
                 self.explore_page();
                 self.switch_run_and_rewind(Cell { strategy, ..self.grid().chosen });
-                self.play_on();
+                self.start_or_resume_playback();
             }
             // The options are not on screen yet, so a digit only skips to the end of the page, where they appear.
             Action::Nth(_) if is_text_hidden => self.seek_in_lesson(self.page_end_time()),
@@ -119,7 +123,7 @@ impl App {
 
         let is_jump = matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary);
         if is_jump || action == Action::Autoplay {
-            self.show_finished_page();
+            self.show_page_at_its_end();
         }
         self.close_prepared_answer_if_left(action);
         true
@@ -147,13 +151,6 @@ impl App {
         }
     }
 
-    pub(super) fn undo_jump(&mut self) {
-        if let Some(lesson) = self.talk.before_jump.take() {
-            self.lesson_or_quiz = *lesson;
-            self.show_finished_page();
-        }
-    }
-
     /// Handles Home: jumps at once, and opens a prompt, so that a second press restarts the lesson.
     fn go_to_first_page(&mut self) {
         self.lesson_or_quiz.go_to_first_page();
@@ -171,10 +168,10 @@ impl App {
         }
         self.lesson_or_quiz.restart();
         self.forget_votes();
-        if !self.is_in_menu_quiz() {
+        if !self.is_quiz_over_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
-        self.show_finished_page();
+        self.show_page_at_its_end();
         self.close_prepared_answer_if_left(Action::FirstPage);
     }
 
@@ -193,7 +190,7 @@ impl App {
     /// Whether an audience may be watching: a talk has left its first page, or shows the summary. Unlike `is_mid_talk`,
     /// this includes the last page, which stays up while the audience asks questions.
     pub(super) fn is_presenting(&self) -> bool {
-        let shows_summary = self.started_with_lesson() && self.drawn_view() == View::Summary;
+        let shows_summary = self.started_with_lesson() && self.shows_summary();
         self.has_talk_begun() && (shows_summary || !self.main_lesson().is_first_page())
     }
 

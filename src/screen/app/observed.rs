@@ -105,7 +105,7 @@ impl App {
     pub(super) fn back_to_observed(&mut self) {
         self.player.pause();
         self.place.grid.shows_seen = self.has_observed_run();
-        self.set_clock(self.place.at);
+        self.clamp_clock_to_run();
     }
 
     /// Applies an action to an observed run. Returns whether it was handled.

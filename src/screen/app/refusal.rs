@@ -28,7 +28,7 @@ impl App {
     pub(super) fn reason_to_refuse(&self, command: Command) -> Option<StatusMessage> {
         let action = match command {
             // The action stays inside the help, the details or a list, so the screen below has no say.
-            Command::InCover(action) => return self.refusal_of_seat(action).map(hint),
+            Command::InPopup(action) => return self.refusal_of_seat(action).map(hint),
             Command::Restart | Command::Act(Action::FirstPage) if self.is_on_unsaved_quiz() => {
                 // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
                 return Some(hint("To start this quiz again, first save it with Ctrl-S."));
@@ -257,7 +257,7 @@ impl App {
         }
         // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays
         // hidden until they reach the end of that run.
-        let shows_run_of_question = self.drawn_view() != View::Summary && *self.spec() == lesson.beat_run();
+        let shows_run_of_question = !self.shows_summary() && *self.spec() == lesson.beat_run();
         let has_page_below = self.depth_of(View::Page).is_some();
         has_page_below && lesson.has_open_question() && shows_run_of_question && self.clock_time() < self.end_of_run()
     }

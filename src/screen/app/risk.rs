@@ -138,7 +138,7 @@ impl App {
             Some(warning)
         } else if self.has_edits() {
             Some("Press q again to quit and close the edited run.")
-        } else if self.is_kiosk() {
+        } else if self.is_autoplaying() {
             None
         } else if self.is_mid_talk() {
             Some("Press q again to quit and lose your place in the lesson.")

@@ -98,7 +98,7 @@ impl App {
     pub(crate) fn is_on_screen_of(&self, action: Action) -> bool {
         match (self.view(), action) {
             (View::Page, Action::Summary) => self.lesson_or_quiz.is_on_final_summary(),
-            (View::Page, Action::Lesson) => !self.is_in_menu_quiz(),
+            (View::Page, Action::Lesson) => !self.is_quiz_over_lesson(),
             (view, _) => view_opened_by(action) == Some(view),
         }
     }
@@ -189,7 +189,7 @@ impl App {
             }
             // The lesson controls the other screens, so the app handles its actions.
             Layer::Place(View::Page) if self.is_on_selectable_summary() => {
-                Reply::handled_if(self.act_on_selectable_summary(action))
+                Reply::handled_if(self.act_on_summary_page(action))
             }
             Layer::Place(view) => self.reply_of_view(view, action).unwrap_or(Reply::Ignored),
         }
@@ -206,7 +206,7 @@ impl App {
                 let is_at_simulated_end = self.place.at >= self.end_of_run() && !self.is_observed();
                 run::actions::act(action, &self.place.grid, is_at_simulated_end)
             }
-            View::Summary => self.act_in_summary(action),
+            View::Summary => self.act_on_summary_table(action),
             View::Incidents => incidents::actions::act(cases, action),
             View::Why => why::actions::act(why.as_mut()?, action, self.place.grid.current_run()),
             View::WhatIf => {

@@ -45,6 +45,11 @@ impl App {
         &self.analysis.challenges
     }
 
+    /// Whether the summary is on screen, by itself or as a lesson page.
+    pub(super) fn shows_summary(&self) -> bool {
+        self.drawn_view() == View::Summary
+    }
+
     /// Whether the open screen is a level of the game.
     pub(crate) fn is_in_level(&self) -> bool {
         matches!(self.view(), View::Game | View::Fix)

@@ -37,7 +37,7 @@ impl App {
         }
         self.pause_at(Time::ZERO);
         if was_playing {
-            self.play_on();
+            self.start_or_resume_playback();
         }
     }
 
@@ -65,8 +65,7 @@ impl App {
         let recorded_run = self.place.grid.seen.take();
         grid.seen = recorded_run;
         self.place.grid = grid;
-        // The new run may be shorter, and `set_clock` clamps the time to its end.
-        self.set_clock(self.clock_time());
+        self.clamp_clock_to_run();
         Ok(())
     }
 
@@ -91,7 +90,7 @@ impl App {
         let count = self.place.grid.contracts().len();
         let contract = &self.place.grid.base.contract;
         // The summary describes the contract itself.
-        if self.drawn_view() != View::Summary {
+        if !self.shows_summary() {
             let promise = self.trace().scenario().task.effect().substitute_nouns(&contract.brief());
             self.show_news(format!("Service {number} of {count}, {}: {promise}", wording::service(contract)));
         }

@@ -13,9 +13,13 @@ const WORDS_PER_QUESTION: usize = 8;
 const WORDS_PER_OPTION: usize = 6;
 
 impl App {
-    /// Whether autoplay is on, so that the pages turn by themselves.
-    pub const fn is_kiosk(&self) -> bool {
+    pub(in crate::app) const fn is_autoplaying(&self) -> bool {
         self.talk.autoplay_timer.is_some()
+    }
+
+    /// Whether autoplay is on. This is the released name of `is_autoplaying`.
+    pub const fn is_kiosk(&self) -> bool {
+        self.is_autoplaying()
     }
 
     /// The time until the next automatic page turn. `None` while a run plays, or if autoplay is off.
@@ -39,10 +43,10 @@ impl App {
 
         self.talk.autoplay_timer = Some(Duration::ZERO);
         if self.is_page_unfinished() {
-            self.play_on();
+            self.start_or_resume_playback();
         } else if self.lesson_or_quiz.is_at_end() {
             self.lesson_or_quiz.restart();
-            self.show_finished_page();
+            self.show_page_at_its_end();
             self.play_page();
         } else {
             self.page_forward();

@@ -2,7 +2,7 @@
 
 use retryscope_core::model::Text;
 
-use crate::app::{App, Overlay, View};
+use crate::app::{App, Overlay};
 use crate::lesson::notes::PresenterNotes;
 
 impl App {
@@ -18,7 +18,7 @@ impl App {
 
         // While a page's run plays, its own text may still be to come.
         let page_text = lesson.text_with_question(lesson.page());
-        let is_playing_summary = self.is_page_unfinished() && self.drawn_view() == View::Summary;
+        let is_playing_summary = self.is_page_unfinished() && self.shows_summary();
         let (text_on_screen, next_text) = if let Some(sentence) = self.interim_sentence() {
             (vec![sentence.clone()], page_text)
         } else if self.is_playing_answer() || is_playing_summary {

@@ -1,4 +1,4 @@
-//! The keys of the summary, the table of runs with a column for each strategy and a row for each fault.
+//! Keyboard handling in the summary, the table of runs with a column for each strategy and a row for each fault.
 //!
 //! The summary is a screen of its own, and also appears on lesson pages. The last such page is *selectable*: the arrows
 //! move a cursor, `grid.choice`, as on that screen. But some presenters' clickers send only arrows, so those must turn
@@ -10,6 +10,8 @@
 //! | `→` | forward | has not moved yet, or is in the last column |
 //! | `↑` | back | is in a top corner |
 //! | `↓` | forward | is in the last row |
+//!
+//! Elsewhere, an arrow moves the cursor.
 
 use super::Progress;
 use crate::app::{App, Layer, Origin, Place, View};
@@ -25,17 +27,30 @@ impl App {
         self.lesson_if_on_page().is_some_and(LessonState::is_on_selectable_summary)
     }
 
-    /// Whether `←` leaves the summary instead of moving the cursor. The rule in the table also applies to the summary
-    /// screen, if it was opened at the end of a run, or from any page but the selectable summary.
+    /// Whether `←` goes back instead of moving the cursor.
     pub(in crate::app) fn left_arrow_leaves_summary(&self) -> bool {
-        let came_from_page = self.place_below().is_some_and(|below| below.view() == View::Page);
-        let came_from_summary = self.is_over_summary();
-        let came_from_run = matches!(self.place.origin, Origin::EndOfRun);
-        let has_way_back = self.is_on_page() || came_from_run || (came_from_page && !came_from_summary);
-        has_way_back && (!self.place.has_moved_summary_cursor || self.grid().choice.strategy == 0)
+        let is_unmoved = !self.place.has_moved_summary_cursor;
+        let is_leftmost = self.grid().choice.strategy == 0;
+        self.summary_has_previous_step() && (is_unmoved || is_leftmost)
     }
 
-    pub(in crate::app) fn act_in_summary(&mut self, action: Action) -> Reply {
+    /// Whether the summary follows a page or a run, to which `←` can go back.
+    fn summary_has_previous_step(&self) -> bool {
+        if self.is_on_page() {
+            return true;
+        }
+        // `→` at the end of a run has opened the summary screen, so `←` returns to that run.
+        if matches!(self.place.origin, Origin::EndOfRun) {
+            return true;
+        }
+        // The screen was opened from a lesson page. If that page is the selectable summary, the user has only changed
+        // the table, as by adding strategies, and is still selecting runs. So there `←` stays with the cursor.
+        let was_opened_from_page = self.place_below().is_some_and(|below| below.view() == View::Page);
+        was_opened_from_page && !self.lesson_or_quiz.is_on_selectable_summary()
+    }
+
+    /// Handles an action on the summary screen, or one that the selectable page has passed on to its table.
+    pub(in crate::app) fn act_on_summary_table(&mut self, action: Action) -> Reply {
         if action == Action::Move(Direction::Left) && !self.is_on_page() && self.left_arrow_leaves_summary() {
             return Reply::Close;
         }
@@ -45,8 +60,8 @@ impl App {
         reply
     }
 
-    /// Returns whether the action was handled.
-    pub(in crate::app) fn act_on_selectable_summary(&mut self, action: Action) -> bool {
+    /// Handles an action on the selectable page. Returns whether it had a use.
+    pub(in crate::app) fn act_on_summary_page(&mut self, action: Action) -> bool {
         let Cell { strategy, fault } = self.place.grid.choice;
         let is_unmoved = !self.place.has_moved_summary_cursor;
         let is_rightmost = strategy + 1 == self.place.grid.strategies.len();
@@ -66,15 +81,16 @@ impl App {
             Action::Move(Direction::Up) if is_in_top_corner => self.act(Action::PageBack),
             Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
 
-            Action::Move(_) | Action::Nth(_) => return self.act_in(Layer::Place(View::Summary), action),
+            Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Place(View::Summary), action),
             Action::Open => self.open_selected_run(),
-            Action::Summary if !self.lesson_or_quiz.is_advanced() => {
+            // This key leads to the main lesson's final summary. From an advanced chapter's summary, it still does.
+            Action::Summary if self.lesson_or_quiz.is_on_final_summary() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");
             }
             // These change the runs, so the page's text would be wrong. They open a separate summary over the page.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
                 self.push(Place::new(View::Summary, self.grid().clone(), self.clock_time()));
-                return self.act_in(Layer::Place(View::Summary), action);
+                return self.offer_to_layer(Layer::Place(View::Summary), action);
             }
             // The page's own contract never changes, so there is nothing to reset.
             Action::ResetContract => {}

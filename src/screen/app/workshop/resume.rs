@@ -47,7 +47,7 @@ impl App {
 
         self.lesson_or_quiz = lesson;
         self.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
-        self.show_finished_page();
+        self.show_page_at_its_end();
         for quiz in quizzes {
             self.keep_closed_quiz(quiz);
         }
@@ -99,7 +99,7 @@ impl App {
         self.lesson_or_quiz.restart();
         self.lesson_or_quiz.locked = false;
         self.talk.elapsed = Duration::ZERO;
-        self.show_finished_page();
+        self.show_page_at_its_end();
         if let Some(phones) = &mut self.analysis.phones {
             // The open question closes first, so that no vote arrives after the others have been cleared.
             let is_shown = false;

@@ -1,0 +1,75 @@
+//! Gives an action to the open screen or, if that has no use for it, applies its app-wide meaning.
+//!
+//! For example, the summary uses `Move` for its cursor. It ignores `Theme`, so the app switches the theme.
+
+use retryscope_core::internal::challenge::Game;
+use retryscope_core::model::Time;
+
+use super::{App, Layer};
+use crate::keys::Action;
+use crate::keys::step::StepDirection;
+use crate::runs::clock;
+use crate::screens::reply::SaveRequest;
+
+impl App {
+    pub(super) fn act(&mut self, action: Action) {
+        self.note_if_exploring(action);
+
+        // A run that is observed from a real client gives some keys another meaning.
+        if self.act_on_observed(action) {
+            return;
+        }
+        if action == Action::Close {
+            return self.escape();
+        }
+
+        // The summary shows its cursor only once its runs have finished playing.
+        let selects_run = matches!(action, Action::Move(_) | Action::Nth(_) | Action::Open);
+        if self.shows_summary() && selects_run {
+            self.finish_playback();
+        }
+
+        let game_time_before = self.current_game().map(Game::now);
+        let is_handled = self.offer_to_layer(Layer::Place(self.view()), action);
+        if !is_handled {
+            return self.apply_shared_action(action);
+        }
+
+        let may_be_game_move = matches!(action, Action::Open | Action::Nth(_) | Action::JumpToEvent(_));
+        if may_be_game_move && let Some(start) = game_time_before {
+            self.animate_game_move(start);
+        }
+    }
+
+    /// The actions that screens share: moving the clock, changing a setting, and opening another screen.
+    fn apply_shared_action(&mut self, action: Action) {
+        let at = self.time_on_screen();
+        match action {
+            Action::StepClock(StepDirection::Forward) => self.seek(clock::next_stop(&self.played_runs(), at)),
+            Action::StepClock(StepDirection::Back) => self.seek(clock::stop_before(&self.played_runs(), at)),
+            Action::JumpToEvent(StepDirection::Forward) => {
+                self.seek(clock::next_event(&self.played_runs(), at).unwrap_or(at));
+            }
+            Action::JumpToEvent(StepDirection::Back) => {
+                self.seek(clock::event_before(&self.played_runs(), at).unwrap_or(at));
+            }
+            Action::Start => self.seek(Time::ZERO),
+            Action::End => self.seek(self.end_on_screen()),
+            Action::Play => self.toggle_playback(),
+            Action::Replay => self.replay(),
+            Action::Speed(way) => self.change_speed(way),
+            Action::Future => self.future = !self.future,
+            Action::Code => self.place.run.shows_code = !self.place.run.shows_code,
+            Action::Contract(way) => self.cycle_contract(way),
+            Action::ResetContract => {
+                let [scenario_as_opened, _as_edited] = &self.place.grid.own;
+                self.switch_contract(scenario_as_opened.contract.clone());
+            }
+            Action::Theme => self.look.theme = self.look.theme.next(),
+            Action::Notes => self.notes = !self.notes,
+            Action::LargeType => self.toggle_type_size(),
+            Action::Save => self.save_request = Some(SaveRequest::Page),
+            _ => self.open_screen(action),
+        }
+    }
+}

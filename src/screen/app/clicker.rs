@@ -1,0 +1,81 @@
+//! Lets a speaker return to the lesson with a *clicker*, a remote control for presentations.
+//!
+//! A clicker may have only `PgDn` and `PgUp`, or only two arrows. So those keys lead back to the lesson's page from:
+//!
+//! - a popup over the page, such as the help;
+//! - the page's run, which the speaker may have opened by pressing Esc accidentally;
+//! - a *side screen*, such as Why, that was opened from the page.
+
+use crossterm::event::KeyCode;
+use retryscope_core::model::Time;
+
+use super::command::Command;
+use super::{App, Layer, Modal, Origin, Place, View};
+use crate::keys::Action;
+use crate::keys::step::StepDirection;
+use crate::screens::why::state::Why;
+
+impl App {
+    /// The command that leads back to the page. `None` if the key keeps its usual `action`.
+    pub(super) fn clicker_command(&self, key: KeyCode, action: Option<Action>) -> Option<Command> {
+        // PgUp turns back within a popup. On the popup's first page, it closes the popup instead.
+        if self.has_overlay_or_modal() {
+            let closes = key == KeyCode::PageUp && self.is_on_page() && self.is_popup_on_first_page();
+            return closes.then_some(Command::InPopup(Action::Close));
+        }
+
+        let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
+        let leads_back = if self.place.origin.is_escape_from_page() {
+            // A step past the end of a run usually opens the summary, which would give a talk's ending away.
+            let steps_past_end =
+                action == Some(Action::StepClock(StepDirection::Forward)) && self.clock_time() >= self.end_of_run();
+            is_page_key || (steps_past_end && self.is_mid_talk())
+        } else {
+            self.is_side_screen_of_page() && (is_page_key || self.is_arrow_unused(key))
+        };
+        leads_back.then_some(Command::BackToPage)
+    }
+
+    fn is_popup_on_first_page(&self) -> bool {
+        match self.layer() {
+            Layer::Help { page: 0 } | Layer::Details { first_paragraph: 0 } => true,
+            // The menu lists the screens first, and then the chapters.
+            Layer::Modal(Modal::Menu { .. }) => !self.is_menu_on_chapters(),
+            _ => false,
+        }
+    }
+
+    /// A user who explores the run after Esc has left the page on purpose, so the keys get their usual meaning back.
+    pub(super) fn note_if_exploring(&mut self, action: Action) {
+        // An arrow steps the run's clock, but in the middle of a talk the speaker probably meant to turn the page.
+        let may_mean_page_turn = matches!(action, Action::StepClock(_)) && self.is_mid_talk();
+        if self.place.origin.is_escape_from_page() && action.explores_run() && !may_mean_page_turn {
+            self.place.origin = Origin::Ordinary;
+        }
+    }
+
+    /// Whether only side screens are open over a lesson page. That holds for the stack `Page, Why`. It does not hold
+    /// for `Page, Run, Why`, because a run uses `PgDn` and `PgUp` itself.
+    pub(super) fn is_side_screen_of_page(&self) -> bool {
+        use View::{Advice, Incidents, Levels, Page, Search, WhatIf, Why};
+
+        let is_side_screen = |view: &View| matches!(view, WhatIf | Why | Search | Advice | Incidents | Levels);
+        let below_side_screens = self.places().map(Place::view).rfind(|view| !is_side_screen(view));
+        self.modal.is_none() && self.view() != Page && below_side_screens == Some(Page)
+    }
+
+    /// Whether the key is `←` or `→`, and the side screen can spare it now.
+    fn is_arrow_unused(&self, key: KeyCode) -> bool {
+        let why = self.analysis.why.as_ref();
+        match (self.view(), key) {
+            (View::WhatIf, KeyCode::Left) => self.clock_time() == Time::ZERO,
+            (View::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_on_screen(),
+            // Why explains one duplicate at a time, and the arrows choose which.
+            (View::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
+            // `→` wraps around, so it has a use whenever there is a second duplicate.
+            (View::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),
+            (View::Incidents | View::Levels, KeyCode::Left | KeyCode::Right) => true,
+            _ => false,
+        }
+    }
+}

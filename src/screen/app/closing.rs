@@ -1,0 +1,87 @@
+//! Predicts which screens a command would close, so that the app can ask before it discards edits or votes.
+//!
+//! The open screens, or *places*, form a stack whose bottom has depth 0. A place has a `View`, which names the screen,
+//! and an `Origin`, which says how it was opened. Suppose that the stack is:
+//!
+//! ```text
+//! 2  a quiz's page (on screen)
+//! 1  an edited run
+//! 0  the lesson's page
+//! ```
+//!
+//! The depth after `Action::Quiz` is 1, because a new quiz closes only the old quiz. The depth after `Action::Lesson`
+//! is 0, so that action would also discard the edit.
+//!
+//! A *prepared answer* is an advanced chapter of the lesson. Like a quiz, it opens as a place of its own.
+
+use super::command::Command;
+use super::{App, Escape, Origin, View};
+use crate::keys::Action;
+use crate::keys::step::StepDirection;
+use crate::screens::reply::Target;
+
+impl App {
+    /// The depth of the highest place that stays open after the command. This closes nothing itself.
+    pub(super) fn depth_after(&self, command: Command) -> usize {
+        match command {
+            Command::Act(action) | Command::Choose(Target::Screen(action)) => self.depth_after_action(action),
+            Command::Choose(Target::Chapter(chapter) | Target::PreparedAnswer(chapter)) => {
+                self.depth_after_opening_chapter(chapter)
+            }
+            Command::Choose(Target::AllPreparedAnswers) => {
+                self.depth_after_opening_chapter(self.main_lesson().advanced_chapters().start)
+            }
+            Command::BackToPage => self.depth_of_nearest(View::Page, self.depth()),
+            _ => self.depth(),
+        }
+    }
+
+    fn depth_after_action(&self, action: Action) -> usize {
+        let top = self.depth();
+        let top_without_quiz = self.depth_below(Origin::is_quiz);
+        match action {
+            Action::Close if matches!(self.next_escape(), Some(Escape::Back(_))) => top.saturating_sub(1),
+
+            // These return to the lesson.
+            Action::Lesson => self.depth_of_nearest(View::Page, top_without_quiz),
+            Action::PageBack | Action::PageForward if self.view() == View::Summary => {
+                self.depth_of_nearest(View::Page, top_without_quiz)
+            }
+            Action::FirstPage | Action::Chapter(StepDirection::Back) if self.place.origin.is_prepared_answer() => {
+                self.depth_of_nearest(View::Page, self.depth_below(Origin::is_prepared_answer))
+            }
+
+            // Only one quiz can be open at a time.
+            Action::Quiz | Action::QuizBefore | Action::QuizAfter => top_without_quiz,
+            // Going to the levels closes a workshop's quiz.
+            Action::Challenges if self.lesson_or_quiz.workshop_quiz.is_some() => {
+                self.depth_of_nearest(View::Levels, top_without_quiz)
+            }
+            Action::Challenges => self.depth_of_nearest(View::Levels, top),
+            _ => top,
+        }
+    }
+
+    /// Opening a chapter first closes any quiz or prepared answer. A prepared answer then opens over the remaining
+    /// places, and any other chapter returns to the lesson's page.
+    fn depth_after_opening_chapter(&self, chapter: usize) -> usize {
+        let depth = self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer());
+        let is_prepared_answer = self.main_lesson().advanced_chapters().contains(&chapter);
+        if is_prepared_answer { depth } else { self.depth_of_nearest(View::Page, depth) }
+    }
+
+    /// The depth just below the lowest place with such an origin, or the top depth if there is none. With a quiz opened
+    /// over the lesson's page, `depth_below(Origin::is_quiz)` is 0.
+    pub(super) fn depth_below(&self, is_wanted: fn(&Origin) -> bool) -> usize {
+        match self.places().position(|place| is_wanted(&place.origin)) {
+            // A quiz or a prepared answer is opened over another place, so its depth is at least 1.
+            Some(depth) => depth - 1,
+            None => self.depth(),
+        }
+    }
+
+    /// The depth of the nearest place with this view, searching down from `start`. If there is none, it is `start`.
+    fn depth_of_nearest(&self, view: View, start: usize) -> usize {
+        self.places().take(start + 1).rposition(|place| place.view() == view).unwrap_or(start)
+    }
+}

@@ -1,0 +1,63 @@
+//! Runs a command that the app has accepted.
+
+use super::command::Command;
+use super::exit::Exit;
+use super::{App, Overlay};
+use crate::keys::{Action, ControlFlow};
+use crate::screens::reply::SaveRequest;
+
+impl App {
+    pub(super) fn execute(&mut self, command: Command) -> ControlFlow {
+        // A page turn starts a short timer, during which the next forward press skips the new page's animation. So
+        // that press must still find the timer running.
+        let skim_time_left = self.talk.skim_time_left;
+        self.end_previous_input();
+        if command == Command::Act(Action::PageForward) {
+            self.talk.skim_time_left = skim_time_left;
+        }
+
+        // If the command jumps to another page, Esc can undo that.
+        let jump_start = self.jump_start(command);
+        match command {
+            Command::AnyKey => {
+                // Any key closes the blank screen and the address for phones, even a key without a binding.
+                self.overlay.take_if(|overlay| matches!(overlay, Overlay::Blank | Overlay::Join));
+            }
+            Command::InPopup(action) => _ = self.offer_to_layer(self.layer(), action),
+            Command::Act(Action::Quit) => {
+                self.save_abandoned_quiz();
+                self.exit = Some(Exit::Quit);
+            }
+            Command::Act(Action::Interrupt) => {
+                self.save_before_interrupt();
+                self.exit = Some(Exit::Interrupt { saves_quiz: self.save_request == Some(SaveRequest::Quiz) });
+            }
+            // Callers do these: the event loop suspends the program, and `submit` dismisses a notice.
+            Command::Act(Action::Suspend) | Command::DismissNotice => {}
+            Command::Act(action) => self.act(action),
+            Command::Choose(target) => self.go_to(target),
+            Command::BackToPage => self.unwind_to(self.depth_after(command)),
+            Command::Restart => self.restart_lesson(),
+            Command::StartAfresh => self.start_afresh(),
+            Command::SaveResults => self.save_results(),
+            Command::Seek(at) => self.seek(at),
+            Command::OpenRun(cell) => self.open_clicked_run(cell),
+        }
+        self.talk.before_jump = jump_start.and_then(|start| self.lesson_to_restore(start));
+
+        command.action().map_or(ControlFlow::Continue, Action::control_flow)
+    }
+
+    /// Clears what the previous input has left behind, such as the prompt "Press q again", and stops autoplay.
+    pub(super) fn end_previous_input(&mut self) {
+        self.clear_message();
+        self.prompt = None;
+        self.exit = None;
+        self.talk.autoplay_timer = None;
+        self.talk.skim_time_left = None;
+        if let Some(edit) = &mut self.analysis.edit {
+            // The editor's error message about a change that it did not apply.
+            edit.refused = None;
+        }
+    }
+}

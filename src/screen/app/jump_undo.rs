@@ -1,0 +1,49 @@
+//! Lets Esc undo a jump between the pages of a lesson.
+//!
+//! A speaker who presses `End` by accident on page 5 lands on the summary. So the app keeps a copy of the lesson on
+//! page 5 in `talk.before_jump`, until the next command.
+
+use super::command::Command;
+use super::{App, Origin};
+use crate::keys::Action;
+use crate::lesson::state::LessonState;
+
+/// Where the speaker was before a jump.
+pub(super) struct JumpStart {
+    lesson: LessonState,
+    /// If the speaker was in an advanced chapter to answer a question, the page from which they had opened it.
+    return_page: Option<usize>,
+}
+
+impl App {
+    /// Called before a command runs. Returns `None` if the command cannot jump.
+    pub(super) fn jump_start(&self, command: Command) -> Option<JumpStart> {
+        if !matches!(command, Command::Act(Action::End | Action::FirstPage | Action::Chapter(_))) {
+            return None;
+        }
+        let return_page =
+            if let Origin::PreparedAnswer { return_page } = self.place.origin { Some(return_page) } else { None };
+        Some(JumpStart { lesson: self.lesson_if_on_page()?.clone(), return_page })
+    }
+
+    /// Called after the command. Returns `None` if there is nothing to undo.
+    pub(super) fn lesson_to_restore(&self, start: JumpStart) -> Option<Box<LessonState>> {
+        let now = self.lesson_if_on_page()?;
+        let mut before = start.lesson;
+
+        // The speaker opens an advanced chapter from page 5, and then jumps to page 1. That jump has closed the
+        // chapter, so Esc leads to page 5.
+        let is_in_main_chapters = !now.is_advanced();
+        if is_in_main_chapters && let Some(page) = start.return_page {
+            before.open_page(page);
+        }
+        if now.page_index() == before.page_index() { None } else { Some(Box::new(before)) }
+    }
+
+    pub(super) fn undo_jump(&mut self) {
+        if let Some(lesson) = self.talk.before_jump.take() {
+            self.lesson_or_quiz = *lesson;
+            self.show_page_at_its_end();
+        }
+    }
+}

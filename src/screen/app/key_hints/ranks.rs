@@ -1,0 +1,52 @@
+//! Which hints a narrow key bar keeps.
+//!
+//! From the first to be kept to the first to be dropped, the ranks are `Exit`, `Core`, `Important`, `Menu`, `Screen`
+//! and `Extra`. A key's rank is a judgement of how much its screen needs it.
+
+use crate::app::App;
+use crate::frame::key_bar::Rank;
+use crate::keys::{Action, Binding, Context};
+
+pub(super) fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
+    use Context::{Anywhere, Clock, Lesson, Live, Question, Recorded, Run};
+    match (binding.action, context) {
+        (Action::Help | Action::Quit | Action::Close | Action::Lock, _) | (Action::Lesson, Run) => Rank::Exit,
+        (Action::StepClock(_), _) if app.is_on_title_page_with_run() => Rank::Screen,
+        (Action::Why, Run | Recorded) | (Action::Summary, Lesson) | (Action::StepClock(_), Lesson | Question) => {
+            Rank::Important
+        }
+        (action, _) if is_core(action, context) => Rank::Core,
+        (Action::Menu, Run | Recorded | Lesson | Question) => Rank::Menu,
+        (Action::Menu, _) | (Action::StepClock(_), Context::WhatIf) => Rank::Screen,
+        _ => {
+            // A key that many screens share matters less than the screen's own keys.
+            let is_global_key = binding.contexts == [Anywhere];
+            let is_clock_key = matches!(binding.contexts, [Clock, ..]);
+            let is_watching_run = matches!(context, Run | Live);
+            if is_global_key || (is_clock_key && !is_watching_run) { Rank::Extra } else { Rank::Screen }
+        }
+    }
+}
+
+/// Whether the action is one of the screen's main controls.
+const fn is_core(action: Action, context: Context) -> bool {
+    use Action::{
+        Chapter, Check, Code, Compare, Hint, Move, Nth, Open, PageBack, PageForward, Play, Replay, StepClock, Summary,
+        Tab, WhatIf,
+    };
+
+    match context {
+        Context::Run => matches!(action, StepClock(_) | Play | WhatIf | Compare | Summary),
+        Context::Recorded | Context::Compare => matches!(action, StepClock(_) | Play),
+        Context::WhatIf => matches!(action, Move(_) | Open | Tab(_)),
+        Context::Lesson => {
+            matches!(action, PageForward | PageBack | Nth(_) | Play | Replay | Chapter(_) | Code | WhatIf)
+        }
+        Context::Question => matches!(action, PageForward | PageBack | Nth(_)),
+        Context::Summary => matches!(action, Move(_) | Open | PageBack | Chapter(_) | WhatIf),
+        Context::FixIt => matches!(action, Move(_) | Open),
+        Context::Game | Context::GameOver => matches!(action, Hint | Check),
+        Context::Edit => matches!(action, Check),
+        _ => false,
+    }
+}

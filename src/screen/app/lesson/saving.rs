@@ -1,0 +1,71 @@
+//! Saves the results of a quiz.
+//!
+//! The app does no I/O. It sets `save_request`, and the runtime writes the file and reports back to `record_quiz_save`.
+//! A quiz on its own is saved to the file `quiz_out`, if the user has named one. A workshop has two quizzes, which the
+//! host saves with Ctrl-S.
+//!
+//! For example, `q` in the middle of a quiz warns that a second `q` discards the answers, and calls
+//! `save_abandoned_quiz`. Once the file is written, "The answers so far are saved" replaces the warning.
+
+use crate::app::App;
+use crate::lesson::state::PageKind;
+use crate::screens::reply::SaveRequest;
+
+impl App {
+    /// Takes the runtime's confirmation or error message, tells the user, and keeps it for the results page.
+    /// The confirmation is empty if the user has named no file.
+    pub(crate) fn record_quiz_save(&mut self, outcome: Result<String, String>) {
+        let has_no_file_to_save_to = outcome.as_ref().is_ok_and(String::is_empty);
+        if has_no_file_to_save_to {
+            return;
+        }
+        if outcome.is_ok() {
+            self.lesson_or_quiz.mark_saved();
+            if let Some(workshop) = &mut self.workshop {
+                workshop.mark_closed_quizzes_saved();
+            }
+            self.sync_workshop();
+        }
+
+        let page_shows_outcome = !self.has_overlay_or_modal()
+            && self.lesson_if_on_page().is_some_and(|lesson| lesson.page().kind == PageKind::Results);
+        if self.is_asking_to_quit() {
+            match &outcome {
+                Ok(_) => self.show_hint("The answers so far are saved. Press q again to quit."),
+                Err(problem) => self.show_problem(format!("Press q again to quit and discard all answers. {problem}")),
+            }
+        } else if self.workshop.is_some() && !page_shows_outcome {
+            self.show_save_result(outcome.clone());
+        }
+        self.last_quiz_save = Some(outcome);
+    }
+
+    /// Saves a quiz that is abandoned before its results. It never replaces the saved results of a finished quiz.
+    pub(in crate::app) fn save_abandoned_quiz(&mut self) {
+        let quiz = &self.lesson_or_quiz;
+        if self.analysis.quiz_out.is_some() && quiz.has_answers() && !quiz.is_saved_in_full() {
+            self.save_request = Some(SaveRequest::Quiz);
+        }
+    }
+
+    /// Ctrl-C quits without a warning, so it first saves a quiz on its own, or the quizzes of a workshop.
+    pub(in crate::app) fn save_before_interrupt(&mut self) {
+        self.save_abandoned_quiz();
+        if self.has_unsaved_workshop_quiz() {
+            self.save_request = Some(SaveRequest::Quiz);
+        }
+    }
+
+    /// The outcome of the latest attempt to save. A confirmation is withheld while a workshop has unsaved votes.
+    pub(crate) fn current_quiz_save(&self) -> Option<&Result<String, String>> {
+        self.last_quiz_save.as_ref().filter(|outcome| outcome.is_err() || !self.has_unsaved_workshop_quiz())
+    }
+
+    pub(super) fn has_unsaved_workshop_quiz(&self) -> bool {
+        !self.unsaved_workshop_quizzes().is_empty()
+    }
+
+    pub(in crate::app) fn is_on_unsaved_quiz(&self) -> bool {
+        self.is_on_workshop_quiz() && self.lesson_or_quiz.has_unsaved_results()
+    }
+}

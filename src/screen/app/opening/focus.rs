@@ -1,0 +1,54 @@
+//! Finds the *focused* run, the one that the user is looking at. Screens such as Why open on that run.
+//!
+//! Each open screen, or *place*, has a grid of runs: every strategy under every fault. Usually the grid's current run,
+//! `trace()`, is focused. On a screen with a cursor, such as the summary, the run under the cursor is focused instead.
+
+use retryscope_core::internal::challenge::Game;
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::Time;
+use retryscope_core::trace::Trace;
+
+use crate::app::{App, Place, View};
+use crate::runs::grid::{Cell, Grid};
+
+impl App {
+    pub(in crate::app) fn focused_run(&self) -> &Trace {
+        let selected = match self.drawn_view() {
+            View::Game => self.current_game().map(Game::trace),
+            View::Incidents => self.analysis.cases.selected_run(),
+            _ => self.cell_under_cursor().and_then(|cell| self.grid().run(cell)).map(|run| &**run),
+        };
+        selected.unwrap_or_else(|| self.trace())
+    }
+
+    pub(super) fn cell_under_cursor(&self) -> Option<Cell> {
+        match self.view() {
+            View::Summary => Some(self.grid().choice),
+            View::Page if self.is_on_selectable_summary() => Some(self.grid().choice),
+            View::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
+            _ => None,
+        }
+    }
+
+    /// A new place whose current run is the focused run.
+    pub(super) fn place_for_focused_run(&self, view: View) -> Place {
+        if self.current_game().is_some_and(|game| !game.is_over()) {
+            // An unfinished game has no run to show yet, so use the runs of the screen from which it was opened.
+            return Place::new(view, self.place_below().unwrap_or(&self.place).grid.clone(), Time::ZERO);
+        }
+        let focused = self.focused_run();
+        // A game or an incident keeps its run outside the place's grid, so that run needs a grid of its own.
+        if matches!(self.view(), View::Game | View::Incidents) {
+            return Place::new(view, Grid::with_shared_circumstances(focused.spec()), focused.end());
+        }
+
+        let mut place = Place::new(view, self.grid().clone(), self.clock_time().min(self.end_of_run()));
+        if let Some(cell) = self.cell_under_cursor().filter(|cell| self.grid().run(*cell).is_some()) {
+            // Selecting a run returns the nearest time at which its clock can stop.
+            place.at = place.grid.select_cell(cell, self.clock_time());
+        }
+        // The code pane goes on showing the same side: the harness or the service.
+        place.run.code_subject = self.place.run.code_subject;
+        place
+    }
+}

@@ -1,0 +1,43 @@
+//! Opens and closes the levels of the game, which the code also calls challenges.
+
+use crate::app::{App, View};
+use crate::screens::challenges::state::Challenges;
+use crate::screens::editor::state::Edit;
+
+impl App {
+    /// Makes the list of challenges the first screen.
+    pub fn show_challenges(&mut self, challenges: Challenges) {
+        self.start_at(View::Levels);
+        *self.analysis.challenges = challenges;
+    }
+
+    /// Opens the selected challenge at its start. Then restores any unfinished edit (the *draft*) or game.
+    pub(in crate::app) fn open_challenge(&mut self) {
+        let challenges = &mut *self.analysis.challenges;
+        let start = challenges.chosen_spec().start();
+        let editable_part = challenges.selected_challenge().open_part();
+        let draft = challenges.take_draft();
+
+        self.open_run(self.view_of_challenge(), &start);
+        self.set_clock(self.trace().end());
+        self.analysis.edit = Some(Edit::from_spec(&start, editable_part));
+        self.analysis.challenges.open_selected(&self.spawner);
+
+        if draft.is_some() {
+            self.analysis.edit = draft;
+            self.show_edited();
+        }
+        // A restored game already has moves, so bring its grade up to date.
+        if self.challenges().game().is_some() {
+            self.analysis.challenges.grade_game();
+        }
+    }
+
+    /// Keeps any unfinished work on the challenge whose screen has been closed.
+    pub(in crate::app) fn close_challenge(&mut self) {
+        if let Some(edit) = self.analysis.edit.take() {
+            self.analysis.challenges.keep_draft(edit);
+        }
+        self.analysis.challenges.close();
+    }
+}

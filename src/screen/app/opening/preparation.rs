@@ -1,0 +1,77 @@
+//! Computes the state that a screen needs when it opens, such as the causes that Why lists.
+//!
+//! The screen's run is `trace()`, which ends at `end_of_run()`. Compare and What if show several runs, the longest of
+//! which ends at `end_on_screen()`.
+
+use retryscope_core::model::Time;
+use retryscope_core::trace::Snapshot;
+
+use crate::app::{App, Role, View};
+use crate::screens::advice::state::AdviceState;
+use crate::screens::compare::state::{Compare, CompareBy};
+use crate::screens::editor::state::Edit;
+use crate::screens::what_if::state::QuestionList;
+use crate::screens::why::state::Why;
+
+impl App {
+    pub(in crate::app) fn prepare_screen_state(&mut self) {
+        match self.view() {
+            View::Why => {
+                // Why explains the run up to the clock. If there is no duplicate by then, it explains the whole run.
+                let is_duplicate = Snapshot::at(self.trace(), self.clock_time()).is_duplicate();
+                let at = if is_duplicate { self.clock_time() } else { self.end_of_run() };
+                self.analysis.why = Some(Why::new(self.trace(), at));
+            }
+            View::WhatIf => self.prepare_what_if(),
+            View::Compare => self.prepare_comparison(CompareBy::Strategies),
+            View::Editor => self.prepare_editor(),
+            View::Advice => self.prepare_advice(),
+            // The levels are retold about the user's task, but not in a room with seats, where all play the same ones.
+            View::Levels if matches!(self.role, Role::Alone) => {
+                let task = self.task_for_exercises();
+                self.analysis.challenges.adopt_task(&task);
+            }
+            _ => {}
+        }
+        // At its start, a run shows no difference between two strategies or settings.
+        if matches!(self.view(), View::Compare | View::Editor) && self.clock_time() == Time::ZERO {
+            self.pause_at(self.end_on_screen());
+        }
+    }
+
+    /// Compares the runs in the current row or column. A clock at the end moves to the end of those runs.
+    pub(in crate::app) fn prepare_comparison(&mut self, by: CompareBy) {
+        let was_at_end = self.clock_time() >= self.end_of_run();
+        self.analysis.compare = Some(Compare::new(self.grid(), self.grid().chosen, by));
+        self.fit_clock(was_at_end);
+    }
+
+    fn prepare_what_if(&mut self) {
+        let task = &self.grid().base.task;
+        // The lesson's reworded retry changes arguments of its own tool, so it cannot be used for another tool.
+        let is_lessons_task = self.lesson_or_quiz.begun && task.tool == self.lesson_or_quiz.beat().scenario.task.tool;
+        let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.applies_to(task));
+        self.place.questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
+        self.analysis.what_if = None;
+        self.pause_at(self.end_on_screen());
+    }
+
+    /// The editor keeps its state if the run has not changed.
+    pub(in crate::app) fn prepare_editor(&mut self) {
+        if self.editor_state().is_none_or(|edit| edit.spec() != self.spec()) {
+            // The empty JSON pointer makes the whole scenario editable.
+            self.analysis.edit = Some(Edit::from_spec(self.spec(), ""));
+        }
+    }
+
+    /// Advice keeps its answers if it is reopened on the same run, or on the run that those answers produced.
+    fn prepare_advice(&mut self) {
+        let run = self.spec().clone();
+        let is_same_run = self.screens.advice_run.as_ref() == Some(&run);
+        let keeps_answers = self.advice_state().is_some_and(|answers| is_same_run || answers.is_about_run(&run));
+        if !keeps_answers {
+            self.analysis.advising = Some(AdviceState::of(&run));
+        }
+        self.screens.advice_run = Some(run);
+    }
+}

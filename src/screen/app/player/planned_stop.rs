@@ -1,0 +1,40 @@
+//! Where a lesson page is relative to its *planned stop*, at which it pauses its run and waits for the speaker.
+//!
+//! During a playback, the page has a `Playhead`, whose schedule gives the stop in playing time, such as 3 s into the
+//! animation. Without a playback, only the run's simulated clock is known.
+
+use super::Playhead;
+use crate::app::App;
+use crate::lesson::input::StopProgress;
+
+impl App {
+    pub(in crate::app) fn stop_progress(&self) -> StopProgress {
+        if self.is_at_planned_stop() {
+            StopProgress::Waiting
+        } else if self.has_reached_planned_stop() {
+            StopProgress::Passed
+        } else {
+            StopProgress::Ahead
+        }
+    }
+
+    pub(in crate::app) fn is_at_planned_stop(&self) -> bool {
+        let Some(Playhead { schedule, position }) = &self.place.playhead else { return false };
+        !self.player.playing && schedule.stop_time() == Some(position.played)
+    }
+
+    /// Whether the page is at its stop or beyond it.
+    pub(in crate::app) fn has_reached_planned_stop(&self) -> bool {
+        match &self.place.playhead {
+            Some(Playhead { schedule, position }) => schedule.stop_time().is_some_and(|stop| stop <= position.played),
+            None => self.has_clock_reached_stop(),
+        }
+    }
+
+    /// Whether the user has stepped the run's clock to the stop or beyond.
+    fn has_clock_reached_stop(&self) -> bool {
+        // Only a page with a single run can be stepped without a playback, so a summary's stop is not needed.
+        let runs_of_summary = [];
+        self.lesson_or_quiz.stop(&runs_of_summary).is_some_and(|stop| stop.at <= self.clock_time())
+    }
+}
