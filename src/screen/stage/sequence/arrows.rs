@@ -67,7 +67,7 @@ fn beside_lanes(line: Rect, passing: &[&VisibleLane<'_>]) -> Rect {
 
 impl Stage<'_> {
     pub(super) fn draw_arrows(&self, frame: &mut Frame<'_>) {
-        let visible_lanes = self.visible_lanes(|lane| self.track_x(lane));
+        let visible_lanes = self.visible_lanes(|lane| self.lane_x(lane));
         for index in self.in_view() {
             let line = self.line_of(self.columns.in_flight_rows(), index);
             let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
@@ -87,7 +87,7 @@ impl Stage<'_> {
                 Some(arrow) if has_arrow => self.lane_of(arrow),
                 _ => None,
             };
-            let turn_x = turning_lane.map(|lane| self.track_x(lane));
+            let turn_x = turning_lane.map(|lane| self.lane_x(lane));
             for visible in passing.iter().filter(|visible| Some(visible.x) != turn_x) {
                 self.draw_lane_cell(frame, line, index, visible);
             }
@@ -104,7 +104,7 @@ impl Stage<'_> {
             return None;
         }
 
-        let visible_lanes = self.visible_lanes(|lane| self.track_x(lane));
+        let visible_lanes = self.visible_lanes(|lane| self.lane_x(lane));
         let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
         if self.remark(index, &passing).is_some() {
             return None;
@@ -115,7 +115,7 @@ impl Stage<'_> {
     /// Replaces the corner of `lane` with a tee (`┣`) if an overlapping lane continues below it. A corner (`┗`) would
     /// cut that other lane in two.
     fn draw_junction(&self, frame: &mut Frame<'_>, y: u16, index: usize, lane: &Lane, passing: &[&VisibleLane<'_>]) {
-        let x = self.track_x(lane);
+        let x = self.lane_x(lane);
         let overlaps_and_continues =
             |visible: &&VisibleLane<'_>| visible.x == x && visible.lane != lane && visible.end > index;
         if passing.iter().any(overlaps_and_continues) {
@@ -136,14 +136,14 @@ impl Stage<'_> {
         }
     }
 
-    /// The screen column of a lane. Its `track` is its position among the lanes, counted from the left.
-    fn track_x(&self, lane: &Lane) -> u16 {
+    /// The screen column of a lane.
+    fn lane_x(&self, lane: &Lane) -> u16 {
         let area = self.columns.in_flight;
         // Lanes start a seventh of the way across.
         let indent = (area.width / 7).max(1);
         let name_columns = if self.has_full_agent_names() { AGENT_NAME_COLUMNS } else { 0 };
         let lane_columns = area.width.saturating_sub(indent + LANE_PITCH + name_columns + LABEL_COLUMNS);
-        let position = capped_u16(lane.track).min(lane_columns / LANE_PITCH);
+        let position = capped_u16(lane.position).min(lane_columns / LANE_PITCH);
         area.x + indent + LANE_PITCH * position
     }
 
@@ -187,7 +187,7 @@ impl Stage<'_> {
 
         let rows_between = self.diagram.rows.get(self.first_unfinished_row..landing_row).unwrap_or_default();
         let is_next_event = rows_between.iter().all(|row| !row.is_event());
-        let animation_time = self.scene.revealed_smoothly();
+        let animation_time = self.scene.animated_until();
         is_next_event && starts_crossing_at(self.scene.trace, message) < animation_time
     }
 

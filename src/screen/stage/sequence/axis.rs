@@ -55,14 +55,14 @@ fn needs_fractions(diagram: &Diagram, scene: &Scene<'_>) -> bool {
         return true;
     }
 
-    let is_part_of_long_run = diagram.earlier.is_some() || diagram.continues;
+    let is_part_of_long_run = diagram.omitted_start.is_some() || diagram.continues;
     if is_part_of_long_run {
         return (0..EVENTS_SAMPLED).filter_map(|index| scene.trace.event(index)).any(|event| has_fraction(event.at));
     }
 
     diagram.rows.iter().any(|row| match row.kind {
         RowKind::Event => has_fraction(row.at),
-        RowKind::Wait(wait) => wait.round_time.is_some_and(has_fraction),
+        RowKind::Wait(wait) => wait.axis_time.is_some_and(has_fraction),
         RowKind::Filler => false,
     })
 }
@@ -97,7 +97,7 @@ impl Stage<'_> {
             let is_new_time = last_shown_time.is_none_or(|shown| self.time_text(shown) != self.time_text(row.at));
             let time = match row.kind {
                 RowKind::Event if is_new_time || row.starts_attempt() => Some(row.at),
-                RowKind::Wait(wait) => wait.round_time,
+                RowKind::Wait(wait) => wait.axis_time,
                 RowKind::Event | RowKind::Filler => None,
             };
             if let Some(time) = time.filter(|time| *time <= self.scene.revealed_until()) {

@@ -4,8 +4,8 @@
 //!
 //! | Row | First call | Retry |
 //! |---|---|---|
-//! | [`Stage::call_label`] | `create_charge` | `≠ changes description` |
-//! | [`Stage::arguments_label`] | `acme $49.00` | `"Invoice for March"` |
+//! | [`Stage::client_call_label`] | `create_charge` | `≠ changes description` |
+//! | [`Stage::client_arguments_label`] | `acme $49.00` | `"Invoice for March"` |
 //!
 //! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn.
 
@@ -27,7 +27,13 @@ pub(super) const FIELDS_MAX: usize = 4;
 
 impl Stage<'_> {
     /// The tool of a first call, or the names of the arguments that changed.
-    pub(super) fn call_label(&self, label: Label, agent: AgentId, args: ArgsId, previous: Option<ArgsId>) -> Label {
+    pub(super) fn client_call_label(
+        &self,
+        label: Label,
+        agent: AgentId,
+        args: ArgsId,
+        previous: Option<ArgsId>,
+    ) -> Label {
         let trace = self.scene.trace;
         let appearance = self.scene.appearance;
         let Some(previous) = previous else {
@@ -46,7 +52,7 @@ impl Stage<'_> {
     }
 
     /// The displayed arguments of a first call, or the new values of those that changed.
-    pub(super) fn arguments_label(&self, agent: AgentId, args: ArgsId, previous: Option<ArgsId>) -> Label {
+    pub(super) fn client_arguments_label(&self, agent: AgentId, args: ArgsId, previous: Option<ArgsId>) -> Label {
         let trace = self.scene.trace;
         let appearance = self.scene.appearance;
         let args = trace.args(args);

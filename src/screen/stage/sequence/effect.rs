@@ -178,7 +178,7 @@ impl Stage<'_> {
     /// Adds the key of an entry. It has a solid background while its row is the latest event, and again once the
     /// service has recognised the key in a later request.
     fn with_stored_key(&self, label: Label, index: usize, key: Key) -> Label {
-        let is_latest_event = self.is_lit(index) && !self.scene.is_finished();
+        let is_latest_event = self.is_row_in_focus(index) && !self.scene.is_finished();
         let is_recognised = self.rows_in_view().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
             LedgerEntry::Event(EventKind::Replayed { request, .. } | EventKind::Refused { request, .. }) => {
                 cell.at <= self.scene.revealed_until() && self.key_of(request) == Some(key)

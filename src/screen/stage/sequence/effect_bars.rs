@@ -50,7 +50,7 @@ impl Stage<'_> {
         // `nth` counts an operation's effects from 1. Effects from before the run have 0, come first and get no bars.
         let pre_existing = ledger.partition_point(|effect| effect.nth == 0);
         let made_in_run = &ledger[pre_existing..];
-        let count_above = self.diagram.earlier_than(self.first_row_in_view).map_or(0, |earlier| earlier.effects);
+        let count_above = self.diagram.totals_above_row(self.first_row_in_view).map_or(0, |earlier| earlier.effects);
         let above_view = &made_in_run[..count_above.min(made_in_run.len())];
         let (with_own_bar, sharing_last_bar) = above_view.split_at(above_view.len().min(capacity));
         let colouring_last_bar = sharing_last_bar.iter().rev().take(SEARCHED_EFFECTS_MAX);
@@ -72,7 +72,7 @@ impl Stage<'_> {
 
     /// The number of effects up to and including a row.
     pub(super) fn effects_until(&self, index: usize) -> usize {
-        let before_diagram = self.diagram.earlier.map_or(0, |earlier| earlier.effects);
+        let before_diagram = self.diagram.omitted_start.map_or(0, |earlier| earlier.effects);
         before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.shown_effect(row)).count()
     }
 

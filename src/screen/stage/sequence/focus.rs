@@ -1,7 +1,7 @@
-//! Where the eye should look: the row that the clock is in, and the rows that are *lit* (in colour, and not grey).
+//! Where the eye should look: the row that the clock is in, and the rows that are *in focus* (in colour, not grey).
 //!
-//! While a run goes on, its latest event is lit and earlier steps are grey. At its end, the causes of the outcome are
-//! lit again. Faults, timeouts, keys and effects keep their colour in any row.
+//! While a run goes on, its latest event is in focus and earlier steps are grey. At its end, the causes of the outcome
+//! are in focus. Faults, timeouts, keys and effects keep their colour in any row.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -18,7 +18,7 @@ use crate::widgets::lines::row_cells;
 pub(super) enum Focus {
     /// Nothing is grey, because the finished run has no cause to point at.
     Everything,
-    /// These rows are lit, and so are the messages in them. A slow message is lit along its whole path.
+    /// These rows are in focus, and so are the messages in them, along their whole paths.
     Only { rows: Vec<usize>, messages: Vec<MessageId> },
 }
 
@@ -77,9 +77,9 @@ impl Stage<'_> {
         }
 
         let places = causes.iter().filter_map(|cause| self.locate(cause.place));
-        let mut lit_times: Vec<_> = places.map(|(index, _)| self.diagram.rows[index].at).collect();
-        lit_times.extend(self.rows_in_view().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
-        Some(self.event_rows(|_, row| lit_times.contains(&row.at)))
+        let mut focused_times: Vec<_> = places.map(|(index, _)| self.diagram.rows[index].at).collect();
+        focused_times.extend(self.rows_in_view().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
+        Some(self.event_rows(|_, row| focused_times.contains(&row.at)))
     }
 
     fn event_rows(&self, is_wanted: impl Fn(usize, &Row) -> bool) -> Vec<usize> {
@@ -89,15 +89,15 @@ impl Stage<'_> {
             .collect()
     }
 
-    pub(super) fn is_lit(&self, index: usize) -> bool {
+    pub(super) fn is_row_in_focus(&self, index: usize) -> bool {
         match &self.focus {
             Focus::Everything => true,
             Focus::Only { rows, .. } => rows.contains(&index),
         }
     }
 
-    /// Whether a message is still in flight, or crosses a lit row.
-    pub(super) fn is_message_lit(&self, message: &Message) -> bool {
+    /// Whether a message is still in flight, or crosses a row in focus.
+    pub(super) fn is_message_in_focus(&self, message: &Message) -> bool {
         let is_in_flight = message.arrives_at().is_some_and(|arrival| arrival > self.scene.snapshot.at);
         match &self.focus {
             Focus::Everything => true,
@@ -105,9 +105,8 @@ impl Stage<'_> {
         }
     }
 
-    /// The label of a row, in grey unless the row is lit.
-    pub(super) fn faded_unless_lit(&self, label: Label, index: usize) -> Label {
-        if self.is_lit(index) { label } else { label.faded() }
+    pub(super) fn grey_unless_in_focus(&self, label: Label, index: usize) -> Label {
+        if self.is_row_in_focus(index) { label } else { label.faded() }
     }
 
     /// Marks the row of the present across `columns`, until the picture is finished.

@@ -12,6 +12,7 @@
 //!
 //! A *lane* is the vertical line down which a slow message runs. A *copy* is a request that the network duplicated.
 
+mod chip;
 mod drawing;
 
 use retryscope_core::internal::names;

@@ -7,7 +7,8 @@ use ratatui::style::Style;
 use retryscope_core::internal::Argument;
 use retryscope_core::model::text::width;
 
-use crate::theme::{Appearance, StyleRole};
+use super::Stage;
+use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, truncate};
 
 /// The width of the space between two fields.
@@ -195,6 +196,19 @@ impl Label {
             spare = room - width(&forms[*form]);
         }
         chosen
+    }
+}
+
+impl Stage<'_> {
+    /// Puts a glyph before each form. As a last resort, the shortest goes without.
+    pub(super) fn with_glyph<'f>(&self, glyph: Glyph, forms: impl IntoIterator<Item = &'f str>) -> Vec<String> {
+        let forms: Vec<&str> = forms.into_iter().collect();
+        let marked = forms.iter().map(|form| format!("{} {form}", self.scene.appearance.glyph(glyph)));
+        marked.chain(forms.last().map(|form| (*form).to_owned())).collect()
+    }
+
+    pub(super) fn empty_label(&self) -> Label {
+        Label::new(self.scene.appearance)
     }
 }
 

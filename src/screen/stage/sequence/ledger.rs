@@ -12,11 +12,7 @@
 //! An entry shows its time at the right if the time axis shows another. For example, a request leaves at 00:31, and
 //! the service handles it in the same row at 00:33.
 //!
-//! Two things can draw attention to an entry:
-//!
-//! - If the stage focuses on some rows, those rows are *lit*: they keep their colours, and all others fade to grey.
-//! - The Why screen numbers the causes of an outcome. If an entry is the second cause, its words end with the *cause
-//!   number* `2`.
+//! The Why screen numbers the causes of an outcome. If an entry is the second cause, it ends with the *cause number* 2.
 
 mod words;
 
@@ -64,7 +60,7 @@ impl Stage<'_> {
             let below = self.line_of(self.ledger_text_area(index), index + 1);
             // A second line without words may still hold the time.
             let second = second.unwrap_or_else(|| self.empty_label());
-            self.draw_second_line(frame, below, self.faded_unless_lit(second, index), time_below);
+            self.draw_second_line(frame, below, self.grey_unless_in_focus(second, index), time_below);
         }
     }
 
@@ -104,7 +100,7 @@ impl Stage<'_> {
 
     fn draw_first_line(&self, frame: &mut Frame<'_>, index: usize, label: Label, time: Option<String>) {
         let line = self.ledger_line(index);
-        let label = self.with_cause_numbers(self.faded_unless_lit(label, index), index, Pane::Ledger);
+        let label = self.with_cause_numbers(self.grey_unless_in_focus(label, index), index, Pane::Ledger);
         let free_columns = self.draw_entry_time(frame, line, time, label.required_columns());
         let words = label.fit(free_columns).line();
         write(frame, Rect { width: free_columns, ..line }, &words);

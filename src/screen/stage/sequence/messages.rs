@@ -10,7 +10,7 @@ use retryscope_core::internal::names::{self, Names};
 use retryscope_core::trace::{Key, Message, Payload, Response, Trace};
 
 use super::Stage;
-use super::diagram::{AgentEntry, Arrow, Origin};
+use super::diagram::{AgentEntry, Arrow, AttemptText};
 use super::label::{Label, Rank};
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
@@ -40,7 +40,7 @@ impl Stage<'_> {
     /// The colour of a message that is not delayed. An ordinary one turns grey once it is in the past.
     pub(super) fn message_role(&self, message: &Message) -> StyleRole {
         match self.unfaded_role(message) {
-            StyleRole::Request | StyleRole::Response if !self.is_message_lit(message) => StyleRole::Dim,
+            StyleRole::Request | StyleRole::Response if !self.is_message_in_focus(message) => StyleRole::Dim,
             role => role,
         }
     }
@@ -141,7 +141,10 @@ impl Stage<'_> {
         let has_pinned_attempts = self.diagram.rows.iter().filter_map(|row| row.agent).any(|cell| {
             matches!(
                 cell.entry,
-                AgentEntry::Attempt { origin: Origin::UndrawnRecord { .. } | Origin::DrawnRecord { .. }, .. }
+                AgentEntry::Attempt {
+                    text: AttemptText::MentionsRecord { .. } | AttemptText::SendsBoxedRecord { .. },
+                    ..
+                }
             )
         });
         if has_pinned_attempts { key } else { None }

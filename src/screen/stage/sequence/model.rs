@@ -51,7 +51,7 @@ pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
 
 impl Stage<'_> {
     /// The row above the model's words, such as `model retries in other words`.
-    pub(super) fn model_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
+    pub(super) fn model_call_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
         let forms = if call.attempt == 1 { self.first_call_verbs(agent, call) } else { self.retry_verbs(agent, call) };
         label.with(StyleRole::Title, [MODEL]).with_optional(Rank::High, StyleRole::Text, forms.iter().copied())
     }
@@ -70,7 +70,7 @@ impl Stage<'_> {
     fn retry_verbs(&self, agent: AgentId, call: ModelCall) -> &'static [&'static str] {
         if !self.is_reworded(agent, call) {
             &["retries"]
-        } else if self.is_prose(agent, call) {
+        } else if self.changes_only_free_text(agent, call) {
             &["retries in other words", "rewords"]
         } else {
             &["retries with a change", "changes"]
@@ -86,7 +86,7 @@ impl Stage<'_> {
             return self.differs_sign_if(is_reworded).with(role, self.scripted_forms(agent, call, text));
         }
         if self.compares_keys() {
-            return self.with_words(self.empty_label(), role, self.value_forms(agent, call));
+            return self.with_words(self.empty_label(), role, self.wording_forms(agent, call));
         }
 
         let mut label = self.differs_sign_if(is_reworded);
@@ -169,13 +169,13 @@ impl Stage<'_> {
     /// The longest form of a call's words that fits in the Agent column beside `used_columns`, or else the shortest.
     fn words_that_fit(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
-        let forms = self.value_forms(agent, call);
+        let forms = self.wording_forms(agent, call);
         first_fitting(&forms, room).or(forms.last()).cloned()
     }
 
     /// The forms of a call's words without the argument's name, such as `"March invoice"`. A bare `2` would mean
     /// nothing, so a value that is neither text nor money keeps the name.
-    pub(super) fn value_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
+    pub(super) fn wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(text) = self.scripted_text(agent, call) {
             return forms_showing_difference(
@@ -245,7 +245,7 @@ impl Stage<'_> {
     }
 
     /// Whether the model changes free text such as a description, and not a value such as the amount.
-    pub(super) fn is_prose(&self, agent: AgentId, call: ModelCall) -> bool {
+    pub(super) fn changes_only_free_text(&self, agent: AgentId, call: ModelCall) -> bool {
         let trace = self.scene.trace;
         self.scripted_text(agent, call).is_some()
             || trace.spec().rewording().is_some()

@@ -92,7 +92,7 @@ impl Stage<'_> {
     }
 
     /// Adds the ID of an agent's operation, if another agent has a different one and the agents go by their numbers.
-    pub(super) fn with_operation(&self, label: Label, agent: AgentId) -> Label {
+    pub(super) fn with_operation_id(&self, label: Label, agent: AgentId) -> Label {
         let trace = self.scene.trace;
         let has_several_operations = trace.agents().any(|other| trace.task_id_of(other) != trace.task_id_of(agent));
         if !has_several_operations || self.operation_name(agent).is_some() {

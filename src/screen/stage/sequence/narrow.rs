@@ -93,7 +93,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     // Leave out the title and the count. A stage does not draw its diagram in its own first and last rows, which here
     // hold `Agent   Ledger` and the bottom border.
     let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
-    let is_scrolled = top > 0 || axis.earlier.is_some();
+    let is_scrolled = top > 0 || axis.omitted_start.is_some();
     let axis_stage = Stage::from_diagram(axis, top, Columns::new(stage_area, gutter_columns), longest);
 
     let [_, mut remaining] = split_at_column(area, gutter_columns);
@@ -137,7 +137,7 @@ pub(crate) fn shows_every_effect(rows: u16, runs: &[Run<'_>]) -> bool {
     }
     let Aligned { axis, runs: diagrams } = aligned_diagrams(runs, height, end);
     let top = first_row_in_view(&axis, height, end);
-    diagrams.iter().all(|diagram| diagram.earlier_than(top).is_none_or(|earlier| earlier.effects == 0))
+    diagrams.iter().all(|diagram| diagram.totals_above_row(top).is_none_or(|earlier| earlier.effects == 0))
 }
 
 fn aligned_diagrams(runs: &[Run<'_>], height: usize, now: Time) -> Aligned {

@@ -102,14 +102,14 @@ impl Stage<'_> {
 
     /// `waits 10 s`, if `row` is the one row that says so.
     ///
-    /// The stage draws a long pause between two events as `Wait` rows, one of which `is_labelled`. If a late request
+    /// The stage draws a long pause between two events as `Wait` rows, one of which `shows_duration`. If a late request
     /// arrives while the person waits, their wait spans two such pauses. Only the first in view gets these words.
     fn person_wait_label(&self, row: &Row, pause_start: Time) -> Option<Label> {
         let now = self.scene.revealed_until();
         let Range { start: asked_at, end: until } = self.waits_of_person().find(|wait| wait.contains(&pause_start))?;
         let (_, labelled_row) = self
             .rows_in_view()
-            .find(|(_, other)| other.wait().is_some_and(|pause| pause.is_labelled && pause.from >= asked_at))?;
+            .find(|(_, other)| other.wait().is_some_and(|pause| pause.shows_duration && pause.from >= asked_at))?;
         if row != labelled_row || asked_at > now || row.at > now {
             return None;
         }

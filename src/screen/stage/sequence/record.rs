@@ -1,4 +1,4 @@
-//! The record of a pinned key. The harness saves it before the first request, and finds it again for the model's retry.
+//! The texts that show a pinned key's record, which the harness saves before the first request and resends on a retry.
 //!
 //! ```text
 //! │ model writes "March invoice"   │
@@ -12,36 +12,32 @@
 //! │   acme  $49  "March invoice"   │
 //! ```
 //!
-//! The model's *words* are the argument that it rewords, here "March invoice". Each text is a [`Label`] with several
-//! *forms*, of which the longest that fits is drawn.
+//! A call's *wording* is the argument that the model rewords, here "March invoice". Each text is a [`Label`] with
+//! several *forms*, of which the longest that fits is drawn. [`drawing`] adds the box.
 
-use ratatui::Frame;
-use ratatui::layout::{Margin, Rect};
+mod drawing;
+
 use retryscope_core::internal::Argument;
+use retryscope_core::model::task::Args;
 use retryscope_core::model::text::width;
 use retryscope_core::model::{AgentId, ArgsId, Time};
 
-use super::diagram::{AgentEntry, ModelCall, Origin, RecordRow, Row};
+use super::diagram::{AgentEntry, AttemptText, ModelCall, RecordRow};
 use super::label::{Label, Rank, argument_forms};
 use super::{Stage, row_options};
 use crate::theme::StyleRole;
-use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::widgets::geometry::split_at_column;
-use crate::widgets::lines::{capped_u16, first_fitting, put, write};
-use crate::widgets::pane::fill;
+use crate::widgets::lines::first_fitting;
 
 /// The record has the colour of keys.
 pub(super) const RECORD_ROLE: StyleRole = StyleRole::Other;
-/// The columns that an operation ID leaves for the words before it.
+/// The columns that an operation ID leaves for the text before it.
 const COLUMNS_BEFORE_ID: usize = 10;
 /// An operation ID is not shortened to less than this.
 const ID_COLUMNS_MIN: usize = 10;
-/// The columns of the frame on both sides, with its padding.
-const FRAME_COLUMNS: usize = 4;
-/// The piece of line between a corner and the words on an edge, as in `┗━ under`. It keeps the frame recognisable.
-const EDGE_INDENT: u16 = 1;
+/// The columns of both sides of the box, with their padding.
+const BOX_SIDES_COLUMNS: usize = 4;
 /// The widest record. The rest of a wider column stays empty.
-const COLUMNS_MAX: u16 = 56;
+const BOX_COLUMNS_MAX: u16 = 56;
 
 impl Stage<'_> {
     /// Whether this lesson page is about the record. The stage then leaves out details such as the model's error text.
@@ -49,7 +45,7 @@ impl Stage<'_> {
         self.compares_keys() && row_options(self.scene).draws_record_box
     }
 
-    /// The words of one of the record's rows, without its frame.
+    /// The text of a row of the box, or of the model's call.
     pub(super) fn record_label(&self, agent: AgentId, at: Time, row: RecordRow) -> Label {
         match row {
             RecordRow::Call(call) if self.is_replaced_by_record(agent, at, call) => {
@@ -70,15 +66,15 @@ impl Stage<'_> {
     fn is_replaced_by_record(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
         let cells_of_agent = self.diagram.rows.iter().filter_map(|row| row.agent).filter(|cell| cell.agent == agent);
         let mut since_call = cells_of_agent.filter(|cell| (at..=self.scene.revealed_until()).contains(&cell.at));
-        let origin_of_next_attempt = since_call.find_map(|cell| match cell.entry {
-            AgentEntry::Attempt { origin, .. } => Some(origin),
+        let next_attempt = since_call.find_map(|cell| match cell.entry {
+            AgentEntry::Attempt { text, .. } => Some(text),
             _ => None,
         });
-        let resends_record = matches!(origin_of_next_attempt, Some(Origin::DrawnRecord { is_new: false, .. }));
+        let resends_record = matches!(next_attempt, Some(AttemptText::SendsBoxedRecord { is_new: false, .. }));
         resends_record && self.is_reworded(agent, call)
     }
 
-    /// Adds the words of an attempt that sends the record. `is_new` means that the record was saved in the rows above.
+    /// Adds the text of an attempt that sends the record. `is_new` means that the record was saved in the rows above.
     pub(super) fn record_attempt_label(&self, label: Label, is_new: bool) -> Label {
         let label = self.with_word_harness(label);
         if is_new {
@@ -94,104 +90,55 @@ impl Stage<'_> {
         self.shortened_operation_id(agent, columns.max(ID_COLUMNS_MIN))
     }
 
-    /// For example, `acme  $49  "March invoice"`: the arguments that the ledger shows, then the model's first words.
+    /// `acme  $49  "March invoice"`: the arguments that the ledger shows, and then the first attempt's wording.
     pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
-        let word_forms = self.value_forms(agent, ModelCall { attempt: 1, args });
-        let args = trace.args(args);
+        let saved = trace.args(args);
+        let wording_forms = self.wording_forms(agent, ModelCall { attempt: 1, args });
 
-        let mut label = self.empty_label();
-        let mut first_argument_columns = None;
-        for argument in Argument::all(trace.task_of(agent).effect(), args) {
-            // The words are added at the end, so they must not be listed here too.
-            if word_forms.first().is_some_and(|whole| is_same_text(whole, &argument.value)) {
-                continue;
-            }
-
-            // `$49.00` may shrink to `$49`.
-            let mut forms = argument_forms(self.scene.appearance, &argument);
-            if args.amount_cents().is_some()
-                && let Some(whole_amount) = argument.value.strip_suffix(".00")
-            {
-                forms.push(whole_amount.to_owned());
-            }
-
-            if first_argument_columns.is_none() {
-                first_argument_columns = forms.last().map(|shortest| width(shortest) + " ".len());
-            }
-            label = label.with_optional(Rank::High, StyleRole::Text, forms);
+        // If the ledger shows the wording too, it must not be listed twice.
+        let mut arguments = Argument::all(trace.task_of(agent).effect(), saved);
+        if let Some(wording) = wording_forms.first() {
+            arguments.retain(|argument| !is_same_text(wording, &argument.value));
         }
+        let mut fields = arguments.iter().map(|argument| self.saved_argument_forms(argument, saved)).peekable();
 
-        // The words matter most, because the retry changes them. They are shortened to make room for the first
-        // argument, such as a recipient, but not for any other.
-        let inner_columns = usize::from(self.columns.agent_text().width.min(COLUMNS_MAX)).saturating_sub(FRAME_COLUMNS);
-        let beside_argument =
-            word_forms.iter().find(|form| width(form) + first_argument_columns.unwrap_or(0) <= inner_columns);
-        let alone = first_fitting(&word_forms, inner_columns);
-        label.with(RECORD_ROLE, beside_argument.or(alone).or(word_forms.last()))
+        // The wording matters most, because the retry changes it. It is shortened to make room for the first argument,
+        // such as a recipient, but not for any other.
+        let shortest_first_argument = fields.peek().and_then(|forms| forms.last());
+        let reserved_columns = shortest_first_argument.map_or(0, |text| width(text) + " ".len());
+        let wording = self.fitted_wording(&wording_forms, reserved_columns);
+
+        let label =
+            fields.fold(self.empty_label(), |label, forms| label.with_optional(Rank::High, StyleRole::Text, forms));
+        label.with(RECORD_ROLE, wording)
     }
 
-    /// Draws a row of the record's frame with its words. Returns `false` for any other row.
-    pub(super) fn draw_record_row(&self, frame: &mut Frame<'_>, index: usize, row: &Row, label: &Label) -> bool {
-        let appearance = self.scene.appearance;
-        let line = self.line_of(self.columns.agent_text(), index);
-        let line = Rect { width: line.width.min(COLUMNS_MAX), ..line };
-        let inside = line.inner(Margin::new(1, 0));
-        // The words have a space on each side.
-        let room = inside.width.saturating_sub(2);
-        let [_, on_edge] = split_at_column(inside, EDGE_INDENT);
-
-        match row.agent_entry() {
-            Some(AgentEntry::Record(RecordRow::Top(key))) => {
-                self.draw_record_edge(frame, line, DOWN);
-
-                // The key is fitted first, beside the shortest title. The title then takes the remaining columns.
-                let shortest_title = capped_u16(label.required_columns());
-                let key_label = match key {
-                    Some(key) => self.with_key_chip(self.empty_label(), Rank::High, key),
-                    None => self.empty_label(),
-                };
-                let key_text = key_label.fit(room.saturating_sub(EDGE_INDENT + shortest_title));
-                let key_columns = capped_u16(key_text.width());
-                let title = label.clone().fit(room.saturating_sub(EDGE_INDENT + key_columns));
-                write(frame, on_edge, &title.padded().line());
-                write(frame, Rect { x: inside.right() - key_columns, width: key_columns, ..inside }, &key_text.line());
-            }
-            Some(AgentEntry::Record(RecordRow::Saved(_))) => {
-                for x in [line.x, inside.right()] {
-                    put(
-                        frame,
-                        (x, line.y),
-                        appearance.line_symbol(Stroke::Heavy, UP | DOWN),
-                        1,
-                        appearance.style(RECORD_ROLE),
-                    );
-                }
-                write(frame, inside, &label.clone().fit(room).padded().line());
-            }
-            Some(AgentEntry::Record(RecordRow::Bottom)) => {
-                self.draw_record_edge(frame, line, UP);
-                write(frame, on_edge, &label.clone().fit(room.saturating_sub(EDGE_INDENT)).padded().line());
-            }
-            _ => return false,
+    /// The usual forms of an argument, and also `$49` for `$49.00`.
+    fn saved_argument_forms(&self, argument: &Argument, saved: &Args) -> Vec<String> {
+        let mut forms = argument_forms(self.scene.appearance, argument);
+        if saved.amount_cents().is_some()
+            && let Some(without_cents) = argument.value.strip_suffix(".00")
+        {
+            forms.push(without_cents.to_owned());
         }
-        true
+        forms
     }
 
-    /// Draws the top edge if `vertical` is `DOWN`, the direction in which its corners turn, or the bottom edge if `UP`.
-    fn draw_record_edge(&self, frame: &mut Frame<'_>, line: Rect, vertical: u8) {
-        let appearance = self.scene.appearance;
-        let style = appearance.style(RECORD_ROLE);
-        fill(frame, line, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), style);
-        for (x, side) in [(line.x, RIGHT), (line.right() - 1, LEFT)] {
-            put(frame, (x, line.y), appearance.line_symbol(Stroke::Heavy, vertical | side), 1, style);
-        }
+    /// The longest form that fits in the box beside `reserved_columns`, or else alone. If none fits, the shortest.
+    fn fitted_wording<'f>(&self, forms: &'f [String], reserved_columns: usize) -> Option<&'f String> {
+        let box_columns = self.columns.agent_text().width.min(BOX_COLUMNS_MAX);
+        let inner_columns = usize::from(box_columns).saturating_sub(BOX_SIDES_COLUMNS);
+        let beside_reserved = forms.iter().find(|form| width(form) + reserved_columns <= inner_columns);
+        let alone = first_fitting(forms, inner_columns);
+        beside_reserved.or(alone).or(forms.last())
     }
 }
 
-/// Whether the model's words and an argument's value are the same text, although either may be quoted or cut.
-fn is_same_text(words: &str, value: &str) -> bool {
-    let words = words.trim_matches(['"', '…']);
+/// Whether a wording and an argument's value are the same text, although either may be quoted or cut. The stage ends a
+/// cut wording with `…`, while [`Argument`] ends a cut value with `...`.
+fn is_same_text(wording: &str, value: &str) -> bool {
+    let wording = wording.trim_matches(['"', '…']);
     let value = value.trim_matches('"');
-    !words.is_empty() && (value.starts_with(words) || words.starts_with(value.trim_end_matches("...")))
+    !wording.is_empty() && (value.starts_with(wording) || wording.starts_with(value.trim_end_matches("...")))
 }

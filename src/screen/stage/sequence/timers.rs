@@ -150,7 +150,7 @@ impl Stage<'_> {
 
     /// A space and `cells` cells. The full cells show the share of the timeout that is left, rounded up.
     fn gauge(&self, attempt: PendingAttempt, cells: usize) -> String {
-        let left_ms = attempt.deadline.since(self.scene.revealed_smoothly()).as_ms();
+        let left_ms = attempt.deadline.since(self.scene.animated_until()).as_ms();
         let full = (left_ms * cells as u64).div_ceil(attempt.timeout().as_ms().max(1));
         let full = usize::try_from(full).unwrap_or(cells).min(cells);
 

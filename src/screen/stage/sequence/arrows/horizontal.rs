@@ -122,8 +122,8 @@ impl Stage<'_> {
             // The message *turns* when it leaves its lane towards the receiver.
             Arrow::Landing(_) => self.has_turned(message, index),
             Arrow::Whole(_) => {
-                // `revealed_until` advances in ticks of the clock, and `revealed_smoothly` also between them.
-                let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.revealed_smoothly();
+                // `revealed_until` advances in ticks of the clock, and `animated_until` also between them.
+                let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.animated_until();
                 let has_clock_reached_row = row.at <= self.scene.revealed_until();
                 has_moved || has_clock_reached_row
             }
@@ -246,7 +246,7 @@ impl Stage<'_> {
         let is_copy = is_network_copy(message);
         Segment {
             from: if is_copy { span.x } else { self.sender_x(message) },
-            to: self.track_x(lane),
+            to: self.lane_x(lane),
             tail: if is_copy { appearance.glyph(Glyph::More) } else { appearance.tee(stroke, direction(message)) },
             head: appearance.line_symbol(stroke, DOWN | if message.is_outbound() { LEFT } else { RIGHT }),
             is_lost: false,
@@ -260,7 +260,7 @@ impl Stage<'_> {
         let lane = &self.diagram.lanes[lane];
         let (role, stroke) = self.lane_style(lane);
         Segment {
-            from: self.track_x(lane),
+            from: self.lane_x(lane),
             to: receiver_x(span, message),
             tail: self.scene.appearance.line_symbol(stroke, UP | direction(message)),
             head: self.head_symbol(message),
@@ -286,7 +286,7 @@ impl Stage<'_> {
 
     /// How much of this period has been revealed, in thousandths. A period of no length is complete.
     fn progress(&self, from: Time, until: Time) -> u64 {
-        (self.scene.revealed_smoothly().since(from).as_ms() * FULL_PERMILLE)
+        (self.scene.animated_until().since(from).as_ms() * FULL_PERMILLE)
             .checked_div(until.since(from).as_ms())
             .unwrap_or(FULL_PERMILLE)
             .min(FULL_PERMILLE)

@@ -23,7 +23,7 @@ use retryscope_core::trace::{Payload, Trace};
 
 use super::builder::Builder;
 use super::fit::events_around;
-use super::spacing::{Spacing, longest_pause};
+use super::spacing::{Spacing, wait_threshold};
 use super::{AgentActivities, AgentEntry, Arrow, Diagram, Lane, LayoutInput, Row, RowKind, RowOptions};
 use crate::runs::clock::event_count_until;
 
@@ -62,7 +62,7 @@ impl Aligned {
             runs.iter().map(|(trace, options)| lay_out_alone(trace, *options, height, now)).collect();
         let period = common_period(&unaligned);
         // A run's threshold is normally its network latency, so that a punctual message is not drawn as a wait.
-        let wait_threshold = traces.iter().map(|trace| longest_pause(trace)).max().unwrap_or_default();
+        let wait_threshold = traces.iter().map(|trace| wait_threshold(trace)).max().unwrap_or_default();
         let covers_whole_runs = unaligned.iter().all(|diagram| !starts_midway(diagram) && !ends_midway(diagram));
 
         if covers_whole_runs {
@@ -92,7 +92,7 @@ impl Aligned {
             rows: axis_rows,
             spacing,
             // The axis starts or ends midway if any run does.
-            earlier: unaligned.iter().find_map(|diagram| diagram.earlier),
+            omitted_start: unaligned.iter().find_map(|diagram| diagram.omitted_start),
             continues: unaligned.iter().any(ends_midway),
             ..Diagram::default()
         };
@@ -121,9 +121,9 @@ fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -
     Builder::build(input, around_now.start..around_now.end.min(lookahead_end))
 }
 
-/// Whether the diagram omits the start of its run. `earlier` then counts the omitted attempts and effects.
+/// Whether the diagram omits the start of its run. `omitted_start` then counts the omitted attempts and effects.
 const fn starts_midway(diagram: &Diagram) -> bool {
-    diagram.earlier.is_some()
+    diagram.omitted_start.is_some()
 }
 
 const fn ends_midway(diagram: &Diagram) -> bool {
@@ -248,9 +248,9 @@ fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period:
         lane.landing_row = lane.landing_row.and_then(|old_index| new_indices[old_index]);
     }
 
-    // The attempts and effects before the period have lost their rows, so they join the counts in `earlier`.
-    let earlier = diagram.earlier_than(diagram.rows.partition_point(|row| row.at < *period.start()));
-    Diagram { rows, spacing: axis.spacing, earlier, ..diagram }
+    // The attempts and effects before the period have lost their rows, so they join the counts in `omitted_start`.
+    let omitted_start = diagram.totals_above_row(diagram.rows.partition_point(|row| row.at < *period.start()));
+    Diagram { rows, spacing: axis.spacing, omitted_start, ..diagram }
 }
 
 fn is_outside_period(lane: &Lane, rows: &[Row], period: &RangeInclusive<Time>) -> bool {

@@ -37,7 +37,7 @@ use retryscope_core::trace::{
 };
 use rows::Rows;
 
-use super::{Activity, AgentEntry, Cell, Diagram, Earlier, Highlight, LayoutInput, LedgerEntry};
+use super::{Activity, AgentEntry, Cell, Diagram, Highlight, LayoutInput, LedgerEntry, Totals};
 
 pub(super) struct Builder<'a> {
     input: LayoutInput<'a>,
@@ -77,30 +77,30 @@ impl<'a> Builder<'a> {
             service_changes: service_changes(trace, start, end),
             unread_messages: BTreeSet::new(),
         };
-        let earlier = if range.start > 0 { Some(builder.resume(start)) } else { None };
+        let omitted_start = if range.start > 0 { Some(builder.resume(start)) } else { None };
 
         // Before each event, add everything from the other sources that precedes it.
         for (event, index) in trace.during(start, end).iter().zip(range.clone()) {
-            builder.add_steps(index, end);
+            builder.add_steps_before_event(index, end);
             builder.add_attempts_started_before(event.at);
             builder.add_service_changes(event.at);
             builder.add_event(event);
         }
 
         // Steps, attempts and changes may remain after the last event.
-        builder.add_steps(range.end, end);
+        builder.add_steps_before_event(range.end, end);
         for attempt in std::mem::take(&mut builder.attempts_without_row) {
             builder.add_attempt(attempt, None);
         }
         builder.add_service_changes(end);
 
-        Diagram { earlier, continues, unread_messages: builder.unread_messages, ..builder.rows.finish(end) }
+        Diagram { omitted_start, continues, unread_messages: builder.unread_messages, ..builder.rows.finish(end) }
             .without_panes(input.hidden_panes)
     }
 
     /// For a diagram that starts midway through a long run: takes over the messages in flight and each agent's activity
     /// from just before `start`. Returns the counts of the attempts and effects until then.
-    fn resume(&mut self, start: Time) -> Earlier {
+    fn resume(&mut self, start: Time) -> Totals {
         /// Stands in for the start of a backoff or a crash that precedes the diagram.
         const BEFORE_FIRST_ROW: Time = Time::ZERO;
 
@@ -122,7 +122,7 @@ impl<'a> Builder<'a> {
             };
             self.rows.set_activity(agent, activity);
         }
-        Earlier { attempts: before.attempts().len(), effects: before.charged() }
+        Totals { attempts: before.attempts().len(), effects: before.charged() }
     }
 
     /// Adds the expiries and outages up to and including `until`, so that they precede an event at the same instant.

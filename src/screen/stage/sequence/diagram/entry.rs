@@ -9,10 +9,10 @@ use retryscope_core::trace::{ChargeId, EventKind, Expiry, Key, MessageId};
 
 /// An entry of the Agent or the Ledger column, which is visible from its own time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::stage::sequence) struct Cell<Entry> {
+pub(in crate::stage::sequence) struct Cell<E> {
     pub(in crate::stage::sequence) at: Time,
     pub(in crate::stage::sequence) agent: AgentId,
-    pub(in crate::stage::sequence) entry: Entry,
+    pub(in crate::stage::sequence) entry: E,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,7 +42,7 @@ pub(in crate::stage::sequence) enum AgentEntry {
     Attempt {
         number: u32,
         key: Option<Key>,
-        origin: Origin,
+        text: AttemptText,
     },
     Record(RecordRow),
     /// A message that starts no attempt: `looks for the charge`, `the SDK retries` or `cancels`.
@@ -69,21 +69,22 @@ pub(in crate::stage::sequence) struct ModelCall {
     pub(in crate::stage::sequence) args: ArgsId,
 }
 
-/// Where the arguments of an attempt come from, which decides the words of its row.
+/// What the row of an attempt says. That depends on the rows above it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::stage::sequence) enum Origin {
+pub(in crate::stage::sequence) enum AttemptText {
     /// The model's call has no row: `attempt 1`.
-    Unstated,
+    Numbered,
     /// The attempt sends the call in the rows above: `harness sends it`.
-    Call,
-    /// The attempt sends the first call's arguments again, which are shown in the row below: `harness resends`.
-    SavedCall,
+    SendsCall,
+    /// The attempt repeats the previous call's arguments, and no record is mentioned: `harness resends`. The arguments
+    /// are in the row below.
+    ResendsCall,
     /// The attempt sends `args` from a record that the stage draws. If the record `is_new`, it is just above, and the
     /// row reads `harness then sends it`. Otherwise it reads `harness resends the saved call`, with `args` below.
-    DrawnRecord { args: ArgsId, is_new: bool },
+    SendsBoxedRecord { args: ArgsId, is_new: bool },
     /// The attempt sends a record that the stage does not draw: `harness saves and sends` if the record `is_new`, and
     /// otherwise `harness finds it, resends`.
-    UndrawnRecord { is_new: bool },
+    MentionsRecord { is_new: bool },
 }
 
 /// The rows around an attempt that sends the record of a pinned key, from the top.
@@ -98,7 +99,6 @@ pub(in crate::stage::sequence) enum Origin {
 pub(in crate::stage::sequence) enum RecordRow {
     /// What the model writes for this attempt.
     Call(ModelCall),
-    /// The three rows of the record that the harness saves.
     Top(Option<Key>),
     Saved(ArgsId),
     Bottom,

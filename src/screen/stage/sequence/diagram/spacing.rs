@@ -138,8 +138,8 @@ impl Spacing {
         let scale_ms = if is_to_scale { self.scale_ms } else { None };
 
         (0..count).map(move |index| {
-            // The clock enters the row at `at`, and the axis shows `round_time` beside it.
-            let (at, round_time) = if let Some(scale_ms) = scale_ms {
+            // The clock enters the row at `at`, and the axis shows `axis_time` beside it.
+            let (at, axis_time) = if let Some(scale_ms) = scale_ms {
                 // The rows of a wait from 00:02 stand for 00:10, 00:20 and so on, but the first is entered at 00:02.
                 let row_time = Time::from_ms((from.as_ms() / scale_ms + index + 1) * scale_ms);
                 let is_on_axis = row_time.as_ms().is_multiple_of(label_interval_ms(scale_ms));
@@ -148,7 +148,7 @@ impl Spacing {
                 // The rows share the wait equally, and the axis shows no times.
                 (from + SimDuration::ms(duration.as_ms() * index / count), None)
             };
-            Row::empty(at, RowKind::Wait(Wait { from, until, is_labelled: index == count / 2, round_time }))
+            Row::empty(at, RowKind::Wait(Wait { from, until, shows_duration: index == count / 2, axis_time }))
         })
     }
 
@@ -179,7 +179,7 @@ fn label_interval_ms(scale_ms: u64) -> u64 {
 
 /// The threshold above which the time between two events is drawn as a wait, and a message as delayed. With a latency
 /// of 2 s, the 2 s in which a request crosses get no rows of their own, but a backoff of 3 s does.
-pub(in crate::stage::sequence) fn longest_pause(trace: &Trace) -> SimDuration {
+pub(in crate::stage::sequence) fn wait_threshold(trace: &Trace) -> SimDuration {
     let latency = trace.scenario().network.latency;
     // Real clients are tested with timeouts of a second or less.
     let threshold_min = if trace.observed().is_some() { SimDuration::ms(250) } else { SimDuration::secs(1) };

@@ -19,7 +19,7 @@
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Payload;
 
-use super::spacing::{Spacing, longest_pause};
+use super::spacing::{Spacing, wait_threshold};
 use super::{AgentActivities, CARD_MARGIN, Diagram, Gap, Highlight, LayoutInput, Row, RowKind, SIGN_ROWS};
 
 struct Spreader {
@@ -38,14 +38,13 @@ struct Spreader {
 impl Diagram {
     /// Spreads a diagram that has only the rows of its events.
     pub(super) fn spread(&self, input: LayoutInput<'_>, spacing: Spacing) -> Self {
-        // A diagram with `earlier` events starts midway through a long run.
         let start = match self.rows.first() {
-            Some(first) if self.earlier.is_some() => first.at,
+            Some(first) if self.omitted_start.is_some() => first.at,
             _ => Time::ZERO,
         };
         let mut spreader = Spreader {
             spacing,
-            wait_threshold: longest_pause(input.trace),
+            wait_threshold: wait_threshold(input.trace),
             rows: vec![Row::empty(start, RowKind::Filler); spacing.margin],
             latest: start,
             exchange_start: 0,

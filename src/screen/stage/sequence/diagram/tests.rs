@@ -1,4 +1,16 @@
-//! Properties of the rows, on generated scenarios and at every spacing.
+//! Properties of a [`Diagram`], the rows of the stage, on generated scenarios.
+//!
+//! ```text
+//! at     agent         arrow     ledger
+//! 00:00  attempt 1     ━━┓                       a slow message departs,
+//! 00:10                  ┃                       and runs down its *lane*
+//! 00:20  waits 30 s      ┃                       these two rows are one *wait*: time in which nothing happens
+//! 00:30  timed out       ┃
+//! 00:31                  ┗━━━▶   ch_1 acme $49   the message lands
+//!                                with key 25D8   the second line of the ledger's entry
+//! ```
+//!
+//! The *spacing* says how many rows the waits and the blank gaps get. It grows with the height of the stage.
 
 use proptest::prelude::*;
 use retryscope_core::model::by_name::Preset as _;
@@ -55,15 +67,27 @@ fn input(trace: &Trace) -> LayoutInput<'_> {
 
 /// The diagrams of the whole run, from the most compact to a very spacious one.
 fn diagrams_of(input: LayoutInput<'_>) -> impl Iterator<Item = Diagram> {
-    let events = Builder::build(input, 0..input.trace.event_count());
+    let unspaced = Builder::build(input, 0..input.trace.event_count());
     [0, 12, 20, 40, 120].into_iter().map(move |height| {
-        let rows = |spacing| events.spread(input, spacing).rows.len();
-        events.spread(input, Spacing::filling(height, events.longest_wait(input, input.until), rows))
+        let row_count_with = |spacing| unspaced.spread(input, spacing).rows.len();
+        let spacing = Spacing::filling(height, unspaced.longest_wait(input, input.until), row_count_with);
+        unspaced.spread(input, spacing)
     })
 }
 
 fn diagrams(trace: &Trace) -> impl Iterator<Item = Diagram> {
     diagrams_of(input(trace))
+}
+
+/// The diagram for a stage of this height, if no other run has to share its spacing.
+fn fitted_alone(trace: &Trace, height: usize, now: Time) -> Diagram {
+    Diagram::fitted(input(trace), Fit::SharedWith(&[]), height, now)
+}
+
+/// The rows of each wait.
+fn rows_by_wait(diagram: &Diagram) -> Vec<Vec<Wait>> {
+    let rows: Vec<Wait> = diagram.rows.iter().filter_map(Row::wait).collect();
+    rows.chunk_by(|one, next| one.from == next.from).map(<[Wait]>::to_vec).collect()
 }
 
 proptest! {
@@ -81,6 +105,7 @@ proptest! {
     #[test]
     fn every_effect_attempt_and_message_appears_exactly_once(trace in trace()) {
         for diagram in diagrams(&trace) {
+            // `Stood` is an effect from before the run.
             let effects = diagram.rows.iter().filter_map(|row| match row.ledger?.entry {
                 LedgerEntry::Event(EventKind::Stood { charge } | EventKind::Committed { charge, .. }) => Some(charge),
                 _ => None,
@@ -88,9 +113,10 @@ proptest! {
             prop_assert!(effects.eq(trace.ledger().iter().map(|charge| charge.id)));
 
             let started = trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));
-            let totals = diagram.earlier_than(diagram.rows.len()).unwrap_or_default();
+            let totals = diagram.totals_above_row(diagram.rows.len()).unwrap_or_default();
             prop_assert_eq!(totals.attempts, started.count());
 
+            // A message is either a whole arrow in one row, or has a lane.
             let whole = diagram.rows.iter().filter_map(|row| match row.arrow? {
                 Arrow::Whole(id) => Some(id),
                 Arrow::Departure(_) | Arrow::Landing(_) => None,
@@ -111,7 +137,8 @@ proptest! {
                     prop_assert_eq!(diagram.rows[bottom].arrow, Some(Arrow::Landing(index)));
                     prop_assert_eq!(Some(diagram.rows[bottom].at), trace.message(lane.message).arrives_at());
                 }
-                for other in diagram.lanes[..index].iter().filter(|other| other.track == lane.track) {
+                // A lane may reuse the horizontal position of an earlier lane only below its end.
+                for other in diagram.lanes[..index].iter().filter(|other| other.position == lane.position) {
                     prop_assert!(rows_of(other).end() < rows_of(lane).start());
                 }
             }
@@ -119,16 +146,20 @@ proptest! {
     }
 
     #[test]
+    fn a_wait_shows_its_duration_once_and_only_times_within_it(trace in trace()) {
+        for rows in diagrams(&trace).flat_map(|diagram| rows_by_wait(&diagram)) {
+            prop_assert_eq!(rows.iter().filter(|row| row.shows_duration).count(), 1);
+            for wait in rows {
+                prop_assert!(wait.axis_time.is_none_or(|time| wait.from < time && time < wait.until), "{wait:?}");
+            }
+        }
+    }
+
+    #[test]
     fn a_longer_wait_never_takes_fewer_rows(trace in trace()) {
         for diagram in diagrams(&trace) {
-            let waits: Vec<Wait> = diagram.rows.iter().filter_map(Row::wait).collect();
-            let is_inside = |wait: &Wait| wait.round_time.is_none_or(|time| wait.from < time && time < wait.until);
-            prop_assert!(waits.iter().all(is_inside), "{waits:?}");
-            let mut durations_and_row_counts = Vec::new();
-            for rows in waits.chunk_by(|one, next| one.from == next.from) {
-                prop_assert_eq!(rows.iter().filter(|row| row.is_labelled).count(), 1);
-                durations_and_row_counts.push((rows[0].duration(), rows.len()));
-            }
+            let mut durations_and_row_counts: Vec<_> =
+                rows_by_wait(&diagram).iter().map(|rows| (rows[0].duration(), rows.len())).collect();
             durations_and_row_counts.sort_unstable();
             prop_assert!(durations_and_row_counts.is_sorted_by_key(|(_, rows)| *rows), "{durations_and_row_counts:?}");
         }
@@ -136,22 +167,21 @@ proptest! {
 
     #[test]
     fn a_record_is_three_adjacent_rows_and_hides_no_wait(trace in trace()) {
+        // A pinned key's record is drawn as a box, but only below a call whose text is shown. So this acts as a lesson
+        // page that supplies the text of two calls: one that saves the record, and one that resends it.
         let options = RowOptions { scripted_calls: 2, draws_record_box: true, ..RowOptions::default() };
         for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
             let entry = |index: usize| diagram.rows[index].agent.map(|cell| cell.entry);
             for index in 0..diagram.rows.len() {
-                let Some(AgentEntry::Attempt { origin: Origin::DrawnRecord { args, is_new }, key, .. }) = entry(index)
-                else {
-                    continue;
-                };
+                let Some(AgentEntry::Attempt { text, key, .. }) = entry(index) else { continue };
+                let AttemptText::SendsBoxedRecord { args, is_new } = text else { continue };
                 if is_new {
                     let record = [RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom];
                     prop_assert!((index - 3..index).map(entry).eq(record.map(|row| Some(AgentEntry::Record(row)))));
                 } else {
                     // A resend lists the saved arguments in the next row, which must therefore be free.
                     prop_assert_eq!(entry(index + 1), None);
-                    let is_labelled = matches!(diagram.rows[index + 1].kind, RowKind::Wait(wait) if wait.is_labelled);
-                    prop_assert!(!is_labelled);
+                    prop_assert!(!diagram.rows[index + 1].has_wait_label());
                 }
             }
         }
@@ -169,7 +199,7 @@ proptest! {
     #[test]
     fn a_run_that_fits_compactly_also_fits_with_its_spacing(trace in trace(), height in 1_usize..60) {
         let Some(compact) = Diagram::compact(input(&trace), height) else { return Ok(()) };
-        let fitted = Diagram::fitted(input(&trace), Fit::SharedWith(&[]), height, Time::ZERO);
+        let fitted = fitted_alone(&trace, height, Time::ZERO);
         prop_assert!(fitted.rows.len() <= height.max(compact.rows.len()));
     }
 }
@@ -182,15 +212,17 @@ fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
     let whole = Builder::build(input(&trace), 0..trace.event_count()).spread(input(&trace), Spacing::COMPACT);
     let height = 12;
     for now in (0..trace.end().as_ms()).step_by(7_000).map(Time::from_ms) {
-        let part = Diagram::fitted(input(&trace), Fit::SharedWith(&[]), height, now);
+        let part = fitted_alone(&trace, height, now);
+        // Only the part around the clock is laid out. A third is just a generous bound.
         assert!(part.rows.len() < whole.rows.len() / 3);
 
+        // The last screenful of rows before the clock, and the counts of the attempts and effects above it.
         let on_screen = |diagram: &Diagram| {
             let first_unfinished_row = diagram.first_unfinished_row(now);
             let top = first_unfinished_row.saturating_sub(height);
             let rows: Vec<_> =
                 diagram.rows[top..first_unfinished_row].iter().map(|row| (row.at, row.agent, row.ledger)).collect();
-            (rows, diagram.earlier_than(top))
+            (rows, diagram.totals_above_row(top))
         };
         assert_eq!(on_screen(&part), on_screen(&whole), "at {now}");
 

@@ -56,7 +56,7 @@ impl Stage<'_> {
             (Some(AgentEntry::Call { call, .. }), _) => {
                 let (glyph, forms) = if !self.is_reworded(agent, call) {
                     (Glyph::More, ["model retries", "retries"])
-                } else if self.is_prose(agent, call) {
+                } else if self.changes_only_free_text(agent, call) {
                     (Glyph::Differs, ["model rewords", "rewords"])
                 } else {
                     (Glyph::Differs, ["model changes it", "changes"])
@@ -111,8 +111,8 @@ impl Stage<'_> {
         let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
 
         let mut forms = Vec::new();
-        if self.is_prose(agent, call)
-            && let Some(quote) = self.value_forms(agent, call).first()
+        if self.changes_only_free_text(agent, call)
+            && let Some(quote) = self.wording_forms(agent, call).first()
         {
             forms.extend([format!("{verb} {quote}"), format!("{verb} {age} words"), format!("{age} words")]);
         }
@@ -156,7 +156,7 @@ impl Stage<'_> {
     }
 
     /// The ledger's side of a row.
-    pub(super) fn narrow_entry(&self, row: &Row) -> Option<Label> {
+    pub(super) fn ledger_side(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
         let label = self.empty_label();
         Some(match row.ledger_entry() {

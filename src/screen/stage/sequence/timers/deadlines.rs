@@ -76,12 +76,12 @@ impl Stage<'_> {
             put(frame, (line.x, line.y + 1), dashes, line.width.min(1).into(), appearance.border());
 
             // Label the round times that are still to come, such as 00:20.
-            if let Some(round_time) =
-                rows_until_deadline.get(index - first_wait_row).and_then(|row| row.wait()?.round_time)
+            if let Some(axis_time) =
+                rows_until_deadline.get(index - first_wait_row).and_then(|row| row.wait()?.axis_time)
                 && index < deadline_row
-                && round_time > self.scene.snapshot.at
+                && axis_time > self.scene.snapshot.at
             {
-                self.draw_time(frame, index, round_time, appearance.style(StyleRole::Dim));
+                self.draw_time(frame, index, axis_time, appearance.style(StyleRole::Dim));
             }
         }
         self.draw_time(frame, deadline_row, deadline, appearance.line_style(WAIT_ROLE));

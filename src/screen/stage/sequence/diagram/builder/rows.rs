@@ -1,7 +1,7 @@
 //! Builds the rows of a sequence diagram, event by event, and decides in which rows each message leaves and arrives.
 //!
 //! A quick message crosses in one row. A slow one leaves in one row, runs down a vertical *lane*, and lands in a later
-//! row. A *track* is the horizontal position of a lane, and is reused once its message has landed.
+//! row. A lane's horizontal position is reused once its message has landed.
 //!
 //! | Message | Rows | Until it arrives, it is in |
 //! |---|---|---|
@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::{Message, MessageId, Trace};
 
-use crate::stage::sequence::diagram::spacing::longest_pause;
+use crate::stage::sequence::diagram::spacing::wait_threshold;
 use crate::stage::sequence::diagram::{
     Activity, AgentActivities, AgentEntry, Arrow, Cell, Diagram, Gap, Lane, LayoutInput, LedgerEntry, Row, RowKind,
 };
@@ -43,8 +43,8 @@ pub(super) struct Rows<'a> {
     awaiting_row: BTreeSet<MessageId>,
     /// The index of the lane of each message that is in one.
     open_lanes: BTreeMap<MessageId, usize>,
-    /// The tracks whose message has landed, and which no other lane has taken since.
-    free_tracks: BTreeSet<usize>,
+    /// The positions whose message has landed, and which no other lane has taken since.
+    free_positions: BTreeSet<usize>,
 }
 
 /// `None` if the message is lost.
@@ -57,14 +57,14 @@ impl<'a> Rows<'a> {
         Self {
             trace,
             is_side_by_side,
-            quick_travel_max: longest_pause(trace),
+            quick_travel_max: wait_threshold(trace),
             diagram: Diagram::default(),
             latest_time: start,
             activities: AgentActivities::default(),
             crossing_last_row: None,
             awaiting_row: BTreeSet::new(),
             open_lanes: BTreeMap::new(),
-            free_tracks: BTreeSet::new(),
+            free_positions: BTreeSet::new(),
         }
     }
 
@@ -234,7 +234,7 @@ impl<'a> Rows<'a> {
         if let Some(lane) = lane {
             self.open_lanes.remove(&message.id);
             self.diagram.lanes[lane].landing_row = self.last_index();
-            self.free_tracks.insert(self.diagram.lanes[lane].track);
+            self.free_positions.insert(self.diagram.lanes[lane].position);
         }
     }
 
@@ -262,11 +262,11 @@ impl<'a> Rows<'a> {
     /// Returns the index of the new lane. `departure_row` is its first row, or `None` if the message left before the
     /// diagram starts.
     fn open_lane(&mut self, message: &Message, departure_row: Option<usize>) -> usize {
-        // If no track is free, the open lanes use tracks 0 to n - 1, so the next one is n.
-        let track = self.free_tracks.pop_first().unwrap_or(self.open_lanes.len());
+        // If no position is free, the open lanes use positions 0 to n - 1, so the next one is n.
+        let position = self.free_positions.pop_first().unwrap_or(self.open_lanes.len());
         let is_delayed = travel_time(message).is_some_and(|travel| travel > self.quick_travel_max);
         self.open_lanes.insert(message.id, self.diagram.lanes.len());
-        self.diagram.lanes.push(Lane { message: message.id, track, departure_row, landing_row: None, is_delayed });
+        self.diagram.lanes.push(Lane { message: message.id, position, departure_row, landing_row: None, is_delayed });
         self.diagram.lanes.len() - 1
     }
 

@@ -1,0 +1,109 @@
+//! The Agent column's text for a response, a timeout, a crash or the final report, such as `◷ timed out`.
+//!
+//! A [`Label`] is a list of fields, each with alternative texts (*forms*), of which the longest that fits is drawn.
+//! Optional fields are dropped from a narrow column, lowest [`Rank`] first. Methods append to the given `label`.
+
+use retryscope_core::internal::{names, steps};
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::event::any_event;
+use retryscope_core::trace::{EventKind, MessageId, Payload, Report, Response};
+
+use crate::stage::sequence::Stage;
+use crate::stage::sequence::label::{Label, Rank};
+use crate::theme::{Glyph, StyleRole};
+use crate::widgets::outcome::{OutcomeStyle, report_style};
+
+impl Stage<'_> {
+    pub(super) fn received_label(&self, label: Label, id: MessageId) -> Label {
+        let trace = self.scene.trace;
+        let payload = trace.message(id).payload;
+        let names = names::of_message(payload);
+        match payload {
+            Payload::Response { answer: Response::Success { .. }, .. } => {
+                label.with(StyleRole::Good, self.with_glyph(Glyph::Done, names.forms()))
+            }
+            Payload::Response { .. } | Payload::LookupFailed { .. } => {
+                label.with(StyleRole::Lost, self.with_glyph(Glyph::Trouble, names.forms()))
+            }
+            // The result of a lookup
+            Payload::Finding { found: Some(charge), more, .. } => {
+                let found = format!("{} {}", names.long, trace.effect_id(charge));
+                label.with(StyleRole::Good, [found]).with_optional(
+                    Rank::High,
+                    StyleRole::Good,
+                    more.then_some("and more"),
+                )
+            }
+            Payload::Finding { found: None, .. } => label.with(StyleRole::Text, [names.long]),
+            Payload::Notice { .. } => label.with(StyleRole::Text, names.forms()),
+            Payload::Request { .. } | Payload::Lookup { .. } => label,
+        }
+    }
+
+    pub(super) fn event_label(&self, label: Label, agent: AgentId, at: Time, event: EventKind) -> Label {
+        // If the model writes the retry, show what it sees: `model reads "Error: timed out"`. A lesson page about the
+        // saved record leaves this out, so that it does not compete with the record.
+        if let EventKind::TimedOut { attempt, .. } = event
+            && self.model_retries_after(agent, attempt)
+            && !self.is_about_record()
+            && let Some(error) = self.timeout_error_label(&label)
+        {
+            return error;
+        }
+        if matches!(event, any_event!(HarnessCrashed | HarnessResumed))
+            && steps::repeats_turn(self.scene.trace, agent, at)
+        {
+            let (glyph, role, forms) = repeated_turn_words(event);
+            return label.with(role, self.with_glyph(glyph, forms.iter().copied()));
+        }
+
+        let (role, glyph, forms): (_, _, &[&str]) = match event {
+            EventKind::Reported(report) => return self.with_report(label, report),
+            // The word "unknown" could give away the answer to a question for the audience.
+            EventKind::TimedOut { .. } if self.scene.is_question => {
+                (StyleRole::Unknown, Glyph::TimedOut, &["timed out"])
+            }
+            EventKind::TimedOut { .. } => (StyleRole::Unknown, Glyph::TimedOut, &["timed out: unknown", "timed out"]),
+            EventKind::LookupTimedOut { .. } => {
+                (StyleRole::Unknown, Glyph::TimedOut, &["lookup timed out", "timed out"])
+            }
+            EventKind::Resending { .. } => (StyleRole::Unknown, Glyph::TimedOut, &["the SDK times out", "SDK timeout"]),
+            EventKind::NothingToRead { .. } => (StyleRole::Lost, Glyph::Trouble, &["cannot look it up", "no lookup"]),
+            EventKind::Remembered => (StyleRole::Title, Glyph::More, &["skips it as a repeat", "skips it", "skip"]),
+            EventKind::HarnessCrashed { .. } => (StyleRole::Bad, Glyph::Crashed, &["crashes"]),
+            EventKind::HarnessResumed { key_kept: false, .. } if self.scene.mentions_keys => {
+                (StyleRole::Title, Glyph::Resumed, &["restarts, key lost", "restarts"])
+            }
+            // Of the events in this column, only `HarnessResumed` remains.
+            _ => (StyleRole::Title, Glyph::Resumed, &["restarts"]),
+        };
+        label.with(role, self.with_glyph(glyph, forms.iter().copied()))
+    }
+
+    fn with_report(&self, label: Label, report: Report) -> Label {
+        let OutcomeStyle { role, glyph } = report_style(report);
+        let forms = match report {
+            Report::UnknownEscalate => {
+                ["unknown: asks a person", "reports: unknown", "unknown"].map(str::to_owned).into()
+            }
+            Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
+            // If rows start with an operation ID, that can take most of a narrow column, so add a shorter form.
+            Report::Completed if self.operation_name(AgentId::default()).is_some() => {
+                vec![report.to_string(), "done".to_owned()]
+            }
+            Report::Completed | Report::Failed => vec![report.to_string()],
+        };
+        label.with(role, self.with_glyph(glyph, forms.iter().map(String::as_str)))
+    }
+}
+
+/// The words for a repeated turn, in which a later step fails and the agent runs its whole turn again. The trace
+/// records that as a crash and a restart, but `crashes` would mislead.
+pub(in crate::stage::sequence) const fn repeated_turn_words(
+    event: EventKind,
+) -> (Glyph, StyleRole, &'static [&'static str]) {
+    match event {
+        EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["a later step fails", "step fails"]),
+        _ => (Glyph::Resumed, StyleRole::Title, &["the turn repeats", "repeats"]),
+    }
+}

@@ -1,0 +1,55 @@
+//! Shows an idempotency key as a *chip*: a short text on a solid background, such as `key 25D8`.
+//!
+//! Successive keys alternate between two colours, so that a new key looks different.
+
+use ratatui::style::Style;
+use retryscope_core::model::text::width;
+use retryscope_core::trace::Key;
+
+use crate::explain::wording::key_name;
+use crate::stage::sequence::Stage;
+use crate::stage::sequence::diagram::Highlight;
+use crate::stage::sequence::label::{Label, Rank};
+use crate::theme::StyleRole;
+
+/// A real client's key is shown in full up to this width.
+const FULL_KEY_COLUMNS_MAX: usize = 40;
+
+impl Stage<'_> {
+    pub(in crate::stage::sequence) fn with_key_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
+        label.with_styled(rank, self.chip_style(key), self.chip_forms(key))
+    }
+
+    /// The alternative texts of a chip, longest first.
+    pub(in crate::stage::sequence) fn chip_forms(&self, key: Key) -> impl Iterator<Item = String> {
+        let trace = self.scene.trace;
+        let name = key_name(trace, key);
+        // Users recognise the keys of their own client, so those are shown in full if they fit.
+        let is_from_real_client = trace.observed().is_some() && matches!(key, Key::Given(_));
+        let client_text = if is_from_real_client { Some(trace.key_text(key)) } else { None };
+        let full = client_text.filter(|text| width(text) <= FULL_KEY_COLUMNS_MAX).map(|text| format!(" key {text} "));
+
+        let usual = [format!(" key {name} "), format!(" {name} ")];
+        let unpadded = if self.columns.is_for_phone { Some(name) } else { None };
+        full.into_iter().chain(usual).chain(unpadded)
+    }
+
+    pub(in crate::stage::sequence) fn chip_style(&self, key: Key) -> Style {
+        // Even numbers get the first colour. Indices count from 0, but an agent's attempts and its starts (`Key::Run`)
+        // count from 1. Adding 1 to those gives the first key an even number too.
+        let number = match key {
+            Key::Intent(args) => args.index(),
+            Key::Attempt(agent, number) => agent.index() + number as usize + 1,
+            Key::Run(agent, number) => agent.index() + usize::from(number) + 1,
+            Key::Given(id) => id.index(),
+        };
+        // On a page that compares arguments, operation IDs already have the colour of odd keys. Those keys then
+        // borrow the colour of late messages.
+        let clashes_with_ids = self.highlight == Highlight::Arguments && number % 2 == 1;
+        if clashes_with_ids {
+            self.scene.appearance.filled(StyleRole::Late)
+        } else {
+            self.scene.appearance.key_chip(number)
+        }
+    }
+}

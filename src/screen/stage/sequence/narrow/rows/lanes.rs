@@ -1,0 +1,96 @@
+//! Draws the *lanes* of one of several runs side by side. A lane is the vertical path of a message in flight.
+//!
+//! ```text
+//! │ ●─┬─┓ no key   │   a request leaves the agent's symbol `●`, and the network duplicates it
+//! │   │ ┃ copy     │
+//! │   ╰─┃───▶ ch_1 │   the request lands
+//! │     ▼          │   the copy is still in flight
+//! ```
+
+use ratatui::Frame;
+use retryscope_core::internal::names;
+
+use super::{RowAreas, WORDS_OFFSET, padding};
+use crate::stage::sequence::Stage;
+use crate::stage::sequence::arrows::VisibleLane;
+use crate::stage::sequence::diagram::{Lane, Row};
+use crate::stage::sequence::messages::is_network_copy;
+use crate::theme::StyleRole;
+use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
+use crate::widgets::lines::{capped_u16, put, write};
+
+/// The columns that the lanes leave for words. Further lanes are drawn on top of the last one.
+const WORD_COLUMNS: u16 = 8;
+/// This many lanes are drawn side by side even if the words then get less room.
+const LANES_MIN: u16 = 2;
+
+impl Stage<'_> {
+    /// Draws one row of the lanes. `past_event` is that row, if it has an event that the clock has reached.
+    pub(super) fn draw_narrow_lanes(
+        &self,
+        frame: &mut Frame<'_>,
+        areas: &RowAreas,
+        past_event: Option<&Row>,
+        lanes_in_row: &[&VisibleLane<'_>],
+    ) {
+        let appearance = self.scene.appearance;
+        let index = areas.index;
+        let rightmost_departure_x = lanes_in_row
+            .iter()
+            .filter(|visible| visible.lane.departure_row == Some(index))
+            .map(|visible| visible.x)
+            .max();
+        for visible in lanes_in_row {
+            let (role, stroke) = self.lane_style(visible.lane);
+            let goes_to_service = self.scene.trace.message(visible.lane.message).is_outbound();
+            let (sender, receiver) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
+            let symbol = if visible.lane.departure_row == Some(index) {
+                // If several lanes start in one row, the rightmost has the corner, and the others branch off the line.
+                let is_branch = Some(visible.x) != rightmost_departure_x;
+                if is_branch { appearance.branch(stroke) } else { appearance.line_symbol(stroke, DOWN | sender) }
+            } else if visible.lane.landing_row == Some(index) && past_event.is_some() {
+                // The lane turns towards its receiver only once the clock has reached this row.
+                appearance.line_symbol(stroke, UP | receiver)
+            } else if index == visible.end {
+                // The message is still in flight, and has got as far as this row.
+                appearance.arrowhead(DOWN)
+            } else {
+                appearance.line_symbol(stroke, UP | DOWN)
+            };
+            put(frame, (visible.x, areas.text.y), symbol, 1, appearance.line_style(role));
+        }
+    }
+
+    /// A copy can leave in the same row as its original, whose words fill that row. So `copy` goes in the row below.
+    pub(super) fn draw_name_of_late_copy(
+        &self,
+        frame: &mut Frame<'_>,
+        areas: &RowAreas,
+        lanes_in_row: &[&VisibleLane<'_>],
+    ) {
+        let has_late_copy_just_left = lanes_in_row.iter().any(|VisibleLane { lane, .. }| {
+            let is_late_copy = lane.is_delayed && is_network_copy(self.scene.trace.message(lane.message));
+            is_late_copy && lane.row_below_departure() == areas.index
+        });
+        if has_late_copy_just_left {
+            let label = self.empty_label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
+            write(frame, areas.words, &label.fit(areas.words.width).line());
+        }
+    }
+
+    /// The lanes follow the agent's symbol at equal distances.
+    pub(super) fn narrow_lane_x(&self, lane: &Lane) -> u16 {
+        let inside = self.columns.rows();
+        let symbol_x = inside.x + padding(inside);
+        let distance = 1 + padding(inside);
+        let lane_columns = inside.width.saturating_sub(padding(inside) + WORDS_OFFSET + WORD_COLUMNS);
+        let lanes_that_fit = (lane_columns / distance).max(LANES_MIN);
+        symbol_x + distance * (capped_u16(lane.position) + 1).min(lanes_that_fit)
+    }
+
+    /// Several lanes can start in one row, as when the network duplicates a request.
+    pub(super) fn rightmost_x_departing_with(&self, lane: &Lane) -> u16 {
+        let together = self.diagram.lanes.iter().filter(|other| other.departure_row == lane.departure_row);
+        together.map(|other| self.narrow_lane_x(other)).fold(0, u16::max)
+    }
+}

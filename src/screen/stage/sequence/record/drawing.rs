@@ -1,0 +1,84 @@
+//! Draws the box around the saved record of a pinned key, one row at a time.
+//!
+//! ```text
+//! ┏━ harness saves ━━ key 25D8 ┓   RecordRow::Top
+//! ┃ acme  $49  "March invoice" ┃   RecordRow::Saved
+//! ┗━ under invoice-7 ━━━━━━━━━━┛   RecordRow::Bottom
+//! ```
+//!
+//! The caller supplies each row's text as a [`Label`], which shortens itself to fit.
+
+use ratatui::Frame;
+use ratatui::layout::{Margin, Rect};
+
+use super::{BOX_COLUMNS_MAX, RECORD_ROLE};
+use crate::stage::sequence::Stage;
+use crate::stage::sequence::diagram::{AgentEntry, RecordRow, Row};
+use crate::stage::sequence::label::{Label, Rank};
+use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
+use crate::widgets::geometry::split_at_column;
+use crate::widgets::lines::{capped_u16, put, write};
+use crate::widgets::pane::fill;
+
+/// The piece of line between a corner and the text on an edge, as in `┗━ under`. It keeps the box recognisable.
+const EDGE_INDENT: u16 = 1;
+
+impl Stage<'_> {
+    /// Draws the diagram's row `index` if it is part of the box, and returns whether it is.
+    pub(in crate::stage::sequence) fn draw_record_row(
+        &self,
+        frame: &mut Frame<'_>,
+        index: usize,
+        row: &Row,
+        label: &Label,
+    ) -> bool {
+        let appearance = self.scene.appearance;
+        let line = self.line_of(self.columns.agent_text(), index);
+        let line = Rect { width: line.width.min(BOX_COLUMNS_MAX), ..line };
+        let inside = line.inner(Margin::new(1, 0));
+        // The text has a space on each side.
+        let room = inside.width.saturating_sub(2);
+        let [_, on_edge] = split_at_column(inside, EDGE_INDENT);
+
+        match row.agent_entry() {
+            Some(AgentEntry::Record(RecordRow::Top(key))) => {
+                self.draw_record_edge(frame, line, DOWN);
+
+                // The key is fitted first, beside the shortest title. The title then takes the remaining columns.
+                let shortest_title = capped_u16(label.required_columns());
+                let key_label = match key {
+                    Some(key) => self.with_key_chip(self.empty_label(), Rank::High, key),
+                    None => self.empty_label(),
+                };
+                let key_text = key_label.fit(room.saturating_sub(EDGE_INDENT + shortest_title));
+                let key_columns = capped_u16(key_text.width());
+                let title = label.clone().fit(room.saturating_sub(EDGE_INDENT + key_columns));
+                write(frame, on_edge, &title.padded().line());
+                write(frame, Rect { x: inside.right() - key_columns, width: key_columns, ..inside }, &key_text.line());
+            }
+            Some(AgentEntry::Record(RecordRow::Saved(_))) => {
+                let side = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
+                for x in [line.x, inside.right()] {
+                    put(frame, (x, line.y), side, 1, appearance.style(RECORD_ROLE));
+                }
+                write(frame, inside, &label.clone().fit(room).padded().line());
+            }
+            Some(AgentEntry::Record(RecordRow::Bottom)) => {
+                self.draw_record_edge(frame, line, UP);
+                write(frame, on_edge, &label.clone().fit(room.saturating_sub(EDGE_INDENT)).padded().line());
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    /// Draws the top edge if `vertical` is `DOWN`, the direction in which its corners turn, or the bottom edge if `UP`.
+    fn draw_record_edge(&self, frame: &mut Frame<'_>, line: Rect, vertical: u8) {
+        let appearance = self.scene.appearance;
+        let style = appearance.style(RECORD_ROLE);
+        fill(frame, line, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), style);
+        for (x, side) in [(line.x, RIGHT), (line.right() - 1, LEFT)] {
+            put(frame, (x, line.y), appearance.line_symbol(Stroke::Heavy, vertical | side), 1, style);
+        }
+    }
+}
