@@ -37,7 +37,8 @@ pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<F
     }
     let simulated = fix::find(history.trace.spec())?;
 
-    // Only other faults would need the remaining changes to the service. They go in the second line, because
+    // This run is fixed without the remaining changes to the service, but other faults need them.
+    // They go in the second line, because
     // a small window leaves out the third.
     let mut further = simulated.further;
     if !simulated.remaining_service_changes.is_empty() {

@@ -44,7 +44,7 @@ impl fmt::Debug for Spawner {
 /// The work of a [`Task`]. Dropping it ends the task without a result.
 pub struct Job {
     /// Identifies the result that the job computes. If two players submit the same fix, their jobs have the same
-    /// subject, and a workshop's queue can run one first so that the other reuses its result.
+    /// subject, and a workshop's queue does not cut one short to make way for the other.
     pub subject: Option<usize>,
     work: Box<dyn FnOnce() + Send>,
     is_cancelled: Box<dyn Fn() -> bool + Send>,
