@@ -10,7 +10,8 @@
 //! rises by one. B gets the effect, because a duplicate is reported only if no other explanation is left.
 //!
 //! That is marked as a guess, and a guess that could hide a duplicate later makes the verdict unknown. But if the user
-//! passes `--expect N`, a total of N effects can pass despite guesses. So two extra rules then avoid a wrong guess.
+//! passes `--expect N`, a total of N effects can pass despite guesses. A wrong guess then does more harm, so
+//! `is_clear_cause` and `lone_bulk_write` each have a rule that applies only with that option.
 
 mod candidates;
 
@@ -149,7 +150,7 @@ impl Ledger {
     }
 
     /// Suppose that task A is lost, and task B's bulk request then runs alone and adds two rows. As a candidate, A
-    /// would get the second row, and `--expect 2` would wrongly pass. So this returns B's delivery, to get both.
+    /// would get the second row, and `--expect 2` would wrongly pass. So B's delivery is chosen for both rows.
     fn lone_bulk_write(&self) -> Option<DeliveryId> {
         let batch_start = self.attribution.batch_start;
         let [only] = &self.deliveries[batch_start..] else { return None };

@@ -39,10 +39,11 @@ impl Judge<'_> {
         let ledger = self.ledger;
         let Some(previous) = task.checked_sub(1) else { return false };
         let failed_without_effect = ledger.failed_for_client(previous) && !ledger.has_effect(previous);
-        if !failed_without_effect
-            || !ledger.tasks.all[previous].was_faulted
-            || self.was_asked_for_credentials_or_input(previous)
-        {
+        if !failed_without_effect || !ledger.tasks.all[previous].was_faulted {
+            return false;
+        }
+        // A request that got a 401, say, never reached the code that writes, so its fault tested nothing.
+        if self.was_asked_for_credentials_or_input(previous) {
             return false;
         }
 
