@@ -1,4 +1,4 @@
-//! The frame around every screen, such as its title bar and key bar, and the input that every view is given.
+//! The frame around every screen, such as its title bar and key bar, and the data that every view is given.
 
 pub(crate) mod annotations;
 pub(crate) mod chrome;

@@ -85,7 +85,7 @@ pub(crate) fn action(context: Context, event: &KeyEvent) -> Option<Action> {
     Some(binding.action)
 }
 
-/// The bindings that apply in a context, in display order.
+/// The bindings that apply in a context, its own and those that it shares, in display order.
 pub(crate) fn bindings(context: Context) -> impl Iterator<Item = &'static Binding> {
     context.scopes().flat_map(|scope| BINDINGS.iter().filter(move |binding| binding.contexts.contains(&scope)))
 }
@@ -100,7 +100,7 @@ pub(crate) fn key_of(action: Action) -> Option<&'static str> {
     BINDINGS.iter().find(|binding| binding.action == action).map(Binding::main_key)
 }
 
-/// The digit key that selects the question at `index` in a list, such as `1` for index 0. Questions after the ninth
+/// The digit key that selects the item at `index` in a list, such as `1` for index 0. Items after the ninth
 /// have no key, and get a space.
 pub(crate) fn digit_for_index(index: usize) -> String {
     if index < 9 { (index + 1).to_string() } else { " ".to_owned() }
@@ -170,8 +170,8 @@ fn pressed_name(event: &KeyEvent) -> Option<String> {
     Some(name.to_owned())
 }
 
-/// Parses a key name that a player's browser has sent. This is the reverse of [`pressed_name`], but without the
-/// function keys and Ctrl keys, which the browser keeps for itself.
+/// Parses a key name that a player's browser has sent. This is the reverse of [`pressed_name`], but without
+/// Shift-Tab, the function keys and the Ctrl keys.
 pub(crate) fn event_from_name(name: &str) -> Option<KeyEvent> {
     let code = match name {
         "Shift-←" => return Some(KeyEvent::new(KeyCode::Left, KeyModifiers::SHIFT)),

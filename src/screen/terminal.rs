@@ -65,18 +65,19 @@ pub trait Program {
     /// Receives the drawable size in cells, at start-up and after each resize.
     fn resized(&mut self, _size: Size) {}
 
-    /// Advances animations. `elapsed` exceeds the last [`Program::wake`] by at most half a second.
+    /// Advances animations. After a stall, `elapsed` is capped at the last [`Program::wake`] plus half a second.
     fn advance(&mut self, elapsed: Duration);
 
     /// The time until the next animation step (at least 10 ms), or `None` to sleep until there is input.
     fn wake(&self) -> Option<Duration>;
 }
 
-/// Further methods of a program. [`Program`] is published API, and cannot gain them.
+/// Further methods of a program. [`Program`] is released API, and cannot gain them.
 pub(crate) struct Extensions<P> {
     /// The lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
     page: fn(&P) -> Option<Page>,
-    /// Replaces [`Program::key`]. It also gets the time since the previous key, if that was the same one.
+    /// Replaces [`Program::key`]. To detect a held key, it also gets the time since the previous key, if that was
+    /// the same one.
     key: fn(&mut P, KeyEvent, Option<Duration>) -> ControlFlow,
     /// Called once the terminal has shown that it can draw a line in double size.
     enable_double_lines: fn(&mut P),

@@ -8,13 +8,13 @@ use super::{App, Layer, Modal, Origin, View, draw};
 use crate::frame::input::Click;
 use crate::keys::Action;
 use crate::runs::grid::Cell;
-use crate::screens::game::state::GameState;
 
 impl App {
     /// Whether the app captures the mouse. Capturing it stops the terminal from selecting text, so screens that are
     /// mainly text to read or copy, such as a slide or the result of Advice, are not clickable.
     pub(crate) fn is_clickable(&self) -> bool {
         match self.layer() {
+            // `Place` is a screen with no popup over it.
             Layer::Place(View::Page) => self.slide().is_none(),
             Layer::Place(View::Advice) => !self.shows_advice_result(),
             // A host may want to copy the room's address.
@@ -26,12 +26,7 @@ impl App {
         }
     }
 
-    /// The game of a challenge, if it is on screen and uncovered. Only then does a seat offer the game's buttons.
-    pub(crate) fn visible_game_state(&self) -> Option<&GameState> {
-        if self.layer() == Layer::Place(View::Game) { self.challenges().game() } else { None }
-    }
-
-    /// Handles a left click on a cell of the terminal.
+    /// Handles a left click at a column and row of the terminal.
     pub(crate) fn click_at(&mut self, position: Position) {
         // Click targets are not kept between frames, so draw the screen again to find them.
         let size = self.terminal_size();

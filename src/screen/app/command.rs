@@ -30,9 +30,9 @@ pub(super) enum Command {
     /// Closes the screens that were opened over a lesson page.
     BackToPage,
     /// Clears the answers of the open lesson or quiz.
-    Restart,
+    RestartLesson,
     /// Discards a workshop that has just resumed.
-    StartAfresh,
+    DiscardWorkshop,
     /// Saves the quizzes of a workshop.
     SaveResults,
     Seek(Time),
@@ -69,7 +69,7 @@ impl App {
             Layer::Blank => Command::AnyKey,
             Layer::Join => self.resolve_on_join_screen(action),
             Layer::Place(_) => match self.action_on_page(action) {
-                Action::FirstPage if self.home_restarts() => Command::Restart,
+                Action::FirstPage if self.home_restarts() => Command::RestartLesson,
                 action => Command::Act(action),
             },
             popup => self.resolve_in_popup(popup, action),
@@ -84,7 +84,7 @@ impl App {
             }
             // The key that opened this screen now switches to another address.
             Action::ShowJoinAddress if self.has_address_choice() => Command::Act(action),
-            Action::Replay if self.has_workshop_just_resumed() => Command::StartAfresh,
+            Action::Replay if self.has_workshop_just_resumed() => Command::DiscardWorkshop,
             _ => Command::AnyKey,
         }
     }
@@ -93,7 +93,7 @@ impl App {
     /// which the second press confirms.
     fn home_restarts(&self) -> bool {
         let Some(lesson) = self.lesson_if_on_page() else { return false };
-        if self.is_awaiting_confirmation_of(Command::Restart) {
+        if self.is_awaiting_confirmation_of(Command::RestartLesson) {
             return true;
         }
 

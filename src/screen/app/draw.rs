@@ -54,6 +54,7 @@ fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App, view: &ViewInput<'_>) -
     } else {
         app.draw_layer(frame, area, app.layer(), view);
     }
+    // This does nothing unless the appearance is limited to ASCII.
     replace_non_ascii(frame, appearance);
 
     // The view has marked the cells of its headline. This removes the marks, and returns their area.
@@ -70,6 +71,7 @@ impl Picture {
 /// The caption and its style, for an exported page that displays it as HTML.
 pub fn caption_text(app: &App) -> (StyleRole, String) {
     let unlimited_columns = usize::MAX;
-    let (role, lines) = caption::lines(&Scene::of(&app.view_input(Rect::ZERO), app.trace()), unlimited_columns, 1);
+    let rows = 1;
+    let (role, lines) = caption::lines(&Scene::of(&app.view_input(Rect::ZERO), app.trace()), unlimited_columns, rows);
     (role, lines.join(" "))
 }

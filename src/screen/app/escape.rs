@@ -43,7 +43,7 @@ impl App {
             return false;
         }
         // Esc declines the prompts to quit and to discard a resumed workshop, even over the menu.
-        if self.is_asking_to_quit() || self.is_awaiting_confirmation_of(Command::StartAfresh) {
+        if self.is_asking_to_quit() || self.is_awaiting_confirmation_of(Command::DiscardWorkshop) {
             return true;
         }
         // One press closes the menu or undoes a jump, and removes any message as well.

@@ -54,8 +54,9 @@ impl App {
         self.file_is_wrong = matches!(self.message(), Some(StatusMessage::Problem(_)));
 
         self.pause_at(at.min(self.trace().end()));
+        // A caller of the library may reload even during a lesson or a challenge, whose screens must stay open.
         if self.follows_file() {
-            // The screens below show the old scenario, so Esc must lead to the new run instead.
+            // The screens under this one show the old scenario, so Esc must lead to the new run instead.
             let root_depth = 0;
             self.rebuild_stack_for_changed_run(root_depth, Origin::Ordinary);
         }

@@ -12,7 +12,7 @@
 //! | is anything else | runs |
 //!
 //! For example, while an audience votes on a question, Esc shows a prompt, and a second Esc leaves the question. A
-//! clicker's start button sends F5 and Esc in turn, so it never confirms a prompt by accident.
+//! clicker's start button sends F5 and Esc in turn, so it never repeats a command, and cannot confirm a prompt.
 //!
 //! A *clicker* is a presenter's remote control. A speaker *locks* the lesson with Ctrl-L, so that only the keys for
 //! presenting work.
@@ -85,7 +85,7 @@ pub(super) struct Prompt {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Confirmation {
     AnyPress,
-    /// A double press does, but the repeat of a held key does not.
+    /// A double press confirms, but the repeat of a held key does not.
     NotHeld,
     /// Only a press after the key has been released for long enough to read the prompt.
     AfterPause,
@@ -113,7 +113,7 @@ impl App {
         if self.is_locked() && !self.works_while_locked(command) {
             return Decision::TreatAsUnboundKey;
         }
-        if let Some(reason) = self.reason_to_refuse(command) {
+        if let Some(reason) = self.refusal_of_command(command) {
             return Decision::Refuse(reason);
         }
 
@@ -172,6 +172,7 @@ impl App {
         let is_held = source.repeats_within(HELD_WITHIN);
         match command {
             Command::Act(Action::PageForward | Action::Chapter(Forward)) => self.must_not_rush_past_page(),
+            // Going back reveals no answer, but it would disturb an audience's vote.
             Command::Act(Action::PageBack | Action::Chapter(Back)) => {
                 self.must_not_rush_past_page() && self.has_voting_audience()
             }
@@ -202,12 +203,12 @@ impl App {
             }
             // `InPopup` is an action within the help, the details or a list.
             Command::Act(action) | Command::InPopup(action) => action.works_while_locked(),
-            Command::Restart | Command::OpenRun(_) => false,
+            Command::RestartLesson | Command::OpenRun(_) => false,
             Command::AnyKey
             | Command::DismissNotice
             | Command::Choose(_)
             | Command::BackToPage
-            | Command::StartAfresh
+            | Command::DiscardWorkshop
             | Command::SaveResults
             | Command::Seek(_) => true,
         }

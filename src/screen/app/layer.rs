@@ -66,10 +66,10 @@ impl App {
         }
     }
 
-    /// The context whose keys the key bar and the help list.
+    /// The context whose keys appear in the key bar and the help.
     pub(super) fn context_for_hints(&self) -> Context {
         match self.context() {
-            // `FirstPage` adds the digits, which pick a strategy and a fault, to the lesson's keys. They are not
+            // `FirstPage` adds the digits, which pick a strategy, to the lesson's keys. They are not
             // offered if the speaker has *locked* the lesson (Ctrl-L), so that only the keys for presenting work.
             Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,
             context => context,

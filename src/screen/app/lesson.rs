@@ -40,12 +40,12 @@ impl App {
         self.is_on_page().then_some(&self.lesson_or_quiz)
     }
 
-    /// The lesson, if it currently controls the screen. This is the published name of `lesson_if_on_page`.
+    /// The lesson, if it currently controls the screen. This is the released name of `lesson_if_on_page`.
     pub fn lesson(&self) -> Option<&LessonState> {
         self.lesson_if_on_page()
     }
 
-    /// The lesson, even if the user has left it.
+    /// The lesson or the open quiz, even if the user is on another screen. `main_lesson` looks past such a quiz.
     pub const fn lesson_state(&self) -> &LessonState {
         &self.lesson_or_quiz
     }
@@ -97,7 +97,7 @@ impl App {
             Action::Hand(way) => lesson.count_hand(way),
             Action::TypeCounts => lesson.start_typing_counts(),
             Action::SwitchVotingRound => lesson.switch_round(),
-            // With phones, this key shows their votes. Without, it starts or stops counting an audience's hands.
+            // With phones, this key shows their votes. Without, it starts or stops counting hands (`room`).
             Action::HandsOrVotes if lesson.phones => lesson.toggle_votes(),
             Action::HandsOrVotes => lesson.room = !lesson.room,
             Action::Lock => lesson.locked = !lesson.locked,
@@ -154,8 +154,8 @@ impl App {
     /// Handles Home: jumps at once, and opens a prompt, so that a second press restarts the lesson.
     fn go_to_first_page(&mut self) {
         self.lesson_or_quiz.go_to_first_page();
-        let risk = Risk::ClearsAnswers;
-        self.prompt = Some(Prompt { command: Command::Restart, confirmation: self.confirmation_for(risk) });
+        let risk = Risk::ClearsVotes;
+        self.prompt = Some(Prompt { command: Command::RestartLesson, confirmation: self.confirmation_for(risk) });
         if self.lesson_or_quiz.has_answers() {
             self.show_hint(risk.question("Press Home again"));
         }

@@ -27,12 +27,12 @@ impl App {
         self.show_message(hint(text));
     }
 
-    /// Shows a confirmation in place of the run's caption or, if there is none, of the key bar.
-    pub(super) fn show_news(&mut self, text: impl Into<String>) {
+    /// Shows a confirmation in place of the run's caption. Without a caption, it replaces the key bar.
+    pub(crate) fn show_news(&mut self, text: impl Into<String>) {
         self.show_message(StatusMessage::News(text.into()));
     }
 
-    /// Shows an error in place of the run's caption or, if there is none, of the key bar.
+    /// Shows an error in place of the run's caption. Without a caption, it replaces the key bar.
     pub(super) fn show_problem(&mut self, text: impl Into<String>) {
         self.show_message(StatusMessage::Problem(text.into()));
     }

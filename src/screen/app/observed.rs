@@ -1,7 +1,7 @@
 //! The actions on an observed run, and following a live one.
 //!
 //! An *observed* run was recorded from a real client, and not simulated. It is *live* while the lab still adds events.
-//! To *arm* a fault is to have the lab inject it into the next call.
+//! The grid of runs keeps it in `seen`. To *arm* a fault is to have the lab inject it into the next call.
 //!
 //! A live run has two times. `live.now` is the lab's present, and `place.at` is the time on the screen's clock.
 //! `live.follows` decides whether the clock keeps up with the present:

@@ -8,7 +8,7 @@
 //! Only [`App::push`], [`App::pop`], [`App::replace_top`] and [`App::unwind_to`] change the stack.
 //!
 //! Some state of the top place is in public fields of `App`, such as `analysis.why`. `push` saves that state, and `pop`
-//! restores it. The public field `screen` mirrors the top place, which is the job of [`released`].
+//! restores it. The module [`released`] keeps the public field `screen` in step with the top place.
 
 mod released;
 
@@ -117,6 +117,7 @@ impl Place {
             grid,
             at,
             playhead: None,
+            // A page opens at its end, until it is told to play.
             progress: Progress::Skipped,
             run: RunState::default(),
             questions: None,

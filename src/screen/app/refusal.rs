@@ -25,11 +25,11 @@ use crate::screens::why::actions as why;
 
 impl App {
     /// The message to show instead of running a command. Most reasons come from [`Self::refusal`] of its action.
-    pub(super) fn reason_to_refuse(&self, command: Command) -> Option<StatusMessage> {
+    pub(super) fn refusal_of_command(&self, command: Command) -> Option<StatusMessage> {
         let action = match command {
             // The action stays inside the help, the details or a list, so the screen below has no say.
             Command::InPopup(action) => return self.refusal_of_seat(action).map(hint),
-            Command::Restart | Command::Act(Action::FirstPage) if self.is_on_unsaved_quiz() => {
+            Command::RestartLesson | Command::Act(Action::FirstPage) if self.is_on_unsaved_quiz() => {
                 // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
                 return Some(hint("To start this quiz again, first save it with Ctrl-S."));
             }
@@ -37,12 +37,12 @@ impl App {
             _ => command.action()?,
         };
 
-        // A seat's restriction always appears as a hint. `refusal` finds it too, but its reasons may appear as news.
+        // A hint replaces the footer, and `News` replaces the caption of a run. A seat's restriction is always a hint.
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(hint(reason));
         }
         if let Some(reason) = self.refusal(action) {
-            // `News` replaces the caption of a run, and a hint replaces the footer. A page or a list keeps its text.
+            // A page or a list must keep its text.
             let has_own_caption = self.is_on_page() || self.has_overlay_or_modal();
             return Some(if has_own_caption { hint(reason) } else { StatusMessage::News(reason.to_owned()) });
         }
@@ -115,6 +115,7 @@ impl App {
 
             Action::Replay if !self.can_page_play() => Some("This page has no run to play."),
             Action::StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
+            // From a quiz's results, this key goes on to the answers, or to the lesson.
             PageForward if lesson.next_index().is_none() && !lesson.hides_quiz_answers() => {
                 Some("This is the last page.")
             }

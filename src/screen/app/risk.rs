@@ -3,7 +3,7 @@
 //! For example, Esc on an edited run shows "Press Esc again to leave and discard your edits." A *place* is an entry in
 //! the stack of open screens.
 //!
-//! A quiz shows its questions, its results, and then each answer.
+//! A quiz shows its questions, its results, and then each right answer. So the results page still hides those answers.
 
 use super::command::Command;
 use super::gate::Confirmation;
@@ -16,16 +16,16 @@ use crate::screens::reply::Target;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Risk {
     /// It takes an open question off the screen, or shows more about it.
-    ShowsAnswer,
+    RevealsRightAnswer,
     /// It leaves a workshop's quiz, which keeps its votes.
     LeavesQuiz,
     /// It leads from a quiz's results back to its questions.
     ReopensVote,
-    /// It closes a quiz outside a workshop, whose answers are kept nowhere else.
+    /// It closes a quiz outside a workshop, whose votes are kept nowhere else.
     DiscardsQuiz,
     DiscardsEdits,
     DiscardsWorkshop,
-    ClearsAnswers,
+    ClearsVotes,
     /// Autoplay restarts the lesson after its last page, which clears the votes.
     AutoplayClearsVotes,
     /// It quits, and this is the warning.
@@ -36,13 +36,13 @@ impl Risk {
     /// `again` tells the user how to confirm, such as `Press Esc again`.
     pub(super) fn question(self, again: &str) -> String {
         match self {
-            Self::ShowsAnswer => format!("That may show the answer. {again} to go on."),
+            Self::RevealsRightAnswer => format!("That may show the answer. {again} to go on."),
             Self::LeavesQuiz => format!("{again} to leave the quiz."),
             Self::ReopensVote => format!("The room has seen its score. {again} to reopen the vote."),
             Self::DiscardsQuiz => format!("{again} to leave the quiz and discard its answers."),
             Self::DiscardsEdits => format!("{again} to leave and discard your edits."),
             Self::DiscardsWorkshop => format!("{again} to discard all votes and solved levels. Esc keeps them."),
-            Self::ClearsAnswers => format!("{again} to clear all answers."),
+            Self::ClearsVotes => format!("{again} to clear all answers."),
             Self::AutoplayClearsVotes => format!("Autoplay clears the votes at the end. {again} to start it."),
             Self::Quits(warning) => warning.to_owned(),
         }
@@ -53,8 +53,8 @@ impl App {
     pub(super) fn risk(&self, command: Command) -> Option<Risk> {
         match command {
             Command::Act(Action::Quit) => return self.quit_warning().map(Risk::Quits),
-            Command::Restart => return Some(Risk::ClearsAnswers),
-            Command::StartAfresh => return Some(Risk::DiscardsWorkshop),
+            Command::RestartLesson => return Some(Risk::ClearsVotes),
+            Command::DiscardWorkshop => return Some(Risk::DiscardsWorkshop),
             _ => {}
         }
 
@@ -97,7 +97,7 @@ impl App {
     fn risk_to_hidden_answer(&self, lesson: &LessonState, command: Command) -> Option<Risk> {
         let action = match command {
             Command::Act(action) | Command::Choose(Target::Screen(action)) => action,
-            Command::Choose(_) | Command::OpenRun(_) => return Some(Risk::ShowsAnswer),
+            Command::Choose(_) | Command::OpenRun(_) => return Some(Risk::RevealsRightAnswer),
             _ => return None,
         };
 
@@ -116,14 +116,14 @@ impl App {
             Action::Notes => self.notes || lesson.note().is_none(),
             _ => action.keeps_answer_hidden(),
         };
-        (!is_safe).then_some(Risk::ShowsAnswer)
+        (!is_safe).then_some(Risk::RevealsRightAnswer)
     }
 
     /// Which second press confirms the prompt: any press, any but the repeat of a held key, or only one after a pause
     /// for reading. The more there is to lose, the more deliberate the press must be.
     pub(super) fn confirmation_for(&self, risk: Risk) -> Confirmation {
         match risk {
-            Risk::ShowsAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {
+            Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {
                 Confirmation::AfterPause
             }
             Risk::DiscardsQuiz | Risk::DiscardsEdits => Confirmation::NotHeld,

@@ -20,11 +20,11 @@ pub(super) enum Role {
 impl App {
     pub(crate) fn host_seats(&mut self, audience: Audience) {
         self.role = Role::Host(audience);
-        self.share_address_with_seats();
+        self.copy_join_address_to_levels();
     }
 
     /// In a workshop, the list of levels shows the same address as the join screen.
-    pub(super) fn share_address_with_seats(&mut self) {
+    pub(super) fn copy_join_address_to_levels(&mut self) {
         if let (Role::Host(audience), Some(phones)) = (&mut self.role, &self.analysis.phones) {
             audience.address.clone_from(&phones.address);
             audience.who_can_join = phones.reach;
@@ -53,7 +53,7 @@ impl App {
         matches!(self.role, Role::Seat)
     }
 
-    /// Whether a seat shows a run that it can only play.
+    /// Whether a seat shows a run that the player can watch, but not change.
     pub(super) const fn is_watching_replay(&self) -> bool {
         self.is_seat() && matches!(self.place.origin, Origin::Replay)
     }

@@ -4,6 +4,8 @@
 //!
 //! A `View` names a screen, and a *place* is an open one. A `Layer` is a place, or something over it such as the menu.
 //! A `Context` names a set of key bindings: `View::Run` has one each for a simulated, a recorded and a live run.
+//!
+//! Some state keeps its released name: `evidence` belongs to Search and Map, and `cases` to Incidents.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -35,7 +37,7 @@ pub(super) enum Modal {
     },
 }
 
-/// Private state of Advice and the map. Most screens keep their state in the public [`Analysis`].
+/// Private state of the Advice and Map screens. Most screens keep their state in the public [`Analysis`].
 #[derive(Debug, Default)]
 pub(super) struct ScreenStates {
     /// The run for which Advice was last opened.
@@ -106,7 +108,7 @@ impl App {
     /// The context in which the key table looks up a layer's keys.
     pub(super) fn context_of(&self, layer: Layer) -> Context {
         match layer {
-            // The help is about the layer below it. Any key closes the other two.
+            // The help is about the layer below it. The other two have no context of their own.
             Layer::Help { .. } | Layer::Blank | Layer::Join => self.context_of(self.layer_below_overlay()),
             Layer::Details { .. } => Context::Details,
             Layer::Modal(Modal::Menu { .. }) => Context::Menu,
@@ -187,7 +189,6 @@ impl App {
                 self.modal = Some(modal);
                 reply
             }
-            // The lesson controls the other screens, so the app handles its actions.
             Layer::Place(View::Page) if self.is_on_selectable_summary() => {
                 Reply::handled_if(self.act_on_summary_page(action))
             }
@@ -197,10 +198,12 @@ impl App {
 
     /// Gives an action to a screen. Returns `None` if its state is missing.
     fn reply_of_view(&mut self, view: View, action: Action) -> Option<Reply> {
+        let terminal_size = self.evidence.size;
         let opened_at = self.place_below().unwrap_or(&self.place).at;
         let Analysis { cases, why, what_if, compare, edit, challenges, advising, .. } = &mut self.analysis;
 
         let reply = match view {
+            // The lesson controls the other screens, so the app handles its actions.
             View::Page => Reply::handled_if(self.act_in_lesson(action)),
             View::Run => {
                 let is_at_simulated_end = self.place.at >= self.end_of_run() && !self.is_observed();
@@ -217,7 +220,7 @@ impl App {
             View::Editor => editor::actions::act(edit.as_mut()?, action),
             View::Game | View::Fix => challenges::actions::act(challenges, edit.as_mut()?, action, &self.spawner),
             View::Levels => challenges::actions::act_in_list(challenges, action),
-            View::Advice => advice::actions::act(advising.as_mut()?, action, self.evidence.size),
+            View::Advice => advice::actions::act(advising.as_mut()?, action, terminal_size),
         };
         Some(reply)
     }

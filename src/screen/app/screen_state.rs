@@ -1,4 +1,7 @@
 //! The state of the screens, and the questions that other modules ask about it.
+//!
+//! `place` is the open screen, and `view()` names it. `drawn_view()` differs on a lesson page, where it says what the
+//! page shows. `context()` names the key bindings in force. `evidence` is the state of Search and Map.
 
 use std::cell::LazyCell;
 use std::path::PathBuf;
@@ -6,7 +9,7 @@ use std::path::PathBuf;
 use retryscope_core::model::Scenario;
 use retryscope_core::trace::{Snapshot, Trace};
 
-use super::{App, Modal, View};
+use super::{App, Layer, Modal, View};
 use crate::explain::code::CodeView;
 use crate::keys::Context;
 use crate::lesson::voting::Phones;
@@ -15,11 +18,13 @@ use crate::screens::advice::state::{AdviceState, Page};
 use crate::screens::challenges::state::Challenges;
 use crate::screens::compare::state::Compare;
 use crate::screens::editor::state::Edit;
+use crate::screens::game::state::GameState;
 use crate::screens::incidents::state::Cases;
 use crate::screens::what_if::state::QuestionList;
 use crate::screens::why::state::Why;
 
 /// The state of the secondary screens, computed when they open rather than for each frame.
+/// It also holds `quiz_out` and `phones`, which cannot move because they are library API.
 #[derive(Debug, Default)]
 pub struct Analysis {
     /// The Incidents screen.
@@ -106,5 +111,10 @@ impl App {
     /// The code that goes with the current page or run, at the current time. `None` if there is none to show.
     pub fn code(&self) -> Option<CodeView> {
         self.place.run.code(self.lesson_if_on_page(), &self.place.grid, &Snapshot::at(self.trace(), self.place.at))
+    }
+
+    /// The game of a challenge, if it is on screen and uncovered. Only then does a seat offer the game's buttons.
+    pub(crate) fn visible_game_state(&self) -> Option<&GameState> {
+        if self.layer() == Layer::Place(View::Game) { self.challenges().game() } else { None }
     }
 }

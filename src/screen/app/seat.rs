@@ -172,7 +172,7 @@ impl Seat {
         self.app.time_to_next_advance().map(|wake| wake.max(soonest))
     }
 
-    /// Stops the searches that the user has started, once they have reached their time limit.
+    /// Stops the searches that the user has started. The host calls this when they reach their time limit.
     pub fn stop_searches(&mut self) {
         let grading = &mut self.app.analysis.challenges.grading;
         // The search for a level's par is never stopped: it depends only on the host's file, and all seats share its

@@ -1,7 +1,7 @@
 //! Switches the runs on screen: to another cell, contract or grid, or to the edited run.
 //!
 //! A *grid* holds every strategy under every fault, and a *cell* is one of those runs. Each *place*, an entry in the
-//! stack of open screens, has its own grid. It also has its own clock, `place.at`, which `clock_time` reads.
+//! stack of open screens, has its own grid. `self.place` is the top one, and `place.at` is its clock.
 
 use retryscope_core::model::{Contract, Time};
 use retryscope_core::sim::TooManyEvents;
@@ -89,7 +89,7 @@ impl App {
         let number = self.place.grid.contract_index() + 1;
         let count = self.place.grid.contracts().len();
         let contract = &self.place.grid.base.contract;
-        // The summary describes the contract itself.
+        // The summary already describes the contract, so it needs no message.
         if !self.shows_summary() {
             let promise = self.trace().scenario().task.effect().substitute_nouns(&contract.brief());
             self.show_news(format!("Service {number} of {count}, {}: {promise}", wording::service(contract)));

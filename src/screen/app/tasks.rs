@@ -28,6 +28,7 @@ impl App {
             }
         }
 
+        // Search and Map are two tabs of this view.
         if self.view() == View::Search {
             self.evidence.show(self.place.grid.current_spec(), &mut self.screens.map_run, self.look, &self.spawner);
         } else {
@@ -62,6 +63,8 @@ impl App {
             let Analysis { challenges, edit, .. } = &mut self.analysis;
             let graded = edit.as_mut().and_then(|edit| challenges::apply_finished_search(challenges, edit, finished));
             let Some(Graded { grade, editor_has_counterexample, failure }) = graded else { continue };
+            // If the level's own moves break the fix, that run is in the editor. Any other cause, such as a crash,
+            // comes as a `failure`.
             if editor_has_counterexample {
                 self.show_edited();
             }

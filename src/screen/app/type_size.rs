@@ -49,14 +49,14 @@ impl App {
 
     /// Draws a frame off screen to find out, because the answer depends on the length of the headline.
     fn shows_double_headline(&self, screen: Size) -> bool {
-        let mut upper_row = None;
+        let mut double_headline_row = None;
         Picture::painted((screen.width, screen.height), |frame| {
-            upper_row = draw::draw_with_double_headline(frame, self);
+            double_headline_row = draw::draw_with_double_headline(frame, self);
         });
-        upper_row.is_some()
+        double_headline_row.is_some()
     }
 
-    /// Selects the largest type or, if that or a headline in double size is on screen already, normal type.
+    /// Selects the largest type. If that is already on screen, or the headline is in double size, selects normal type.
     pub(super) fn toggle_type_size(&mut self) {
         let screen = self.terminal_size();
         if self.shows_double_headline(screen) {
@@ -67,9 +67,9 @@ impl App {
         let area = Rect::from((Position::ORIGIN, screen));
         let view = self.view_input(area);
         // A bar is in normal type whatever the terminal's size.
-        let is_status_a_bar =
+        let is_verdict_a_bar =
             self.drawn_view() == View::Run && run::view::is_status_a_bar(&self.run_input(&self.page_input(&view)));
-        let current_size = if is_status_a_bar { LetterSize::Normal } else { self.type_size(screen) };
+        let current_size = if is_verdict_a_bar { LetterSize::Normal } else { self.type_size(screen) };
         let can_grow = current_size != largest_type(screen);
         self.big = Some(can_grow);
     }

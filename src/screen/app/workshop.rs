@@ -86,7 +86,7 @@ impl App {
         self.sync_phones();
     }
 
-    /// Sends any changes to the server, and shows any problem that the server reports.
+    /// Sends any changes to the server, and shows any problem that the server reports. `sync_phones` ends with this.
     pub(super) fn sync_workshop(&mut self) {
         if self.workshop.is_none() {
             return;
@@ -152,6 +152,7 @@ impl App {
         } else if self.lesson_or_quiz.page().kind == PageKind::Text {
             Activity::Talk
         } else {
+            // An answer, a quiz's results, or a question whose vote is not open.
             Activity::Review
         }
     }

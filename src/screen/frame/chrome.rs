@@ -140,8 +140,9 @@ fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
     Layout::vertical([Constraint::Length(1), Constraint::Fill(1), Constraint::Length(footer_height)]).areas(area)
 }
 
-/// The lines of the status message that replaces the key bar, if any. A screen with a caption shows errors and
-/// confirmations there, through [`message_in_caption`]. A hint about a key (`Elsewhere`) is always in the footer.
+/// The lines of the status message that replaces the key bar, if any. A screen with a caption, the sentence that
+/// narrates its run, shows errors and confirmations there instead. A hint about a key (`Elsewhere`) is always in the
+/// footer.
 fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match input.message {
         Some(StatusMessage::Elsewhere(text)) => (StyleRole::Late, text),
@@ -175,7 +176,8 @@ pub(crate) fn rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, tit
     write(frame, title_area, &Line::styled(padded, appearance.style(StyleRole::Title)));
 }
 
-/// Splits an area for a list and its description: side by side, or stacked if it is narrow.
+/// Splits an area for a list and its description: side by side, or stacked if it is narrow. Draws a divider
+/// between stacked parts.
 pub(crate) fn list_and_description(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) -> [Rect; 2] {
     if area.width >= SIDE_BY_SIDE {
         let list = Constraint::Length((area.width * 9 / 20).min(LIST_COLUMNS_MAX));

@@ -17,7 +17,7 @@ pub(crate) enum Rank {
     Exit,
     /// The controls without which the screen cannot be used.
     Core,
-    /// Keys that are kept in preference to the menu's key, such as the key for Why on the run screen.
+    /// Keys that are kept in preference to the menu's key, such as the key that opens the "Why" screen.
     Important,
     /// The key that opens the menu.
     Menu,

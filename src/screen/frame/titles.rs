@@ -26,7 +26,8 @@ pub(crate) fn status(input: &ViewInput<'_>, columns: u16) -> String {
 
 /// `service: stripe-v1`, unless the contract is the default or unknown.
 pub(crate) fn contract_label(input: &ViewInput<'_>, columns: u16) -> Option<String> {
-    // A circumstance such as "the service ignores keys" is named elsewhere on screen, so it must not change this label.
+    // A circumstance such as "the service ignores keys" is named elsewhere on screen. So this label uses the base
+    // scenario, which is without circumstances.
     let contract = &input.spec().base_scenario().contract;
     // A lesson describes its service in its own words.
     if input.is_lesson_page() || !input.trace().knows_contract() {
@@ -47,11 +48,13 @@ pub(crate) fn playback(input: &ViewInput<'_>) -> String {
     let glyph = |glyph| input.appearance.glyph(glyph);
     let playing = glyph(Glyph::Playing);
     match input.clock.playback {
+        // A lesson page that has finished playing.
         Playback::Still => String::new(),
         Playback::NextPageIn(time_left) => {
             format!("{playing}auto, next in {} s", time_left.as_millis().div_ceil(1_000))
         }
         Playback::Live => format!("{playing}live"),
+        // A live run goes on, but the view has stopped following it.
         Playback::Frozen => format!("{} frozen", glyph(Glyph::Paused)),
         Playback::Playing { speed_factor } => format!("{playing}{speed_factor}x"),
         Playback::Paused => format!("{} paused", glyph(Glyph::Paused)),

@@ -12,7 +12,7 @@ pub(crate) type KeyButton = (&'static str, &'static str);
 pub(crate) struct ButtonGroups {
     /// The screen's own controls. In a level, the buttons for the player's moves or settings come before these.
     pub(crate) main: &'static [KeyButton],
-    /// The last row of buttons. They stay in place while they are disabled, whereas `main` buttons disappear.
+    /// A disabled button stays visible here, but disappears from `main`.
     pub(crate) bottom_row: &'static [KeyButton],
 }
 

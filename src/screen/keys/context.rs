@@ -3,7 +3,7 @@
 //! A *context* is a screen or a mode, such as `Run` or `Typing`, or a group of keys that several of them share. For
 //! example, the run screen has the keys of `Clock`, `Run` and `Anywhere`.
 
-/// The context of a key press. Its name is a heading above its keys.
+/// The context of a key press. Its `strum` string is the heading above its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(const_into_str)]
 pub(crate) enum Context {

@@ -39,6 +39,7 @@ fn a_key_means_the_same_on_every_screen() {
     for binding in BINDINGS {
         for key in binding.keys.split(' ') {
             let first = BINDINGS.iter().find(|row| row.has_key(key)).unwrap();
+            // A key without a convention has the same action everywhere.
             let allowed = if has_convention(key) { equivalent_actions(key) } else { vec![first.action] };
             assert!(allowed.contains(&binding.action), "{key} is {:?} in {:?}", binding.action, binding.contexts);
         }
@@ -85,6 +86,7 @@ fn the_first_page_of_the_help_has_about_a_dozen_keys_one_per_action() {
 
 #[test]
 fn help_texts_fit_in_half_of_80_columns() {
+    // Of the 40 columns, 12 are left for the key's name and the spacing.
     let long: Vec<&str> = BINDINGS.iter().map(|binding| binding.help).filter(|help| help.len() > 28).collect();
     assert!(long.is_empty(), "{long:?}");
 }
@@ -133,10 +135,11 @@ fn every_action_has_a_key_on_every_keyboard() {
 
 #[test]
 fn an_alternative_acts_like_its_key_on_every_screen() {
+    // AZERTY's digit keys type these without Shift.
     let azerty = "&é\"'(§è_çà".chars().map(|typed| KeyEvent::from(KeyCode::Char(typed)));
-    let digits = "1234567890".chars().map(|digit| KeyEvent::from(KeyCode::Char(digit))).zip(azerty);
+    let digit_pairs = "1234567890".chars().map(|digit| KeyEvent::from(KeyCode::Char(digit))).zip(azerty);
     for (key, alternative) in
-        ALTERNATIVES.iter().map(|(key, other)| (event_named(key), event_named(other))).chain(digits)
+        ALTERNATIVES.iter().map(|(key, other)| (event_named(key), event_named(other))).chain(digit_pairs)
     {
         let name = pressed_name(&alternative).unwrap();
         assert!(!BINDINGS.iter().any(|binding| binding.has_key(&name)), "{name} has a meaning of its own");

@@ -1,19 +1,28 @@
 //! The escape sequences for a line in double size, which the VT100 introduced.
 //!
-//! `ESC # 3` makes the cursor's row the upper half of such a line, and `ESC # 4` the lower half. A row stays that way
-//! when it is overwritten or erased, until `ESC # 5` resets it. Rows are counted from 0 here, and from 1 in a sequence.
+//! Such a line takes two rows. A row keeps its size when it is overwritten or erased, until it is reset.
+
+// Each of these applies to the cursor's row.
+const UPPER_HALF: &str = "\u{1b}#3";
+const LOWER_HALF: &str = "\u{1b}#4";
+const NORMAL_SIZE: &str = "\u{1b}#5";
+
+/// Moves the cursor to a row, counted from 0. The terminal counts from 1.
+fn move_to(row: u16) -> String {
+    format!("\u{1b}[{};1H", row + 1)
+}
 
 /// Makes a row and the next one a line in double size.
-pub(super) fn set(upper: u16) -> String {
-    format!("\u{1b}[{};1H\u{1b}#3\u{1b}[{};1H\u{1b}#4", upper + 1, upper + 2)
+pub(super) fn set(upper_row: u16) -> String {
+    format!("{}{UPPER_HALF}{}{LOWER_HALF}", move_to(upper_row), move_to(upper_row + 1))
 }
 
 /// Returns both rows to normal size.
-pub(super) fn reset(upper: u16) -> String {
-    format!("\u{1b}[{};1H\u{1b}#5\u{1b}[{};1H\u{1b}#5", upper + 1, upper + 2)
+pub(super) fn reset(upper_row: u16) -> String {
+    format!("{}{NORMAL_SIZE}{}{NORMAL_SIZE}", move_to(upper_row), move_to(upper_row + 1))
 }
 
 /// Returns both rows to normal size, and clears the screen. Clearing also resets the rows if a resize has moved them.
-pub(super) fn reset_and_clear(upper: u16) -> String {
-    reset(upper) + "\u{1b}[2J"
+pub(super) fn reset_and_clear(upper_row: u16) -> String {
+    reset(upper_row) + "\u{1b}[2J"
 }

@@ -4,7 +4,7 @@
 //! `ControlFlow::Quit(0)`, and the loop returns the exit status 0.
 //!
 //! The inbox also delivers signals, and the terminal's replies to the *start-up queries*, such as whether its
-//! background is light. [`Extensions`] holds further methods of the program, as function pointers.
+//! background is light. [`Extensions`] holds further methods of the program, which the released trait cannot gain.
 
 use std::time::{Duration, Instant};
 
@@ -48,6 +48,7 @@ pub(super) fn event_loop<P: Program>(
         let page = (extensions.page)(program);
         if last_page != page {
             last_page = page;
+            // Drawing each new page in full repairs a terminal that was cleared.
             screen.overwrite_on_next_frame();
         }
         screen.capture_mouse(program.wants_mouse()).map_err(context(CANNOT_WRITE))?;
@@ -131,6 +132,7 @@ fn apply_control_flow(flow: ControlFlow) -> Result<Option<u8>, Error> {
         ControlFlow::Suspend if signals::has_job_control() => {
             // Restore first: the shell takes over the terminal as soon as its child stops.
             output::restore();
+            // This signals the whole process group, and comes back to this loop as `Signal::Suspend`.
             signals::request_suspend().map_err(context(CANNOT_START))?;
         }
         ControlFlow::Continue | ControlFlow::Suspend => {}

@@ -46,7 +46,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
     }
 
     fn list_key(&mut self, key: KeyEvent) -> ControlFlow {
-        // This list has the same keys as the list of cases.
+        // This list has the same keys as the list of incidents.
         let Some(action) = keys::action(Context::Incidents, &key) else { return ControlFlow::Continue };
         if action == Action::Open {
             self.open(self.state.selected);

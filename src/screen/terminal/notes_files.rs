@@ -1,7 +1,7 @@
 //! Publishes speaker notes for `retryscope notes`, through files that only this user can read.
 //!
-//! Each presenter gets a number, and the notes view follows the highest. A presenter holds a file lock while it runs,
-//! so a crashed one can be told from an idle one.
+//! A *presenter* is a running walkthrough. Each gets a number, and the notes view follows the highest. A presenter
+//! holds a file lock while it runs, so a crashed one can be told from an idle one.
 
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
@@ -164,8 +164,8 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_presenter_is_followed_and_one_that_has_gone_replaced() {
-        let folder = folder("hears");
+    fn follows_the_newest_running_presenter() {
+        let folder = folder("newest-presenter");
         assert_eq!(folder.latest_notes(), None, "nobody yet");
         let mut rehearsal = Presenter::register(folder.clone()).unwrap();
         rehearsal.publish(notes("one")).unwrap();

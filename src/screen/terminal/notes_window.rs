@@ -44,9 +44,9 @@ impl NotesView {
 
     /// Whether the speaker is ahead of the lesson's schedule or behind it, and a blank line. Empty without a schedule.
     fn schedule_lines(&self, columns: usize) -> Vec<(StyleRole, String)> {
-        let Some(Publication { notes, slot: Some(slot) }) = &self.publication else { return Vec::new() };
-        let role = if slot.is_overrun(notes.talked_s) { StyleRole::Late } else { StyleRole::Good };
-        let lines = wrap(&slot.describe(notes.talked_s), columns).into_iter().chain([String::new()]);
+        let Some(Publication { notes, slot: Some(planned_time) }) = &self.publication else { return Vec::new() };
+        let role = if planned_time.is_overrun(notes.talked_s) { StyleRole::Late } else { StyleRole::Good };
+        let lines = wrap(&planned_time.describe(notes.talked_s), columns).into_iter().chain([String::new()]);
         lines.map(|line| (role, line)).collect()
     }
 }
@@ -62,6 +62,7 @@ pub fn lines(notes: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole, 
     // The information that the main screen does not show comes first.
     let mut sections = Vec::new();
     if let Some(now) = &notes.now {
+        // A warning about the projector, such as "The screen is blank."
         sections.push(("Now", StyleRole::Bad, vec![now.to_string()]));
     }
     let note = notes.note.as_deref().unwrap_or("No note for this page.");
@@ -119,9 +120,10 @@ impl Program for NotesView {
         chrome::rule_with_titles(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &timer);
 
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
-        let lines = self.schedule_lines(columns_in(area)).into_iter().chain(lines(notes, columns_in(area)));
-        let lines: Vec<Line<'_>> = lines.map(|(role, text)| Line::styled(text, self.appearance.style(role))).collect();
-        write_paragraph(frame, skip_rows(body, 1), &lines);
+        let texts = self.schedule_lines(columns_in(area)).into_iter().chain(lines(notes, columns_in(area)));
+        let paragraph: Vec<Line<'_>> =
+            texts.map(|(role, text)| Line::styled(text, self.appearance.style(role))).collect();
+        write_paragraph(frame, skip_rows(body, 1), &paragraph);
 
         let footer = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
         write(frame, footer, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));

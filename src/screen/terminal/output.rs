@@ -150,6 +150,7 @@ impl Screen {
     pub(crate) fn open() -> io::Result<Self> {
         let mut screen = Self::default();
         screen.activate()?;
+        // Ask for the background colour and similar traits. The event loop gets the replies as input.
         write_all(queries().as_bytes())?;
         Ok(screen)
     }

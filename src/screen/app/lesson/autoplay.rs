@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::app::App;
 
 const MS_PER_WORD: u64 = 350;
-const MS_PER_PICTURE: u64 = 2_500;
+const BASE_MS_PER_PAGE: u64 = 2_500;
 /// The assumed lengths of a question and of each of its options.
 const WORDS_PER_QUESTION: usize = 8;
 const WORDS_PER_OPTION: usize = 6;
@@ -46,6 +46,7 @@ impl App {
             self.start_or_resume_playback();
         } else if self.lesson_or_quiz.is_at_end() {
             self.lesson_or_quiz.restart();
+            // Showing the first page loads its runs, which can then play.
             self.show_page_at_its_end();
             self.play_page();
         } else {
@@ -65,6 +66,6 @@ impl App {
             Some(question) => WORDS_PER_QUESTION + WORDS_PER_OPTION * question.options.len(),
             None => 0,
         };
-        Duration::from_millis(MS_PER_PICTURE + MS_PER_WORD * (text_words + question_words) as u64)
+        Duration::from_millis(BASE_MS_PER_PAGE + MS_PER_WORD * (text_words + question_words) as u64)
     }
 }

@@ -9,14 +9,14 @@ impl App {
     pub fn presenter_notes(&self) -> PresenterNotes {
         let lesson = &self.lesson_or_quiz;
 
-        // The audience can vote twice on a question, before and after discussing it.
+        // The audience can vote twice on a question, before and after discussing it. `count` is 0 or 1.
         let voting_round = lesson.poll().count;
         let options = lesson.beat().question.iter().flat_map(|question| &question.options);
         let answers = options
             .zip(lesson.poll().totals_by_option())
             .map(|(option, votes_by_round)| (option.right, option.text.clone(), votes_by_round[voting_round]));
 
-        // While a page's run plays, its own text may still be to come.
+        // While a page's run plays, its own text may still be to come, and an interim sentence stands in for it.
         let page_text = lesson.text_with_question(lesson.page());
         let is_playing_summary = self.is_page_unfinished() && self.shows_summary();
         let (text_on_screen, next_text) = if let Some(sentence) = self.interim_sentence() {

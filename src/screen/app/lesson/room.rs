@@ -8,7 +8,7 @@ use crate::lesson::voting::Phones;
 use crate::lesson::workshop::round_numbers_of;
 
 impl App {
-    /// Whether a room is open, in which the audience votes by phone.
+    /// Whether the audience votes by phone, and not only by hand.
     pub(crate) const fn has_phone_voting(&self) -> bool {
         self.analysis.phones.is_some()
     }
@@ -16,6 +16,7 @@ impl App {
     /// Lets a room vote on the lesson's questions, and shows how to join.
     pub fn open_room(&mut self, phones: Phones) {
         self.analysis.phones = Some(phones);
+        // Tell the lesson that it has an audience, and that this audience has phones.
         self.lesson_or_quiz.room = true;
         self.lesson_or_quiz.phones = true;
         self.overlay = Some(Overlay::Join);
@@ -38,7 +39,7 @@ impl App {
             phones.address.clone_from(&address.url);
             phones.reach = address.reach;
         }
-        self.share_address_with_seats();
+        self.copy_join_address_to_levels();
     }
 
     pub(in crate::app) fn has_address_choice(&self) -> bool {

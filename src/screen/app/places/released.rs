@@ -74,6 +74,7 @@ impl App {
     }
 
     /// If a program has written another value to `screen`, makes that screen the top place, keeping runs and clock.
+    /// On a lesson page, that value is only drawn, and the stack stays as it is.
     pub(in crate::app) fn follow_public_screen_field(&mut self) {
         let view = self.view();
         if view == self.place.view {
@@ -84,7 +85,7 @@ impl App {
         let why_from_program = self.analysis.why.take();
         let player_from_program = self.player;
         match self.depth_of(view) {
-            // The places of the game stay as they are. Replacing that of a challenge would close the challenge.
+            // The places of the game stay as they are. Replacing a challenge's place would close the challenge.
             Some(depth) if matches!(view, View::Levels | View::Game | View::Fix) => self.unwind_to(depth),
             Some(depth) => {
                 self.unwind_to(depth);

@@ -1,8 +1,8 @@
 //! The buttons of a seat's web page, which replace the keyboard on a phone.
 //!
 //! The large *main* buttons come first: the moves of a game or the settings of a fix, and then the screen's own keys.
-//! The last row has the *other* keys, such as undo, hint and back. If a key is unavailable, a main button is left out,
-//! but a button of the last row stays in its place, disabled.
+//! The *bottom row* has keys such as undo, hint and back. If a key is unavailable, a main button is left out,
+//! but a button of the bottom row stays in its place, disabled.
 
 use super::SeatInput;
 use crate::app::{App, Escape, View};
@@ -102,13 +102,13 @@ fn escape_label(app: &App) -> Option<&'static str> {
     }
 }
 
-/// The buttons of a game, without those that the last row already has.
+/// The buttons of a game, without those that the bottom row already has.
 ///
 /// A double tap on the move that ends the game must not hit "next", which would skip the result. So that move keeps its
 /// place, disabled, and "next" (`PageForward`) comes last.
-fn game_buttons(state: &GameState, last_row: &[KeyButton]) -> Vec<SeatButton> {
+fn game_buttons(state: &GameState, bottom_row: &[KeyButton]) -> Vec<SeatButton> {
     let mut moves = game::buttons::available(state);
-    moves.retain(|button| last_row.iter().all(|(key, _)| *key != button.key));
+    moves.retain(|button| bottom_row.iter().all(|(key, _)| *key != button.key));
     moves.sort_by_key(|button| button.action == Action::PageForward);
 
     let mut buttons: Vec<SeatButton> = moves.iter().map(SeatButton::from_game_button).collect();

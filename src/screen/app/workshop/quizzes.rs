@@ -46,7 +46,7 @@ impl App {
         self.lesson_if_on_page().is_some_and(|lesson| lesson.workshop_quiz.is_some())
     }
 
-    /// The quizzes that have answers which no file holds.
+    /// The quizzes that have unsaved answers.
     pub(crate) fn unsaved_workshop_quizzes(&self) -> Vec<(WorkshopQuiz, &LessonState)> {
         let opened = WorkshopQuiz::BOTH.into_iter().filter_map(|which| Some((which, self.workshop_quiz(which)?)));
         opened.filter(|(_, quiz)| quiz.has_unsaved_results()).collect()

@@ -2,7 +2,7 @@
 //!
 //! If the program ends on page 15 of the lesson, the next start resumes on that page. The *join screen*, which shows
 //! the address for the phones, covers the page at first. It says that the workshop has resumed, and offers to start
-//! afresh.
+//! afresh. `places()` is the stack of open screens, with the lesson at depth 0.
 
 use std::time::Duration;
 
@@ -97,6 +97,7 @@ impl App {
         // The app hosts no seats until the levels are shown again.
         self.role = Role::Alone;
         self.lesson_or_quiz.restart();
+        // The host may have locked the keyboard to the keys for presenting.
         self.lesson_or_quiz.locked = false;
         self.talk.elapsed = Duration::ZERO;
         self.show_page_at_its_end();
