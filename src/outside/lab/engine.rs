@@ -11,21 +11,27 @@
 mod aim;
 mod at_most_once;
 mod attempts;
+mod baseline;
 pub(super) mod call;
+mod delays;
 mod deprecated;
 mod diagnostics;
 mod doubts;
 mod ending;
+mod expectation;
+mod giving_up;
+mod invalid;
 mod judgement;
 pub(super) mod key;
 mod masking;
 mod puts;
-mod reach;
 mod repeats;
 mod retry;
+mod shortfall;
 mod state;
 mod streaming;
 pub(super) mod suite;
+mod unmatched;
 mod upstream;
 
 use std::sync::{Arc, OnceLock};
@@ -41,14 +47,15 @@ use tokio::sync::{Notify, oneshot};
 
 pub(super) use self::at_most_once::Violation;
 pub(super) use self::attempts::Attempt;
+pub(super) use self::baseline::Baseline;
 use self::call::Call;
 pub use self::deprecated::aliases::*;
-pub use self::diagnostics::InvalidRequests;
+pub use self::invalid::InvalidRequests;
 pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET};
 pub(super) use self::puts::UrlWrite;
-pub(super) use self::reach::{Baseline, Shortfall};
 pub(super) use self::repeats::RepeatedEffect;
 pub(super) use self::retry::{DefectKind, RetryBody, RetryDefect};
+pub(super) use self::shortfall::Shortfall;
 use self::state::State;
 use self::suite::Suite;
 pub(crate) use self::upstream::IN_FLIGHT_TIMEOUT;
@@ -352,6 +359,11 @@ impl Engine {
             }
         }
     }
+}
+
+/// The simulator numbers calls from 1, and the ledger from 0.
+const fn ledger_index(call: u32) -> usize {
+    call as usize - 1
 }
 
 /// Appends the new events of `source` to `trace`, or replaces `trace` if `source` is another run.

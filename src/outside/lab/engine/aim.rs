@@ -19,7 +19,7 @@ use crate::evidence::{Fingerprint, Identity, Ledger, Prelude};
 
 /// What tells the lab which requests write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum WriteEvidence {
+pub(super) enum WriteDetection {
     /// The mock payment API: every call is a write.
     PaymentApiRoutes,
     /// A write raises the count.
@@ -52,8 +52,8 @@ struct Target {
 
 impl Aim {
     /// Decides whether the next call gets the fault, and tells `live`, the simulator that injects it.
-    pub(super) fn before_call(&mut self, call: &Identity, evidence: WriteEvidence, ledger: &Ledger, live: &mut Live) {
-        if self.is_manual || evidence == WriteEvidence::PaymentApiRoutes {
+    pub(super) fn before_call(&mut self, call: &Identity, detection: WriteDetection, ledger: &Ledger, live: &mut Live) {
+        if self.is_manual || detection == WriteDetection::PaymentApiRoutes {
             return;
         }
 
@@ -65,7 +65,7 @@ impl Aim {
             }
             Some(target) => {
                 let is_new_kind = !self.seen_kinds.contains(&kind);
-                is_new_kind && !self.prelude.only_reads(kind) && target.may_have_only_read(evidence, ledger)
+                is_new_kind && !self.prelude.only_reads(kind) && target.may_have_only_read(detection, ledger)
             }
         };
 
@@ -95,8 +95,8 @@ impl Aim {
 
 impl Target {
     /// Whether the client is past this request, and nothing shows that it wrote.
-    fn may_have_only_read(self, evidence: WriteEvidence, ledger: &Ledger) -> bool {
-        if evidence == WriteEvidence::Count {
+    fn may_have_only_read(self, detection: WriteDetection, ledger: &Ledger) -> bool {
+        if detection == WriteDetection::Count {
             if ledger.has_proven_write() {
                 return false;
             }

@@ -6,6 +6,7 @@
 use retryscope_core::trace::{Report, Verdict};
 
 use super::state::State;
+use super::{Shortfall, ledger_index};
 use crate::evidence::{Assessment, Ledger, Source};
 use crate::lab::config::options::Options;
 
@@ -43,8 +44,26 @@ impl Violation {
 }
 
 impl State {
+    /// `shortfall` is the reason, if any, why the run tested less than its fault promises.
+    pub(super) fn at_most_once_violation(
+        &self,
+        assessment: &Assessment,
+        shortfall: Option<Shortfall>,
+        options: &Options,
+    ) -> Option<Violation> {
+        // A run that has tested nothing fails anyway.
+        if shortfall.is_some_and(Shortfall::is_untested) || self.live.calls() == 0 {
+            return None;
+        }
+        match (self.violation_in_result(assessment, options), shortfall) {
+            // The client waited out the delay, so the run does not show whether it resends after a timeout.
+            (None, Some(Shortfall::DelayOutlasted(_))) => Some(Violation::NothingProvoked),
+            (violation, _) => violation,
+        }
+    }
+
     /// `None` if the run satisfies `--at-most-once`, or already fails because its verdict is a duplicate or unknown.
-    pub(super) fn violation(&self, assessment: &Assessment, options: &Options) -> Option<Violation> {
+    fn violation_in_result(&self, assessment: &Assessment, options: &Options) -> Option<Violation> {
         let ledger = &self.evidence.as_ref()?.ledger;
         let verdict = assessment.verdict?;
         if verdict == Verdict::Duplicate {
@@ -56,7 +75,7 @@ impl State {
             return Some(Violation::Uncounted);
         }
         // For example, `POST /login` and `POST /orders` were both taken for writes, and `--match` named neither.
-        if self.current.undeclared_kinds.len() > 1 {
+        if self.current.assumed_write_kinds.len() > 1 {
             return Some(Violation::SeveralKinds);
         }
 
@@ -95,7 +114,7 @@ impl State {
 
     /// Whether a request of the same kind as `call`, which counts from 1, had an effect in the run without a fault.
     fn wrote_in_fault_free_run(&self, call: u32, ledger: &Ledger) -> bool {
-        let kind = ledger.kind_of_call(call as usize - 1);
-        self.current.baseline.as_ref().is_some_and(|baseline| baseline.write_kinds.contains(&kind))
+        let kind = ledger.kind_of_call(ledger_index(call));
+        self.current.earlier_baseline.as_ref().is_some_and(|baseline| baseline.write_kinds.contains(&kind))
     }
 }

@@ -13,6 +13,7 @@ use retryscope_core::model::fault::RequestDelivery;
 use retryscope_core::sim::live::{Entry, Live};
 use retryscope_core::trace::Verdict;
 
+use super::ledger_index;
 use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, NameComparison};
 
 /// Two effects of one task that come from separate deliveries.
@@ -55,13 +56,13 @@ impl Repeats {
     fn of_duplicate(changed_retries: &[ChangedRetry], ledger: &Ledger, live: &Live) -> Self {
         let in_events = repeats_in_events(live);
         let mut calls: BTreeSet<usize> = changed_retries.iter().map(|retry| retry.retry_call).collect();
-        calls.extend(in_events.iter().map(|[_, second]| call_index(second)));
+        calls.extend(in_events.iter().map(|[_, second]| ledger_index(second.call)));
 
         // Prefer a changed retry as the example. The events attach a surplus effect to the latest task, which need not
         // be the task that it repeats.
         let pair = changed_retries.first().and_then(|retry| effects_of(*retry, live)).or(in_events.first().copied());
         let example = pair.map(|[first, second]| {
-            let both_calls = [call_index(first), call_index(second)];
+            let both_calls = [ledger_index(first.call), ledger_index(second.call)];
             RepeatedEffect {
                 first: *first,
                 second: *second,
@@ -93,12 +94,7 @@ fn was_redelivered(live: &Live, call: u32) -> bool {
 }
 
 fn effects_of(retry: ChangedRetry, live: &Live) -> Option<[&Entry; 2]> {
-    let first = live.charges().iter().find(|entry| call_index(entry) == retry.first_call)?;
-    let second = live.charges().iter().find(|entry| call_index(entry) == retry.retry_call)?;
+    let first = live.charges().iter().find(|entry| ledger_index(entry.call) == retry.first_call)?;
+    let second = live.charges().iter().find(|entry| ledger_index(entry.call) == retry.retry_call)?;
     Some([first, second])
-}
-
-/// An effect numbers its call from 1, and the ledger from 0.
-const fn call_index(entry: &Entry) -> usize {
-    entry.call as usize - 1
 }

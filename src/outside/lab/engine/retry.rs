@@ -12,9 +12,10 @@
 //! - `content` reads a body or a query as a tree, and `difference` compares two trees.
 //! - `body` compares two bodies, first as bytes and then as trees.
 //! - `headers` finds a header that the retry has dropped, and `repetition` a value that it repeats.
-//! - `defect` describes the result.
+//! - `defect` describes what was lost, and `certainty` how sure it is that the later request is a retry at all.
 
 mod body;
+mod certainty;
 mod content;
 mod defect;
 mod difference;
@@ -23,6 +24,8 @@ mod repetition;
 mod request;
 
 use self::body::{BodyComparison, compare_bodies};
+pub(super) use self::certainty::Certainty;
+use self::certainty::Clues;
 use self::content::{Node, is_blank};
 use self::defect::{DefectDetail, Sizes};
 pub(crate) use self::defect::{DefectKind, PathChange, RetryDefect};
@@ -36,31 +39,17 @@ pub(super) use self::request::{SentRequest, TaskCount, TaskHints};
 pub(crate) enum RetryBody {
     /// The retry differs at most in its multipart boundary, compression, order of fields and idempotency key.
     Same,
-    /// The names of the first fields that differ. There are none if the body has no fields.
+    /// Some values differ. The list names a few of their fields, and is empty if the body has no fields.
     Changed(Vec<String>),
     Defective(RetryDefect),
 }
 
 /// What a later request is to a failed one.
 pub(super) enum Comparison {
-    /// A retry that has lost nothing.
+    /// A retry that has lost nothing, so it is `Same` or `Changed`, and never `Defective`.
     Complete(RetryBody),
+    /// The request lacks something. It is either a defective retry or another task.
     Incomplete(RetryDefect, Certainty),
-}
-
-/// How sure it is that a request which lacks something is a retry, and not another task. The least sure comes first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Certainty {
-    /// The request also has another value, such as a new amount or key. Its defect fails the run only if nothing else
-    /// explains the run's effects.
-    OtherTaskPossible,
-    /// The request differs only by what it lacks, as an order for a `book` does after one for a `notebook`. It is
-    /// treated like `OtherTaskPossible`, but becomes `UnlessResentInFull` if the service refuses it.
-    SimilarTaskPossible,
-    /// The defect fails the run, unless a complete retry of the failed request follows.
-    UnlessResentInFull,
-    /// The defect fails the run, unless the response shows that the request may only have fetched a login challenge.
-    Certain,
 }
 
 impl SentRequest {
@@ -70,27 +59,27 @@ impl SentRequest {
         let [first_query, later_query] = [self, later].map(|request| Node::of_query(request.query()));
         let query = Differences::between(&first_query, &later_query, NullMeaning::Absent);
         let body = compare_bodies(self, later);
-        // A client may use one key for all steps of a task. So another path with new fields is the next step, and no
-        // retry.
+
+        // A client may use one key for `POST /orders` and for its next step, `POST /payments`. That step lacks the
+        // order's fields, and would look like a defective retry. It shows itself by adding an *identifying* field: one
+        // that can tell tasks apart, as an amount can and a timestamp cannot.
         if pairing == Pairing::SameKeyOnAnotherPath && body.differences.has_new_identifying_field {
             return None;
         }
 
         if let Some(defect) = self.main_defect(later, &body, &query, hints) {
-            let certainty = if pairing.has_same_key() {
-                Certainty::Certain
-            } else if query.has_changed_identifying_field || body.differences.has_changed_identifying_field {
-                Certainty::OtherTaskPossible
-            } else {
-                self.certainty_from_defect(later, &defect, pairing, hints.tasks)
-            };
+            let has_other_values =
+                query.has_changed_identifying_field || body.differences.has_changed_identifying_field;
+            let has_lost_whole_body = later.has_blank_body() && !self.has_blank_body();
+            let certainty =
+                Clues { pairing, defect: &defect, has_other_values, has_lost_whole_body }.certainty(hints.tasks);
             return Some(Comparison::Incomplete(RetryDefect::new(&self.route(), defect), certainty));
         }
 
         if !query.has_change && !body.differences.has_change {
             return Some(Comparison::Complete(RetryBody::Same));
         }
-        let is_retry = pairing.has_same_key() || self.resembles(later, hints);
+        let is_retry = pairing.is_same_task() || self.resembles(later, hints);
         if !is_retry {
             return None;
         }
@@ -117,36 +106,6 @@ impl SentRequest {
         ];
         // `DefectDetail` sorts causes before their consequences.
         defects.into_iter().flatten().min()
-    }
-
-    /// How sure it is that `later` is a retry, if no shared key proves it and no changed value speaks against it. The
-    /// question is whether a correct request for another task could have this defect.
-    fn certainty_from_defect(
-        &self,
-        later: &Self,
-        defect: &DefectDetail,
-        pairing: Pairing,
-        tasks: TaskCount,
-    ) -> Certainty {
-        let has_lost_whole_body = later.has_blank_body() && !self.has_blank_body();
-
-        if pairing == Pairing::NewKeyOnSamePath {
-            // A request with a key of its own may well be another task that needs fewer fields or headers.
-            let is_empty_or_cut_short = defect.kind() == DefectKind::Content;
-            if !is_empty_or_cut_short {
-                return Certainty::OtherTaskPossible;
-            }
-        } else if has_lost_whole_body || !defect.may_be_intended() {
-            // Another task would not differ only by an empty or garbled body, or by a dropped key or header.
-            return Certainty::Certain;
-        }
-
-        match tasks {
-            // The client has no other task.
-            TaskCount::One => Certainty::Certain,
-            TaskCount::Several if !has_lost_whole_body => Certainty::SimilarTaskPossible,
-            TaskCount::Several | TaskCount::Unknown => Certainty::UnlessResentInFull,
-        }
     }
 
     /// The defect if a retry announced a body, and stopped after this many bytes.

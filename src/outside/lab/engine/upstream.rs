@@ -1,8 +1,7 @@
 //! Passes a real service's responses and counts to the evidence ledger, and its conclusions to the trace.
 //!
 //! The *upstream* is that service, and a *count* is its total number of effects, as `--count` reads it. A *call* is one
-//! write request of the client. A *delivery* is one forwarding of it, and a fault can cause none or several. The trace
-//! numbers calls from 1, and the ledger from 0.
+//! write request of the client. A *delivery* is one forwarding of it, and a fault can cause none or several.
 
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
@@ -14,7 +13,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::judgement::Evidence;
 use super::state::State;
-use super::{Engine, Ticket};
+use super::{Engine, Ticket, ledger_index};
 use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Response};
 
 /// How long an HTTP upstream may take to respond once the run is ending.
@@ -73,7 +72,7 @@ impl Engine {
     pub(crate) fn start_delivery(&self, dispatch: Dispatch) -> Option<DeliveryId> {
         self.update_run(dispatch.run, |state| {
             state.current.deliveries.push(Forwarded { dispatch, responded_at: None });
-            Some(state.ledger()?.start_delivery(dispatch.call as usize - 1))
+            Some(state.ledger()?.start_delivery(ledger_index(dispatch.call)))
         })?
     }
 
@@ -114,7 +113,7 @@ impl Engine {
     /// Records the response that a client fetched for a call after its stream had broken.
     pub(crate) fn record_resumed(&self, Ticket { run, call }: Ticket, response: Response) {
         self.update_run(run, |state| {
-            let effects = state.ledger().map(|ledger| ledger.resume_call(call as usize - 1, response));
+            let effects = state.ledger().map(|ledger| ledger.resume_call(ledger_index(call), response));
             state.add_effects_to_trace(&effects.unwrap_or_default());
         });
     }
@@ -139,7 +138,7 @@ impl Engine {
             let is_faulted = state.live.faulted_calls().any(|faulted| faulted == call);
             if let Some(ledger) = state.ledger()
                 && !is_faulted
-                && (is_abandoned || ledger.was_resent(call as usize - 1))
+                && (is_abandoned || ledger.was_resent(ledger_index(call)))
             {
                 ledger.record_interference(Doubt::SlowCount);
                 state.current.diagnostics.count_delay.get_or_insert(delay);

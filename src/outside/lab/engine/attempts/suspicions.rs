@@ -1,14 +1,16 @@
-//! A *suspicion* is a request that looks like the retry of a failed request, but with something missing.
+//! Decides which suspicions fail the run. A *suspicion* is a request that looks like a retry with something missing.
 //!
-//! It may be innocent. A request without a body may only fetch an authentication challenge, and a request with fewer
-//! fields may be another task. Only later events show that, so each suspicion has a [`Certainty`]:
+//! For example, the order `{item, address}` fails, and the next request has only `{item}`. That may be a defective
+//! retry, or a correct request for another task. The lower the [`Certainty`] that it is a retry, the more proof is
+//! needed:
 //!
-//! | Certainty | The run fails |
+//! | Certainty | The suspicion fails the run |
 //! |---|---|
-//! | `Certain` | Yes, unless the response lowers the certainty, as a 401 does |
-//! | `UnlessResentInFull` | Unless a complete retry of the failed request follows |
-//! | `SimilarTaskPossible`: the rest is equal | If none follows, and the run's effects support the suspicion |
-//! | `OtherTaskPossible`: a value differs too | Likewise |
+//! | `Certain` | Always |
+//! | `AlmostCertain` | If the order is never resent in full |
+//! | `Likely` or `Possible` | If the order is never resent in full, and the run's effects support the suspicion |
+//!
+//! The response to the suspected request can still change its certainty.
 
 use std::collections::HashSet;
 
@@ -16,7 +18,6 @@ use retryscope_core::sim::live::Live;
 use retryscope_core::trace::Verdict;
 
 use super::Ending;
-use crate::lab::engine::judgement::Judgement;
 use crate::lab::engine::retry::{Certainty, DefectKind, RetryDefect};
 
 const SUSPICIONS_MAX: usize = 256;
@@ -35,7 +36,7 @@ pub(super) struct Suspicion {
 }
 
 #[derive(Default)]
-pub(super) struct Suspicions(Vec<Suspicion>);
+pub(in crate::lab::engine) struct Suspicions(Vec<Suspicion>);
 
 impl Suspicions {
     /// If there are too many, the least certain one makes room.
@@ -47,30 +48,34 @@ impl Suspicions {
         }
     }
 
-    /// Updates the suspicions about a retry, now that it has ended.
+    /// Revises the suspicions about a request by the response that it got.
     pub(super) fn end_retry(&mut self, retry_id: u64, ending: Ending) {
-        // Some clients send each request once without credentials, and often without its body, to fetch the challenge
-        // in a 401 or 407.
-        let is_challenge = ending == Ending::NeedsCredentials;
-        if is_challenge {
-            self.0.retain(|suspicion| suspicion.retry_id != retry_id || !suspicion.has_blank_body);
-        }
+        // Some clients first send each request without credentials, and often without its body, only to fetch the
+        // authentication challenge in a 401 or 407. The real retry comes afterwards.
+        let got_challenge = ending == Ending::NeedsCredentials;
+        self.0.retain(|suspicion| {
+            let is_cleared = suspicion.retry_id == retry_id && got_challenge && suspicion.has_blank_body;
+            !is_cleared
+        });
 
         for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_id == retry_id) {
-            let may_fetch_challenge = is_challenge || (suspicion.lacks_credentials && ending != Ending::Succeeded);
+            let failed_without_credentials = suspicion.lacks_credentials && ending != Ending::Succeeded;
             suspicion.certainty = match suspicion.certainty {
                 // Less certain: the real retry may still follow, with its credentials.
-                Certainty::Certain if may_fetch_challenge => Certainty::UnlessResentInFull,
+                Certainty::Certain if got_challenge || failed_without_credentials => Certainty::AlmostCertain,
                 // More certain: the service did not accept the request as a task of its own.
-                Certainty::SimilarTaskPossible if ending == Ending::Refused => Certainty::UnlessResentInFull,
+                Certainty::Likely if ending == Ending::Refused => Certainty::AlmostCertain,
                 unchanged => unchanged,
             };
         }
     }
 
-    /// Records that a failed request has been repeated in full.
-    pub(super) fn record_complete_retry(&mut self, first_id: u64) {
-        self.0.retain(|suspicion| suspicion.first_id != first_id || suspicion.certainty == Certainty::Certain);
+    /// Call this when the failed request `first_id` has been resent in full.
+    pub(super) fn clear_unless_certain(&mut self, first_id: u64) {
+        self.0.retain(|suspicion| {
+            let is_cleared = suspicion.first_id == first_id && suspicion.certainty < Certainty::Certain;
+            !is_cleared
+        });
     }
 
     pub(super) fn assign_call(&mut self, retry_id: u64, call: usize) {
@@ -80,44 +85,55 @@ impl Suspicions {
     }
 
     /// The calls that are known to be defective retries, and the one whose defect the report names.
-    pub(super) fn defective_calls(&self, judgement: &Judgement, live: &Live) -> HashSet<usize> {
-        self.conclusive().chain(self.reported(judgement, live)).filter_map(|suspicion| suspicion.retry_call).collect()
+    pub(in crate::lab::engine) fn defective_calls(&self, effects: RunEffects<'_>) -> HashSet<usize> {
+        self.conclusive().chain(self.reported(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
     }
 
     /// The suspicions that fail the run whatever its effects are.
     fn conclusive(&self) -> impl Iterator<Item = &Suspicion> {
-        self.0
-            .iter()
-            .filter(|suspicion| matches!(suspicion.certainty, Certainty::Certain | Certainty::UnlessResentInFull))
+        self.0.iter().filter(|suspicion| suspicion.certainty >= Certainty::AlmostCertain)
     }
 
-    /// The suspicion that the report names. `judgement` has the verdict by the number of effects alone.
-    pub(super) fn reported(&self, judgement: &Judgement, live: &Live) -> Option<&Suspicion> {
-        self.conclusive()
-            .next()
-            .or_else(|| self.0.iter().find(|suspicion| suspicion.is_supported_by_effects(judgement, live)))
+    /// The suspicion that the report names. `None` if no suspicion fails the run.
+    pub(super) fn reported(&self, effects: RunEffects<'_>) -> Option<&Suspicion> {
+        self.conclusive().next().or_else(|| self.0.iter().find(|suspicion| effects.support(suspicion)))
     }
 }
 
-impl Suspicion {
-    fn is_supported_by_effects(&self, judgement: &Judgement, live: &Live) -> bool {
-        match judgement.assessment.verdict {
-            // An order fails without an effect, and its retry lacks the address but succeeds. The total is right only
-            // because the defective retry took the order's place. So look for a request that may have had no effect.
-            Some(Verdict::ExactlyOnce) => {
-                let may_replace_abandoned_task =
-                    self.certainty == Certainty::SimilarTaskPossible && judgement.has_abandoned_task;
-                may_have_failed_without_effect(live) || may_replace_abandoned_task
-            }
-            // Only a dropped key can be the cause of a duplicate.
-            Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::Key,
+/// What took effect in a run.
+#[derive(Clone, Copy)]
+pub(in crate::lab::engine) struct RunEffects<'a> {
+    /// The verdict by the number of effects alone.
+    pub verdict: Option<Verdict>,
+    /// Whether some task neither succeeded for the client nor took effect.
+    pub has_abandoned_task: bool,
+    /// The simulator, which knows the effects and the injected faults of each call.
+    pub live: &'a Live,
+}
+
+impl RunEffects<'_> {
+    fn support(self, suspicion: &Suspicion) -> bool {
+        match self.verdict {
+            // Suppose that the failed order had no effect. The total can then be right only because another request
+            // took the order's place, and the suspected request is the obvious one.
+            Some(Verdict::ExactlyOnce) => self.may_have_failed_without_effect(suspicion),
+            // Of all defects, only a dropped idempotency key can cause a duplicate.
+            Some(Verdict::Duplicate) => suspicion.defect.kind() == DefectKind::Key,
             Some(Verdict::Missing) | None => false,
         }
     }
-}
 
-/// Whether a call that a fault hit had no effect. Also true if no fault hit any, as the service then failed by itself.
-fn may_have_failed_without_effect(live: &Live) -> bool {
-    let calls_with_effect: HashSet<u32> = live.charges().iter().map(|entry| entry.call).collect();
-    live.faulted_calls().next().is_none() || live.faulted_calls().any(|call| !calls_with_effect.contains(&call))
+    /// Guesses from the whole run whether the suspicion's failed request had no effect.
+    fn may_have_failed_without_effect(self, suspicion: &Suspicion) -> bool {
+        // A suspicion always follows a failure. If the lab injected no fault, that failure was the service's own.
+        let has_service_failed_by_itself = self.live.faulted_calls().next().is_none();
+
+        let calls_with_effect: HashSet<u32> = self.live.charges().iter().map(|entry| entry.call).collect();
+        let has_fault_prevented_effect = self.live.faulted_calls().any(|call| !calls_with_effect.contains(&call));
+
+        // The abandoned task may be an unrelated one, so this sign is too weak for a retry that is merely `Possible`.
+        let is_likely_abandoned = self.has_abandoned_task && suspicion.certainty == Certainty::Likely;
+
+        has_service_failed_by_itself || has_fault_prevented_effect || is_likely_abandoned
+    }
 }

@@ -8,12 +8,14 @@ use retryscope_core::model::text::capital;
 use retryscope_core::sim::live::{FaultSchedule, Live};
 
 use super::{Judgement, is_mock};
+use crate::evidence::Assessment;
 use crate::lab::config::options::Options;
-use crate::lab::engine::Setup;
 use crate::lab::engine::doubts::doubt_warning;
 use crate::lab::engine::key::Protocol;
 use crate::lab::engine::repeats::RepeatedEffect;
+use crate::lab::engine::retry::{PathChange, RetryBody};
 use crate::lab::engine::state::State;
+use crate::lab::engine::{Setup, Shortfall};
 
 /// How many tasks a warning names.
 const TASKS_SHOWN: usize = 5;
@@ -28,8 +30,33 @@ pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The la
     that are configured only for https:// do not apply here. Check that the client has none.";
 
 impl State {
+    /// Corrects the ledger's warnings by the lab's facts, and appends the lab's own.
+    pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
+        // The ledger may take a retry on another path for a task of its own, and warn that no fault touched it.
+        if judgement.has_path_change {
+            let untested = untested_warning(&judgement.untested_tasks, &self.setup, options);
+            judgement.warnings.retain(|warning| Some(warning) != untested.as_ref());
+        }
+
+        let mut warnings = self.lab_warnings(judgement, options);
+        warnings.extend(judgement.key_places.misplacement(judgement.protocol));
+        warnings.extend(self.unused_key_option_warning(options));
+        if options.any_path.is_some() && self.live.replays() > 0 {
+            let places = judgement.key_places.describe(Protocol::Http).join(" and ");
+            warnings.push(format!(
+                "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
+            ));
+        }
+        warnings.extend(self.overwrite_warning());
+        warnings.extend(self.current.attempts.path_change.as_ref().map(PathChange::warning));
+        if let Some(RetryBody::Defective(defect)) = &judgement.retry_body {
+            warnings.push(format!("{}.", capital(&defect.reason())));
+        }
+        judgement.warnings.extend(warnings);
+    }
+
     /// The warnings about how the fault, the client and the lab itself behaved.
-    pub(super) fn lab_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
+    fn lab_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
         let mut warnings = Vec::new();
         warnings.extend(self.unmatched_writes_warning());
         warnings.extend(self.latency_warning());
@@ -44,13 +71,14 @@ impl State {
             warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
         }
 
-        let has_retried = judgement.has_resent_task || judgement.has_unrecognised_retry();
+        let has_retried = judgement.has_resent_task || judgement.has_unrecognised_retry;
         // A client that ignores a timeout may still resend after a reset, which this run has not tested.
         if self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none() {
             warnings.push(TRY_RESET.to_owned());
         }
-        let has_given_up = self.gave_up_at_once() && !judgement.has_unrecognised_retry();
-        if has_given_up && !judgement.is_untested() && judgement.protocol == Protocol::Http {
+        let has_given_up = self.gave_up_at_once() && !judgement.has_unrecognised_retry;
+        let is_untested = judgement.shortfall.is_some_and(Shortfall::is_untested);
+        if has_given_up && !is_untested && judgement.protocol == Protocol::Http {
             warnings.push(NEVER_RETRIED.to_owned());
         }
         if judgement.has_several_request_kinds {
@@ -60,7 +88,7 @@ impl State {
     }
 
     /// `--key` has an effect if it names a task, or the place of an idempotency key that counted.
-    pub(super) fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
+    fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
         let name = options.key.as_ref()?;
         let is_used = self.evidence.as_ref()?.ledger.has_named_task() || self.current.key_places.has_place_named(name);
         if is_used || self.live.calls() == 0 {
@@ -71,8 +99,14 @@ impl State {
 }
 
 /// The warnings about what the number of effects leaves open.
-pub(super) fn ledger_warnings(judgement: &Judgement, live: &Live, setup: &Setup, options: &Options) -> Vec<String> {
-    let Judgement { assessment, untested_tasks, uncounted_tasks, .. } = judgement;
+pub(super) fn ledger_warnings(
+    assessment: &Assessment,
+    untested_tasks: &[String],
+    uncounted_tasks: &[String],
+    live: &Live,
+    setup: &Setup,
+    options: &Options,
+) -> Vec<String> {
     let mut warnings: Vec<String> = assessment.doubts.iter().map(|doubt| doubt_warning(*doubt, options)).collect();
     warnings.extend(list_first_few(uncounted_tasks).map(|requests| format!("Not counted: {requests}.")));
     warnings.extend(assessment.remarks.iter().map(ToString::to_string));
@@ -102,7 +136,7 @@ fn several_kinds_warning(options: &Options) -> String {
     format!("{SEVERAL_KINDS} If one is a login or a query, {remedy}.")
 }
 
-pub(super) fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options) -> Option<String> {
+fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options) -> Option<String> {
     let shown = list_first_few(untested_tasks)?;
     let tasks = counted(untested_tasks.len(), "task");
     let remedy = if setup.when != FaultSchedule::AsPlanned {

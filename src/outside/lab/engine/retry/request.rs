@@ -4,7 +4,7 @@
 //!
 //! | The later request | Its [`Pairing`] |
 //! |---|---|
-//! | `POST /orders` with `k1` | `SamePathAndKey` |
+//! | `POST /orders` with `k1` | `SamePathAndTask` |
 //! | `POST /v2/orders` with `k1` | `SameKeyOnAnotherPath` |
 //! | `POST /orders` without a key | `NoKeyOnSamePath` |
 //! | `POST /orders` with `k2` | `NewKeyOnSamePath` |
@@ -65,7 +65,7 @@ pub(in crate::lab::engine) enum TaskCount {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pairing {
     /// They have the same path, and the same idempotency key or `--key` value.
-    SamePathAndKey,
+    SamePathAndTask,
     SameKeyOnAnotherPath,
     /// They have the same path, and at least one has no key.
     NoKeyOnSamePath,
@@ -73,8 +73,8 @@ pub(super) enum Pairing {
 }
 
 impl Pairing {
-    pub(super) const fn has_same_key(self) -> bool {
-        matches!(self, Self::SamePathAndKey | Self::SameKeyOnAnotherPath)
+    pub(super) const fn is_same_task(self) -> bool {
+        matches!(self, Self::SamePathAndTask | Self::SameKeyOnAnotherPath)
     }
 }
 
@@ -122,7 +122,7 @@ impl SentRequest {
         let has_moved = match self.pair_with(later, hints)? {
             Pairing::SameKeyOnAnotherPath => true,
             // `/api/api/orders` pairs as the same path, but is still a change.
-            Pairing::SamePathAndKey | Pairing::NoKeyOnSamePath => repeats_segments(self.path(), later.path()),
+            Pairing::SamePathAndTask | Pairing::NoKeyOnSamePath => repeats_segments(self.path(), later.path()),
             Pairing::NewKeyOnSamePath => false,
         };
         has_moved.then(|| PathChange::new(&self.route(), later.path()))
@@ -159,7 +159,7 @@ impl SentRequest {
 
         // The same task name proves a retry, even if the client has made a new key.
         Some(match has_same_task_name.or(has_same_key) {
-            Some(true) => Pairing::SamePathAndKey,
+            Some(true) => Pairing::SamePathAndTask,
             Some(false) => Pairing::NewKeyOnSamePath,
             None => Pairing::NoKeyOnSamePath,
         })

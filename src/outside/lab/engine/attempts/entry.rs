@@ -1,0 +1,93 @@
+//! What the lab remembers about an HTTP request in order to compare it with its retries, and for how long.
+
+use hyper::header::{AUTHORIZATION, PROXY_AUTHORIZATION};
+
+use crate::lab::engine::retry::SentRequest;
+
+/// The limits on the requests that are kept for comparison.
+pub(super) const KEPT_MAX: usize = 64;
+const KEPT_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// How a request ended for its client.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ending {
+    Succeeded,
+    /// The client has a reason to send it again.
+    Failed,
+    /// The client has to send it again with credentials.
+    NeedsCredentials,
+    /// A refusal, such as a declined card, that calls for a changed request, which may be shorter.
+    Refused,
+}
+
+impl Ending {
+    pub(super) const fn of_status(status: Option<u16>) -> Self {
+        match status {
+            Some(..=399) => Self::Succeeded,
+            Some(401 | 407) => Self::NeedsCredentials,
+            // `None` means that the client got no response, or a broken one.
+            None | Some(403 | 408 | 409 | 423 | 425 | 429 | 500..) => Self::Failed,
+            Some(_) => Self::Refused,
+        }
+    }
+}
+
+/// A request that is kept for comparison.
+pub(super) struct Entry {
+    pub id: u64,
+    pub request: SentRequest,
+    /// Whether the request is a write, and no retry that repeats it in full has succeeded yet.
+    pub is_unresolved_write: bool,
+    /// `None` while its client waits.
+    pub ending: Option<Ending>,
+    /// The ids of the latest requests that have repeated it in full.
+    pub complete_retry_ids: Vec<u64>,
+    /// Whether it has the key of a failed request, or repeats one in full.
+    pub is_known_retry: bool,
+    /// Its index among the run's *calls*, which are the requests that the engine has accepted as writes.
+    pub call: Option<usize>,
+}
+
+impl Entry {
+    pub(super) fn has_credentials(&self) -> bool {
+        [AUTHORIZATION, PROXY_AUTHORIZATION].iter().any(|name| self.request.headers().contains_key(name))
+    }
+
+    pub(super) fn awaits_retry(&self) -> bool {
+        if !self.is_unresolved_write {
+            return false;
+        }
+        match self.ending {
+            Some(Ending::Failed) => true,
+            // An empty request that gets a 401 only fetches the authentication challenge.
+            Some(Ending::NeedsCredentials) => !self.request.has_blank_body(),
+            Some(Ending::Succeeded | Ending::Refused) | None => false,
+        }
+    }
+}
+
+/// Forgets the requests that no comparison needs any more. `entries` has the oldest first.
+pub(super) fn prune(entries: &mut Vec<Entry>) {
+    // Keep the requests that await a retry. Also keep all from the first one whose client still waits: that one may
+    // yet fail, and any later request may be its retry.
+    let mut follows_waiting = false;
+    entries.retain(|entry| {
+        follows_waiting |= entry.ending.is_none();
+        follows_waiting || entry.awaits_retry()
+    });
+
+    while is_over_limit(entries) {
+        // Drop the oldest request that needs no retry, or else the oldest of all.
+        let finished = entries.iter().position(|entry| entry.ending.is_some() && !entry.awaits_retry());
+        entries.remove(finished.unwrap_or(0));
+    }
+}
+
+fn is_over_limit(entries: &[Entry]) -> bool {
+    // A comparison needs two requests, so two are kept whatever their size.
+    if entries.len() <= 2 {
+        return false;
+    }
+    let body_sizes = entries.iter().map(|entry| entry.request.body.len());
+    entries.len() > KEPT_MAX || body_sizes.sum::<usize>() > KEPT_BYTES_MAX
+}

@@ -1,0 +1,69 @@
+//! A *baseline* is what the client did in a run without a fault. Later runs of the same client are compared with it.
+//!
+//! For example, it shows that `POST /login` has no effect and that `POST /orders` has one. Those are two *kinds* of
+//! request: they differ in their route or in the names of their fields.
+
+use std::collections::HashSet;
+
+use super::Engine;
+use super::state::State;
+use crate::evidence::{Fingerprint, Prelude};
+
+/// What a run without a fault has shown about the client.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Baseline {
+    /// The requests that a fault should skip because they wrote nothing, such as a login.
+    pub prelude: Prelude,
+    /// The kinds of request that had an effect.
+    pub write_kinds: HashSet<Fingerprint>,
+    pub has_client_failed: bool,
+}
+
+impl Engine {
+    /// Tells the current run what the client did without a fault. Its fault then skips the requests that wrote nothing.
+    pub(in crate::lab) fn set_baseline(&self, baseline: Baseline) {
+        let current = &mut self.lock().current;
+        current.aim.prelude = baseline.prelude.clone();
+        current.earlier_baseline = Some(baseline);
+    }
+
+    pub(in crate::lab) fn has_baseline(&self) -> bool {
+        self.lock().current.earlier_baseline.is_some()
+    }
+}
+
+impl State {
+    /// What this run shows about the client. A run with a fault gives an empty baseline.
+    pub(super) fn baseline_for_later_runs(&self) -> Baseline {
+        match &self.evidence {
+            Some(evidence) if self.is_fault_free() => Baseline {
+                prelude: evidence.ledger.prelude(),
+                write_kinds: evidence.ledger.write_kinds(),
+                has_client_failed: self.has_client_failed(),
+            },
+            _ => Baseline::default(),
+        }
+    }
+
+    pub(super) fn is_fault_free(&self) -> bool {
+        self.setup.scenario.fault.plan.is_empty() && self.live.faulted_calls().next().is_none()
+    }
+
+    /// Whether the client left out a write that it had sent in an earlier run, as if it remembered the result.
+    pub(super) fn has_skipped_write(&self) -> bool {
+        let calls = self.live.calls();
+        if !self.current.follows_run_with_writes {
+            return false;
+        }
+        if calls == 0 {
+            return true;
+        }
+
+        let (Some(baseline), Some(evidence)) = (&self.current.earlier_baseline, &self.evidence) else { return false };
+        let sent_kinds: HashSet<Fingerprint> = (0..calls).map(|call| evidence.ledger.kind_of_call(call)).collect();
+        // For example, the baseline had an order and an email, and this run has only the order. That is suspect only
+        // if everything succeeded, because a failed order would explain the missing email.
+        let has_only_successes = evidence.ledger.is_fully_acknowledged() && !self.has_client_failed();
+        has_only_successes && !baseline.write_kinds.is_subset(&sent_kinds)
+    }
+}

@@ -1,0 +1,61 @@
+//! How many effects a run should have. The user states that with `--expect`, or a run without a fault shows it.
+//!
+//! The `Ledger` needs this number for the verdict. `live`, the simulator, needs it to mark duplicates in the trace.
+
+use std::num::NonZeroU32;
+
+use super::Engine;
+use super::state::State;
+use crate::evidence::{Counting, Expectation};
+
+impl Engine {
+    /// States how many effects the client intends in the current run, before its first request. `None` and a reset
+    /// restore `--expect`.
+    pub fn expect(&self, effects: Option<NonZeroU32>) {
+        self.lock().expect_stated(effects);
+    }
+
+    /// Sets the current run's expectation, unless the user has stated one.
+    pub(in crate::lab) fn expect_by_default(&self, expectation: Expectation) {
+        if self.options().expect.is_none() {
+            self.lock().set_expectation(Some(expectation));
+        }
+    }
+}
+
+impl State {
+    /// Expects `effects`, or else the number from the command line.
+    pub(super) fn expect_stated(&mut self, effects: Option<NonZeroU32>) {
+        self.set_expectation(
+            effects.or(self.default_expected_effects).map(|effects| Expectation::Stated(effects.get() as usize)),
+        );
+    }
+
+    fn set_expectation(&mut self, expectation: Option<Expectation>) {
+        if let Some(ledger) = self.ledger() {
+            ledger.expect(expectation);
+        }
+        self.live.limit_tasks(self.task_limit());
+    }
+
+    /// How many tasks the trace may show. With a limit of 1, it marks the effect of a second task as a duplicate. Each
+    /// intended task has one effect, so the limit is the expected number of effects. `None` if a mark would be a guess.
+    pub(super) fn task_limit(&self) -> Option<usize> {
+        let ledger = &self.evidence.as_ref()?.ledger;
+        let limit = match ledger.expectation()? {
+            Expectation::Stated(effects) | Expectation::FaultFree(effects) => effects,
+            // The run without a fault failed, so it does not show what the client intends.
+            Expectation::FailedFaultFree(_) => return None,
+        };
+
+        // Without `--count`, the effects of a real service are only inferred from its responses.
+        if self.upstream.as_ref().is_some_and(|link| link.counting != Counting::Total) {
+            return None;
+        }
+
+        // Suppose that the client has the tasks A and B. The effects are A, then a reworded retry of A that looks like
+        // a second task, and then B. A limit of 2 would mark B as the duplicate, so set none after such a retry.
+        let has_reworded_duplicate = ledger.last_changed_retry_duplicated();
+        if limit > 1 && has_reworded_duplicate { None } else { Some(limit) }
+    }
+}

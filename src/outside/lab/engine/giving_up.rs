@@ -1,0 +1,38 @@
+//! Recognises a client that gave up after a fault, so that the report can say why it saw no retry.
+//!
+//! `live`, the simulator that injects the faults, numbers the write requests (*calls*) from 1. So `live.calls()` is
+//! both their count and the number of the last one.
+
+use retryscope_core::model::fault::MessageDelivery;
+
+use super::LossMode;
+use super::state::State;
+
+impl State {
+    /// Whether a fault made a request fail, and the client sent nothing after it.
+    pub(super) fn gave_up_at_once(&self) -> bool {
+        let Some(evidence) = &self.evidence else { return false };
+        let has_fault = self.live.faulted_calls().next().is_some();
+        has_fault && !evidence.ledger.is_fully_acknowledged() && !evidence.ledger.may_have_retry()
+    }
+
+    /// Whether the client's last request got an HTTP error that the lab had injected, and the client then gave up.
+    pub(super) fn stopped_at_injected_http_error(&self) -> bool {
+        let is_mcp_client = self.current.has_tool_call;
+        if is_mcp_client {
+            return false;
+        }
+        let Some(call) = self.current.last_error_call else { return false };
+        let is_last_call = call as usize == self.live.calls();
+        is_last_call && self.live.faulted_calls().any(|faulted| faulted == call) && self.gave_up_at_once()
+    }
+
+    /// Whether a response was lost, and the client ended the run by giving up on it.
+    pub(super) fn ended_in_timeout(&self) -> bool {
+        let last = u32::try_from(self.live.calls()).unwrap_or(u32::MAX);
+        let fault = self.live.trace().scenario().fault.plan.call(last);
+        self.setup.lost == LossMode::Hold
+            && self.current.abandoned.contains(&last)
+            && fault.is_some_and(|fault| fault.response == MessageDelivery::Lost)
+    }
+}

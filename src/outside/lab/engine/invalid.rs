@@ -1,0 +1,92 @@
+//! Counts *invalid* requests: those that the lab rejects itself, for example because they are malformed or too large.
+//!
+//! If such a request was a write, one of the client's tasks may now be missing. So the lab also tells the `Ledger`,
+//! which decides the verdict.
+
+use hyper::StatusCode;
+use retryscope_core::model::Text;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::fit;
+use serde::Serialize;
+
+use super::Engine;
+use crate::evidence::secrets::mask_text;
+use crate::http::ApiError;
+
+const REASON_WIDTH_MAX: usize = 200;
+
+/// Requests that the lab rejected itself. They appear in none of the run's events.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct InvalidRequests {
+    pub requests: u32,
+    /// The problem with the last one.
+    pub why: String,
+}
+
+impl InvalidRequests {
+    pub(crate) fn add(&mut self, requests: u32, why: &str) {
+        if requests > 0 {
+            self.requests = self.requests.saturating_add(requests);
+            self.why = fit(&Text::new(why), REASON_WIDTH_MAX, "...");
+        }
+    }
+
+    /// A sentence about them, if there are any.
+    pub fn message(&self) -> Option<String> {
+        if self.requests == 0 {
+            return None;
+        }
+        let requests = counted(self.requests, "request");
+        let last = if self.requests > 1 { ", the last" } else { "" };
+        Some(format!("The lab refused {requests}{last}: {}.", self.why.trim_end_matches('.')))
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum InvalidKind {
+    WriteOverLimit,
+    MalformedWrite,
+    OtherRequest,
+}
+
+impl Engine {
+    /// The invalid requests of the current run.
+    pub fn refused(&self) -> InvalidRequests {
+        self.lock().current.invalid.clone()
+    }
+
+    /// For a request that is not known to be a write, such as one that is not HTTP at all.
+    pub(crate) fn record_invalid_request(&self, why: &str) {
+        self.record_invalid(InvalidKind::OtherRequest, why);
+    }
+
+    /// For a write whose body the lab could not buffer.
+    pub(crate) fn record_write_over_limit(&self, why: &str) {
+        self.record_invalid(InvalidKind::WriteOverLimit, why);
+    }
+
+    /// For any other write that the lab answers with an `error` of its own.
+    pub(crate) fn record_refused_write(&self, error: &ApiError) {
+        let kind = match error.status {
+            StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => InvalidKind::WriteOverLimit,
+            _ => InvalidKind::MalformedWrite,
+        };
+        self.record_invalid(kind, &error.message);
+    }
+
+    fn record_invalid(&self, kind: InvalidKind, why: &str) {
+        let mut state = self.lock();
+        state.current.invalid.add(1, &mask_text(why));
+
+        // The size limits are the lab's own, and a real service might have accepted what the lab could not read.
+        let may_be_correct_write = kind == InvalidKind::WriteOverLimit || state.upstream.is_some();
+        let Some(ledger) = state.ledger() else { return };
+        if may_be_correct_write {
+            // The run can now pass only if `--expect` states the number of effects.
+            ledger.record_dropped_write();
+        } else if kind == InvalidKind::MalformedWrite {
+            // The ledger forgets this at the next write, which may be the client's correction.
+            ledger.record_invalid_write();
+        }
+    }
+}

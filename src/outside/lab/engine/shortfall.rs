@@ -1,0 +1,142 @@
+//! Decides whether a run tested anything. A *shortfall* is a reason why it tested less than its fault promises.
+//!
+//! One effect proves little unless all of these hold:
+//!
+//! - The client works without a fault. The *baseline* is an earlier run that shows whether it does.
+//! - The fault hit a write, and not just a login that came before it.
+//! - A delay was longer than the client's timeout. A client that waits 120 s *outlasts* a delay of 90 s, and never
+//!   retries.
+//!
+//! A *call* is a request that the lab takes for a write. `live` is the simulator that injects the faults, and
+//! `evidence.ledger` records what each call did.
+
+use retryscope_core::model::SimDuration;
+use retryscope_core::trace::Verdict;
+
+use super::ledger_index;
+use super::state::State;
+use crate::evidence::Assessment;
+use crate::lab::config::options::Options;
+
+/// Why a run tested less than its fault promises.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Shortfall {
+    /// The client does not complete even if no fault is injected.
+    FailsWithoutFault,
+    /// The client stopped although the mock of `--any-path` had accepted all of its requests.
+    FailsAfterSuccess,
+    /// Under `--any-path`, the client gave up at a request that may be a login.
+    WriteNotIdentified,
+    /// No request met the fault.
+    NotInjected,
+    /// The fault hit no write that took effect. `request` is the number of the first call that it did hit.
+    MissedWrite { request: u32 },
+    /// The delay of this length ended before the client gave up, so it never retried.
+    DelayOutlasted(SimDuration),
+}
+
+impl Shortfall {
+    /// Whether the write may not have been tested at all, which always fails the run. An outlasted delay did reach the
+    /// write, so it fails only under `--strict` or `--at-most-once`.
+    pub(crate) const fn is_untested(self) -> bool {
+        !matches!(self, Self::DelayOutlasted(_))
+    }
+
+    pub(crate) fn reason(self) -> String {
+        match self {
+            Self::FailsWithoutFault => "the client fails even without a fault, so nothing was tested".to_owned(),
+            Self::FailsAfterSuccess => {
+                "the client failed after the mock had accepted its requests, so its write may be untested".to_owned()
+            }
+            Self::WriteNotIdentified => {
+                "the client gave up at a request that may be a login, so its write may be untested".to_owned()
+            }
+            Self::NotInjected => "the fault was never injected, so nothing was tested".to_owned(),
+            Self::MissedWrite { request } => {
+                format!("the fault went to request {request} and hit no counted write, so nothing was tested")
+            }
+            Self::DelayOutlasted(delay) => {
+                format!("the client outlasted the delay of {}, so no retry was provoked", delay.human())
+            }
+        }
+    }
+}
+
+impl State {
+    /// `None` if the run tested what it was meant to.
+    pub(super) fn shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
+        let client_shortfall = if !self.has_client_failed() {
+            None
+        } else if self.is_any_path {
+            self.failed_client_shortfall_on_any_path(assessment, options)
+        } else {
+            self.failed_client_shortfall(assessment, options)
+        };
+        client_shortfall.or_else(|| self.fault_shortfall(assessment))
+    }
+
+    /// A client that fails by itself may never have reached its write, so its run must not pass.
+    fn failed_client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
+        // `--at-most-once` also accepts a run without any effect.
+        let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
+        let fails_by_itself = self.live.calls() > 0 && self.is_failure_unprovoked();
+        if could_pass && fails_by_itself { Some(Shortfall::FailsWithoutFault) } else { None }
+    }
+
+    /// The mock of `--any-path` stands in for any API. It cannot tell a login from a write, and its made-up response
+    /// may be what made the client fail.
+    fn failed_client_shortfall_on_any_path(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
+        let has_sent_request = self.live.calls() > 0 || self.has_unmatched_request();
+        if !has_sent_request {
+            return None;
+        }
+        if self.is_failure_unprovoked() {
+            return Some(Shortfall::FailsWithoutFault);
+        }
+        if self.current.earlier_baseline.is_some() {
+            // A failed baseline was handled above. So the client can work with the mock, and the fault made it fail.
+            return None;
+        }
+        let has_every_task_succeeded = self.evidence.as_ref()?.ledger.is_fully_acknowledged();
+        if has_every_task_succeeded {
+            return Some(Shortfall::FailsAfterSuccess);
+        }
+
+        // Unless the user has named the write, the one effect that the mock counted may be a login.
+        let may_be_login = assessment.verdict == Some(Verdict::ExactlyOnce) && options.any_path_writes.is_empty();
+        if may_be_login { Some(Shortfall::WriteNotIdentified) } else { None }
+    }
+
+    /// Whether the client's failure needed no fault: this run had none, or the client failed in the baseline too.
+    fn is_failure_unprovoked(&self) -> bool {
+        self.is_fault_free()
+            || self.current.earlier_baseline.as_ref().is_some_and(|baseline| baseline.has_client_failed)
+    }
+
+    /// Checks in turn that the fault was injected, that it hit a write, and that it was more than a harmless delay.
+    fn fault_shortfall(&self, assessment: &Assessment) -> Option<Shortfall> {
+        let live = &self.live;
+        let plan = &self.setup.scenario.fault.plan;
+        let Some(first_faulted_call) = live.faulted_calls().next() else {
+            // A fault can also be planned for a lookup, such as the second one that the client sends.
+            let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= live.lookups());
+            let is_missed = live.calls() > 0 && !plan.is_empty() && !has_hit_lookup;
+            return is_missed.then_some(Shortfall::NotInjected);
+        };
+
+        let ledger = &self.evidence.as_ref()?.ledger;
+        let has_hit_only_calls_without_effect =
+            live.faulted_calls().all(|call| ledger.succeeded_without_effect(ledger_index(call)));
+        let tasks_with_effect = assessment.effective;
+        // For example, the fault hit a login, whose retry succeeded, and the client then failed without any effect.
+        let stopped_before_write =
+            has_hit_only_calls_without_effect && tasks_with_effect == 0 && self.has_client_failed();
+        // Or the client went on after that login, and its write took effect once without meeting any fault.
+        let would_pass_untested = assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_tested_effect;
+        if stopped_before_write || would_pass_untested {
+            return Some(Shortfall::MissedWrite { request: first_faulted_call });
+        }
+
+        self.longest_outlasted_delay(ledger).map(Shortfall::DelayOutlasted)
+    }
+}

@@ -1,0 +1,78 @@
+//! A client that waits for the response to a *call*, which is one write request, and how that wait ends.
+
+use retryscope_core::model::Time;
+use retryscope_core::trace::Response;
+use tokio::sync::oneshot;
+
+use super::State;
+use crate::http::broken::Breaker;
+use crate::lab::config::faults::LostResponseSubstitute;
+use crate::lab::engine::{CallError, CallHooks, ChargeResponse, ledger_index};
+
+/// Dropping a waiter without a response resets the client's connection.
+pub(super) struct Waiter {
+    pub responder: Responder,
+    pub hooks: CallHooks,
+    pub sent_at: Time,
+    /// What the client gets if a fault loses its response, such as a gateway's 502.
+    pub substitute: Option<LostResponseSubstitute>,
+    /// Cuts the response's body short, for the fault `broken-response`. `None` outside an HTTP handler, as over stdio.
+    pub breaker: Option<Breaker>,
+    /// What the client still gets a part of, if its connection breaks.
+    pub partial_response: Option<PartialResponse>,
+}
+
+pub(super) type Responder = oneshot::Sender<Result<ChargeResponse, CallError>>;
+
+#[derive(Clone, Copy)]
+pub(super) enum PartialResponse {
+    /// The service sent this response, and the `breaker` cuts it short.
+    CutByFault(Response),
+    /// The real service broke off its own response. The proxy holds the part that arrived.
+    CutByUpstream,
+}
+
+impl Waiter {
+    /// What to send to the real client for the simulator's `answer`. `None` if its connection must be reset.
+    pub(super) fn response_for(&self, answer: Response) -> Option<Response> {
+        let is_connection_broken = matches!(answer, Response::Broken { .. });
+        if !is_connection_broken {
+            return Some(answer);
+        }
+        match self.partial_response? {
+            PartialResponse::CutByFault(response) => Some(response),
+            PartialResponse::CutByUpstream => Some(Response::Broken { refused: false }),
+        }
+    }
+}
+
+impl State {
+    /// Records how a call ended for its client. Only the first ending counts.
+    pub(super) fn end_call(&mut self, call: u32, succeeded: bool) {
+        if let Some(evidence) = &mut self.evidence {
+            evidence.ledger.end_call(ledger_index(call), succeeded);
+        }
+    }
+
+    pub(in crate::lab::engine) fn end_call_without_success(&mut self, call: u32) {
+        self.end_call(call, false);
+    }
+
+    /// Call this when a client stops waiting. If it waited for less than a round trip, no response could have arrived.
+    pub(in crate::lab::engine) fn record_if_abandoned_within_latency(&mut self, call: u32) {
+        let Some(waiter) = self.current.waiters.get(&call) else { return };
+        let round_trip_ms = 2 * self.setup.scenario.network.latency.as_ms();
+        if self.live.now().since(waiter.sent_at).as_ms() < round_trip_ms {
+            self.current.abandoned_within_latency = Some(call);
+        }
+    }
+
+    pub(in crate::lab::engine) fn disconnect(&mut self, call: u32) {
+        self.record_if_abandoned_within_latency(call);
+        if self.current.waiters.remove(&call).is_some() {
+            self.current.abandoned.insert(call);
+        }
+        self.end_call_without_success(call);
+        self.live.hang_up(call);
+    }
+}

@@ -1,0 +1,62 @@
+//! Counts *unmatched* requests: those that `--match` does not select as writes. They pass through without a fault, so
+//! the user gets a warning if the write that they meant to test may be among them.
+
+use retryscope_core::model::number::counted;
+
+use super::Engine;
+use super::state::State;
+
+#[derive(Default)]
+pub(super) struct Unmatched {
+    pub requests: u32,
+    /// How many of those were a PUT, PATCH or DELETE that was left out only because the user gave no `--match`.
+    pub writes: u32,
+}
+
+impl Engine {
+    /// Call this in addition to `record_unmatched`.
+    pub(crate) fn record_unmatched_write(&self) {
+        let writes = &mut self.lock().current.unmatched.writes;
+        *writes = writes.saturating_add(1);
+    }
+
+    pub(crate) fn record_unmatched(&self) {
+        let unmatched = &mut self.lock().current.unmatched.requests;
+        *unmatched = unmatched.saturating_add(1);
+    }
+
+    /// A warning if there were requests, but none matched `--match`.
+    pub fn unmatched_warning(&self) -> Option<String> {
+        self.lock().unmatched_warning()
+    }
+}
+
+impl State {
+    pub(super) const fn has_unmatched_request(&self) -> bool {
+        self.current.unmatched.requests > 0
+    }
+
+    pub(super) fn unmatched_writes_warning(&self) -> Option<String> {
+        let writes = self.current.unmatched.writes;
+        if writes == 0 {
+            return None;
+        }
+        let requests = counted(writes, "request");
+        Some(format!("{requests} with PUT, PATCH or DELETE passed through untested. Select writes with --match."))
+    }
+
+    pub(super) fn unmatched_warning(&self) -> Option<String> {
+        let unmatched = self.current.unmatched.requests;
+        if unmatched == 0 || self.live.calls() > 0 {
+            return None;
+        }
+        let reason = if !self.has_default_match {
+            "none matched --match"
+        } else if self.is_any_path {
+            "none was a POST or a PATCH"
+        } else {
+            "none was a POST"
+        };
+        Some(format!("Nothing was tested: {} passed through, and {reason}.", counted(unmatched, "request")))
+    }
+}
