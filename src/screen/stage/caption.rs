@@ -1,4 +1,4 @@
-//! The caption: a headline and one more sentence about the current event or, at the end, about the outcome.
+//! The caption: a headline and further sentences about the current event or, at the end, about the outcome.
 //!
 //! The caption changes as the clock moves through a run. These are three moments of a run that loses a response:
 //!
@@ -88,7 +88,8 @@ pub(crate) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRol
 fn at_end(scene: &Scene<'_>) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
     let history = History { trace, snapshot };
-    if trace.incomplete_outcome().is_none() {
+    let is_outcome_known = trace.incomplete_outcome().is_none();
+    if is_outcome_known {
         let Explanation { headline, detail, .. } = history.explain();
         let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
         // The reason for a duplicate is about keys, so a lesson omits the reason until it has introduced keys.
@@ -147,8 +148,9 @@ impl Vocabulary for Scene<'_> {
     }
 
     fn key(&self, key: Key) -> Option<String> {
-        let is_shortened = self.mentions_keys && !matches!(key, Key::Given(_));
-        is_shortened.then(|| key_name(self.trace, key))
+        // A `Given` key comes from a real client, or is a hash of the arguments.
+        let keeps_whole_text = !self.mentions_keys || matches!(key, Key::Given(_));
+        if keeps_whole_text { None } else { Some(key_name(self.trace, key)) }
     }
 
     fn mentions_missing_key(&self) -> bool {
@@ -201,6 +203,7 @@ fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     let task = trace.task_of(agent);
     let effect = task.effect();
     let arguments = Argument::texts(effect, &task.args);
+    // The amount, if there is one, is listed last.
     let of_value = arguments.last().map_or_else(String::new, |last| format!(" of {last}"));
     Some(format!(
         "The ledger already holds {}{of_value}, which {} cannot see.",

@@ -23,6 +23,7 @@ use crate::widgets::text_block::{Priority, TextBlock};
 
 /// The rows that the text leaves for the diagrams and the progress bar. Any of the 16 standard runs fits in them.
 const PICTURE_ROWS: u16 = 19;
+/// `]` is the key to press.
 const JUMP_HINT: &str = "] skips the wait.";
 
 /// The scene of one compared run. Events after the clock are shown only if a lesson page asks for them.

@@ -3,8 +3,8 @@
 //! For example, the agent has reported "completed" and the ledger holds one charge, but a late request is still in
 //! flight. The status then reads "1 charge so far".
 //!
-//! The answer uses only the events up to the clock. A request is pending even if the service will recognise its key,
-//! because anything else would give the outcome away.
+//! The answer uses only the events up to the time on screen. A request is pending even if the service will recognise
+//! its key, because anything else would give the outcome away.
 
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::model::AgentId;
@@ -14,7 +14,7 @@ use retryscope_core::trace::{Belief, EventKind, MessageId, Payload, Snapshot, Tr
 use super::scene::Scene;
 use crate::runs::clock::event_count_until;
 
-/// How many of the latest events or steps are read, which keeps the cost of a frame independent of the run's length.
+/// How many of the latest events, or actions of the harness, are read. This bounds the cost of a frame.
 const RECENT: usize = 48;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,8 +26,8 @@ pub(crate) enum Pending {
 }
 
 impl Pending {
-    /// A lesson page can stop between two events that have the same time, which sets `event_limit`. The later event is
-    /// then still to come, so the count is not final.
+    /// Like [`Self::in_run`], but a lesson page can also stop between two events of one instant (`event_limit`). The
+    /// later event is then still to come, so the count is not final.
     pub(crate) fn in_scene(scene: &Scene<'_>) -> Option<Self> {
         let pending = Self::in_run(scene.trace, &scene.snapshot);
         if pending.is_none() && scene.event_limit.is_some() { Some(Self::Operation) } else { pending }

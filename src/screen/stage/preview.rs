@@ -41,7 +41,7 @@ pub(crate) fn draw_text_and_run(
     }
 }
 
-/// The rows that a finished run needs, with its status.
+/// The rows that a finished run needs, with its status. A run that is too long to measure gets `ROWS_MAX`.
 pub(crate) fn heights(scene: &Scene<'_>) -> Heights {
     let stage = Stage::heights(scene, ROWS_MAX).unwrap_or(Heights { up_to_outcome: ROWS_MAX, whole: ROWS_MAX });
     let with_status = |rows: u16| (rows + STATUS_ROWS).clamp(STATUS_FROM_HEIGHT, ROWS_MAX);

@@ -1,4 +1,4 @@
-//! The progress bar: a whole run to one scale, with marks for the timeouts and effects so far.
+//! The progress bar: a whole run on a linear time scale, with marks for the timeouts and effects so far.
 //!
 //! ```text
 //!                       timeout  charge
@@ -68,7 +68,8 @@ impl Mark {
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, scene: &Scene<'_>, end: Time) {
     let Some(scale) = Scale::new(area, end) else { return };
     let hidden_panes = &scene.staging.hide;
-    let mut marks = scale.marks(scene.trace, scene.settled_until());
+    let happened_until = scene.settled_until();
+    let mut marks = scale.marks(scene.trace, happened_until);
     marks.retain(|(_, mark)| !hidden_panes.contains(&mark.pane()));
 
     let playhead = if scene.is_finished() { None } else { Some(scene.animated_at) };
@@ -80,7 +81,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sce
 
     // A click that snapped to a hidden event would show its time.
     let snap_to = if hidden_panes.is_empty() { Some(scene.trace) } else { None };
-    input.add_targets(click_targets(&scale, snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(scene.until)))));
+    let picture_end = scene.until;
+    input.add_targets(click_targets(&scale, snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(picture_end)))));
 }
 
 /// Draws one bar for several runs that play on one clock.
@@ -202,7 +204,7 @@ impl Scale {
     }
 
     /// The time that a click in a column seeks to. The click snaps to the last event of `snap_to` in that column. If
-    /// there is none, it goes back to the nearest whole second or earlier event.
+    /// there is none, it seeks to the last whole second or the last event before the column's end, whichever is later.
     fn seek_time(&self, column: u16, snap_to: Option<&Trace>) -> Time {
         if column == 0 {
             return Time::ZERO;

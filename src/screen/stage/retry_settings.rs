@@ -1,4 +1,4 @@
-//! The line that says which timeout compared strategies share, and in which numbers they differ.
+//! The line that states the shared timeout of the compared strategies, and any settings that differ.
 //!
 //! For example: "Every timeout is 3 s. Run 5 has up to 6 attempts (not 3)." The 16 runs need no such line.
 

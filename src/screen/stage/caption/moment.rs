@@ -40,7 +40,7 @@ pub(super) fn describe_moment(scene: &Scene<'_>) -> String {
     // The client's last action is more informative than the end of the recording.
     let is_only_the_end = happening.iter().all(|event| matches!(event.what, EventKind::Ended { .. }));
     match trace.event_before(snapshot.at) {
-        Some(last) if is_only_the_end => headline_in(trace, last, scene),
+        Some(previous_at) if is_only_the_end => headline_in(trace, previous_at, scene),
         _ => headline_in(trace, snapshot.at, scene),
     }
 }
@@ -54,13 +54,15 @@ fn describe_turning_point(scene: &Scene<'_>) -> Option<String> {
     let has_commit = events.iter().any(|event| matches!(event.what, EventKind::Committed { .. }));
 
     // If another request takes effect at the same instant, "makes no new charge" would contradict the ledger.
-    for event in events {
-        if !has_commit && let EventKind::Replayed { charge: Some(charge), request } = event.what {
-            let name = message_name(trace, trace.message(request));
-            let id = trace.effect_id(charge);
-            return Some(format!(
-                "The service has seen the key of {name} before. It returns {id}, and makes no new {noun}."
-            ));
+    if !has_commit {
+        for event in events {
+            if let EventKind::Replayed { charge: Some(charge), request } = event.what {
+                let name = message_name(trace, trace.message(request));
+                let id = trace.effect_id(charge);
+                return Some(format!(
+                    "The service has seen the key of {name} before. It returns {id}, and makes no new {noun}."
+                ));
+            }
         }
     }
     if is_recorded(scene) || trace.agents().len() > 1 {
@@ -119,9 +121,9 @@ pub(super) fn describe_activity(scene: &Scene<'_>) -> String {
             None => String::new(),
         },
         Activity::Down { until } => format!("{name} has crashed and restarts at {until}."),
-        Activity::Nothing if is_recorded(scene) => {
-            trace.event_before(snapshot.at).map_or_else(String::new, |last| headline_in(trace, last, scene))
-        }
+        Activity::Nothing if is_recorded(scene) => trace
+            .event_before(snapshot.at)
+            .map_or_else(String::new, |previous_at| headline_in(trace, previous_at, scene)),
         Activity::Nothing => String::new(),
     }
 }

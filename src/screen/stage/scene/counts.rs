@@ -29,8 +29,8 @@ impl Scene<'_> {
         }
     }
 
-    /// Alternatives to the total, longest first, such as `1 charge too many, 1 missing`. `None` unless one operation
-    /// has a duplicate and another that has begun has no effect.
+    /// Texts to show in place of the total, longest first, such as `1 charge too many, 1 missing`. `None` unless one
+    /// operation has a duplicate and another that has begun has no effect.
     pub(crate) fn uneven_counts(&self) -> Option<Vec<String>> {
         if self.agents_so_far().all(|agent| self.snapshot.charged_for(agent) > 0) {
             return None;
@@ -41,7 +41,7 @@ impl Scene<'_> {
     /// The verdict on a task with this many charges, if it is already known to be a failure.
     pub(crate) fn failing_verdict(&self, charges: u32) -> Option<Verdict> {
         // If a real client ran more operations than the scenario lists, two charges may be one for each of two
-        // operations. The count alone then gives no verdict.
+        // operations. At the end, the trace's verdict settles that. Until then, `is_duplicate` below checks the count.
         let has_unlisted_operations = self.trace.has_more_tasks();
         let verdict =
             if has_unlisted_operations && self.snapshot.ended { self.trace.verdict() } else { Verdict::of(charges) };

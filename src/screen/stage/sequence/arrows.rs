@@ -181,7 +181,8 @@ impl Stage<'_> {
     /// Whether a message has left its lane towards the receiver, in `landing_row`. It may start to cross before the
     /// clock reaches that row, but only if no other event comes first.
     fn has_turned(&self, message: &Message, landing_row: usize) -> bool {
-        if landing_row < self.first_unfinished_row {
+        let has_landed = landing_row < self.first_unfinished_row;
+        if has_landed {
             return true;
         }
 
@@ -205,7 +206,8 @@ impl Stage<'_> {
         let (role, stroke) = self.lane_style(visible.lane);
         let style = appearance.line_style(role);
         if visible.lane.departure_row == Some(index) {
-            // The network's copy of a request branches off from the arrow of the original.
+            // Other departures were drawn with their arrow, so this is the network's copy of a request. It has no arrow
+            // of its own, and branches off from that of the original.
             put(frame, (visible.x, line.y), appearance.branch(stroke), 1, style);
             return;
         }
@@ -223,7 +225,7 @@ impl Stage<'_> {
         let age = precise_duration(duration);
 
         // In a game, the player can hold a message back. Any other slow message there has been released.
-        let forms = if self.scene.held.contains(&message.id) {
+        let texts_longest_first = if self.scene.held.contains(&message.id) {
             if duration.is_zero() {
                 vec!["held".to_owned()]
             } else {
@@ -236,7 +238,7 @@ impl Stage<'_> {
         } else {
             vec![format!("{age} in flight"), age]
         };
-        Some(self.empty_label().with(StyleRole::Late, forms))
+        Some(self.empty_label().with(StyleRole::Late, texts_longest_first))
     }
 
     /// The lane whose remark is in this row. Each delayed message takes the first free row beside its lane.

@@ -23,12 +23,12 @@ use crate::widgets::lines::{capped_u16, put};
 
 /// A narrower stage has no margins around its times.
 pub(super) const ROOMY_FROM: u16 = 70;
-/// The columns around a time: a margin on both sides, and the `»` that appears while playback hurries through a wait.
-const MARGINS: u16 = 4;
-/// The column for the `»`, which even a narrow stage has.
-const HURRY_SIGN: u16 = 1;
+/// The three spaces and the sign in ` 00:17 » `. The `»` appears while playback hurries through a wait.
+const MARGIN_COLUMNS: u16 = 4;
+/// Even a narrow stage has room for the `»`.
+const HURRY_SIGN_COLUMNS: u16 = 1;
 /// The columns of `.000`.
-const FRACTION: u16 = 4;
+const FRACTION_COLUMNS: u16 = 4;
 /// A narrow stage shows the times of a run shorter than this as `0.125`. In whole seconds, many would read `00:00`.
 const SECONDS_ONLY_BELOW: Time = Time::from_ms(10_000);
 /// How many of a long run's first events decide whether it shows fractions.
@@ -38,9 +38,9 @@ const EVENTS_SAMPLED: usize = 64;
 pub(super) fn width(diagram: &Diagram, scene: &Scene<'_>, stage_columns: u16) -> u16 {
     let time_width = whole_seconds_width(scene);
     if stage_columns < ROOMY_FROM {
-        return time_width + HURRY_SIGN;
+        return time_width + HURRY_SIGN_COLUMNS;
     }
-    time_width + MARGINS + if needs_fractions(diagram, scene) { FRACTION } else { 0 }
+    time_width + MARGIN_COLUMNS + if needs_fractions(diagram, scene) { FRACTION_COLUMNS } else { 0 }
 }
 
 /// The width of the run's latest time without a fraction: 5 for `01:32`.
@@ -94,7 +94,8 @@ impl Stage<'_> {
         let mut last_shown_time = None;
         for (index, row) in self.rows_in_view().take_while(|(index, _)| *index <= last_reached_row) {
             // Events that share a time show it once, but the start of an attempt shows it again.
-            let is_new_time = last_shown_time.is_none_or(|shown| self.time_text(shown) != self.time_text(row.at));
+            let is_new_time =
+                last_shown_time.is_none_or(|shown| self.axis_time_text(shown) != self.axis_time_text(row.at));
             let time = match row.kind {
                 RowKind::Event if is_new_time || row.starts_attempt() => Some(row.at),
                 RowKind::Wait(wait) => wait.axis_time,
@@ -123,7 +124,7 @@ impl Stage<'_> {
         if line.is_empty() {
             return;
         }
-        let time = self.time_text(self.scene.snapshot.at);
+        let time = self.axis_time_text(self.scene.snapshot.at);
         let hurry_sign = if self.scene.is_hurried { appearance.fast_forward_mark() } else { " " };
         let text =
             if self.gutter_margin() > 0 { format!(" {time} {hurry_sign}") } else { format!("{time}{hurry_sign}") };
@@ -138,15 +139,15 @@ impl Stage<'_> {
         }
         let line = self.line_of(self.columns.gutter(), index);
         let margin = self.gutter_margin();
-        let text = self.time_text(at);
+        let text = self.axis_time_text(at);
         if text.len() < usize::from(line.width.saturating_sub(margin)) {
             put(frame, (line.x + margin, line.y), &text, text.len(), style);
         }
     }
 
     /// A time with the precision that the gutter has room for: `00:01.250`, `1.250` or `00:01`.
-    pub(super) fn time_text(&self, at: Time) -> String {
-        if self.columns.gutter().width >= whole_seconds_width(self.scene) + MARGINS + FRACTION {
+    pub(super) fn axis_time_text(&self, at: Time) -> String {
+        if self.columns.gutter().width >= whole_seconds_width(self.scene) + MARGIN_COLUMNS + FRACTION_COLUMNS {
             return at.to_string();
         }
         let is_short = self.scene.until < SECONDS_ONLY_BELOW && at < SECONDS_ONLY_BELOW;
@@ -158,7 +159,7 @@ impl Stage<'_> {
 
     /// The blank columns before a time: one, or none on a narrow stage.
     pub(super) fn gutter_margin(&self) -> u16 {
-        let has_margins = self.columns.gutter().width > whole_seconds_width(self.scene) + HURRY_SIGN;
+        let has_margins = self.columns.gutter().width > whole_seconds_width(self.scene) + HURRY_SIGN_COLUMNS;
         has_margins.into()
     }
 }

@@ -116,14 +116,14 @@ pub(super) fn value_text(name: &str, value: &Value, call: &Args) -> String {
     {
         return Currency::of(call).format(amount);
     }
-    let text = Effect::whole(name, value);
-    if value.is_string() { format!("\"{text}\"") } else { text }
+    let uncut = Effect::whole(name, value);
+    if value.is_string() { format!("\"{uncut}\"") } else { uncut }
 }
 
 /// The forms of a text, longest first. The shortened forms keep its first difference from `other` visible: beside "will
 /// arrive on Monday", "will arrive on Tuesday" becomes "…Tuesday".
 pub(super) fn forms_showing_difference(appearance: Appearance, text: &str, other: Option<&str>) -> Vec<String> {
-    /// A difference within this many bytes of the start is visible in every form.
+    /// Shortening keeps this many bytes visible, whether a form starts with the whole text or with one of its words.
     const NEAR_START: usize = 6;
 
     let pairs = text.chars().zip(other.unwrap_or_default().chars());

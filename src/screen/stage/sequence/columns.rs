@@ -8,7 +8,7 @@
 //! ```
 //!
 //! [`Columns::new`] is the usual layout, and three other constructors vary it. Widths are in terminal cells. A constant
-//! that ends in `_FROM` is the width from which a rule applies.
+//! that ends in `_FROM` is the width from which a rule applies. Shares such as `9 / 32` are only a matter of looks.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -27,11 +27,11 @@ use crate::widgets::pane::Border;
 /// The cells that a title takes on a top border.
 const TITLE_WIDTH: u16 = 13;
 
-/// The width from which every run has the same columns, which have room for the model's words and for large keys.
+/// The width from which every run has the same columns, with room for the model's words and keys in large type.
 const WIDE_STAGE_FROM: u16 = 100;
 /// The width of an Agent column that holds `model reads "Error: timed out"`.
 const WORDING_WIDTH: u16 = 33;
-/// The width of an In flight column that holds a large key with both ends of its arrow.
+/// The width of an In flight column that holds a key in large type, with both ends of its arrow.
 pub(super) const LARGE_KEY_IN_FLIGHT_WIDTH: u16 = 31;
 /// The width of a Ledger column that holds `ch_2 $49 DUPLICATE 00:33`.
 const DUPLICATE_WIDTH: u16 = 28;
@@ -53,6 +53,7 @@ impl Columns {
     /// The usual layout. In flight takes nearly a third of the width, and Agent and Ledger share the rest.
     pub(crate) fn new(area: Rect, gutter_width: u16) -> Self {
         const AGENT_WIDTH_MIN: u16 = 24;
+        /// Ledger yields to the model's words. A duplicate that does not fit then moves its time to a second line.
         const WIDE_STAGE_LEDGER_WIDTH_MIN: u16 = DUPLICATE_WIDTH - 2;
 
         let [_, rest] = split_at_column(area, gutter_width);
@@ -63,12 +64,12 @@ impl Columns {
         let agent_and_ledger = rest.width.saturating_sub(in_flight_width);
         let agent_width = if is_wide {
             // Agent gets half, or more if the model's words need it and Ledger can spare it.
-            let available = agent_and_ledger.saturating_sub(WIDE_STAGE_LEDGER_WIDTH_MIN);
-            (agent_and_ledger / 2).max(WORDING_WIDTH.min(available))
+            let for_wording = WORDING_WIDTH.min(agent_and_ledger.saturating_sub(WIDE_STAGE_LEDGER_WIDTH_MIN));
+            for_wording.max(agent_and_ledger / 2)
         } else {
             // Agent gets half, or less if Ledger needs the room to show a duplicate.
-            let available = agent_and_ledger.saturating_sub(DUPLICATE_WIDTH);
-            agent_and_ledger.div_ceil(2).min(available.max(AGENT_WIDTH_MIN))
+            let beside_duplicate = agent_and_ledger.saturating_sub(DUPLICATE_WIDTH).max(AGENT_WIDTH_MIN);
+            beside_duplicate.min(agent_and_ledger.div_ceil(2))
         };
 
         let [agent, rest] = split_at_column(rest, agent_width);
@@ -108,7 +109,7 @@ impl Columns {
 
         let [_, rest] = split_at_column(area, gutter_width);
         // With one more cell, `req 2` fits beside the vertical line of a slow message. If the Agent column quotes the
-        // model, it needs that cell more.
+        // model, that column gets the cell instead.
         let in_flight_width = if quotes_model { PHONE_IN_FLIGHT_WIDTH } else { PHONE_IN_FLIGHT_WIDTH + 1 };
         let spare = rest.width.saturating_sub(in_flight_width + PHONE_LEDGER_WIDTH);
         let [agent, rest] = split_at_column(rest, spare.clamp(*PHONE_AGENT_WIDTH.start(), *PHONE_AGENT_WIDTH.end()));
@@ -117,7 +118,7 @@ impl Columns {
     }
 
     /// The columns with one for a person on the right, if there is room for it.
-    pub(super) fn with_person(area: Rect, gutter_width: u16) -> Option<Self> {
+    pub(super) fn for_person(area: Rect, gutter_width: u16) -> Option<Self> {
         const PERSON_WIDTH: std::ops::RangeInclusive<u16> = 13..=28;
         /// There is no Person column unless this width remains for the gutter and the other columns.
         const BESIDE_PERSON_MIN: u16 = 45;

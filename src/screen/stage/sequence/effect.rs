@@ -1,6 +1,7 @@
 //! The ledger entry of an effect. An effect and its key are one entry, in one line or in two.
 //!
 //! ```text
+//! wide                                       narrow
 //! │▌ ch_1 acme $49, key 25D8    00:02 │      │▌ ch_1 acme $49.00   00:02│
 //! │▌                                  │      │▌ with key 6E9C           │
 //! │▌▌ch_2 acme $49.00 DUPLICATE 00:33 │      │▌▌ch_2 $49 DUPLICATE 00:33│
@@ -71,9 +72,8 @@ impl Stage<'_> {
             return None;
         }
 
-        let key_columns =
-            ", ".len() + self.with_key_chip(self.empty_label(), Rank::Required, key).longest_line().width();
-        let summary_columns = columns.checked_sub(capped_u16(key_columns))?;
+        let key_text = self.with_key_chip(self.empty_label(), Rank::Required, key).longest_line();
+        let summary_columns = columns.checked_sub(capped_u16(", ".len() + key_text.width()))?;
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
         // A second line is better than a shortened name.
         if !self.first_call_values(charge).fits_whole_name_and_amount(value_columns) {
@@ -87,15 +87,15 @@ impl Stage<'_> {
     /// A whole line has `columns`, and a line that ends with the time has `beside_time` left.
     fn duplicate_entry(&self, index: usize, charge: &Charge, columns: u16, beside_time: u16) -> EntryText {
         let is_time_below = self.flagged_summary(charge, beside_time, FLAG).is_none();
-        let columns = if is_time_below { columns } else { beside_time };
+        let first_line_columns = if is_time_below { columns } else { beside_time };
         let id_and_flag = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
 
-        let (first, second) = if let Some(summary) = self.flagged_summary(charge, columns, FLAG) {
+        let (first, second) = if let Some(summary) = self.flagged_summary(charge, first_line_columns, FLAG) {
             (summary, self.key_line(index, charge))
-        } else if width(&id_and_flag) <= columns.into() {
+        } else if width(&id_and_flag) <= first_line_columns.into() {
             (id_and_flag, Some(self.line_below_flag(index, charge)))
         } else {
-            (self.summary_with_short_flag(charge, columns), self.key_line(index, charge))
+            (self.summary_with_short_flag(charge, first_line_columns), self.key_line(index, charge))
         };
         EntryText { first: self.empty_label().with(StyleRole::Alarm, [first]), second, is_time_below }
     }
@@ -108,7 +108,8 @@ impl Stage<'_> {
         let id = self.scene.trace.effect_id(charge.id);
         let values = self.committed_values(charge);
         let Some(amount) = values.amount() else {
-            if !self.first_call_values(charge).fits_name_and_amount(columns_beside(&id, summary_columns)?) {
+            let name_fits = self.first_call_values(charge).fits_name_and_amount(columns_beside(&id, summary_columns)?);
+            if !name_fits {
                 return None;
             }
             return Some(format!("{} {flag}", self.effect_summary(charge, summary_columns)));

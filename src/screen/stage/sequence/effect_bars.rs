@@ -6,6 +6,8 @@
 //! │▌ ch_1 acme $49       │
 //! │▌▌ch_2 $49 DUPLICATE  │
 //! ```
+//!
+//! The *diagram* of a long run has only the rows around the clock, and the *view* is the part of it that is on screen.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -20,7 +22,8 @@ use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{capped_u16, precise_duration, put, short_duration, write};
 
-/// Of the effects above the view that overflow into the last bar, only this many are searched for a duplicate.
+/// Effects that do not fit share the last bar, which is red if one is a duplicate. Of those that have scrolled out of
+/// view, only this many are checked.
 const SEARCHED_EFFECTS_MAX: usize = 64;
 /// The most bars of work side by side. Further requests share the last bar.
 const WORK_BARS_MAX: usize = 3;
@@ -50,7 +53,7 @@ impl Stage<'_> {
         // `nth` counts an operation's effects from 1. Effects from before the run have 0, come first and get no bars.
         let pre_existing = ledger.partition_point(|effect| effect.nth == 0);
         let made_in_run = &ledger[pre_existing..];
-        let count_above = self.diagram.totals_above_row(self.first_row_in_view).map_or(0, |earlier| earlier.effects);
+        let count_above = self.diagram.totals_above_row(self.first_row_in_view).map_or(0, |totals| totals.effects);
         let above_view = &made_in_run[..count_above.min(made_in_run.len())];
         let (with_own_bar, sharing_last_bar) = above_view.split_at(above_view.len().min(capacity));
         let colouring_last_bar = sharing_last_bar.iter().rev().take(SEARCHED_EFFECTS_MAX);
@@ -72,7 +75,7 @@ impl Stage<'_> {
 
     /// The number of effects up to and including a row.
     pub(super) fn effects_until(&self, index: usize) -> usize {
-        let before_diagram = self.diagram.omitted_start.map_or(0, |earlier| earlier.effects);
+        let before_diagram = self.diagram.omitted_start.map_or(0, |totals| totals.effects);
         before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.shown_effect(row)).count()
     }
 

@@ -33,21 +33,23 @@ impl Default for Focus {
 /// The clock moves on to a message's row as soon as the arrow starts to cross that row. With a latency of 2 s, the row
 /// in which a late request lands at 01:30 is the present from 01:28 on.
 pub(super) fn present_row(diagram: &Diagram, scene: &Scene<'_>) -> usize {
-    let current = diagram.row_at(scene.snapshot.at);
+    let clock_row = diagram.row_at(scene.snapshot.at);
     // During playback, `animated_at` runs ahead of the clock by a part of a tick.
-    let now = scene.animated_at.max(scene.snapshot.at);
-    let Some(row) = diagram.rows.get(current) else { return current };
-    let is_event_in_progress = row.is_event() && now <= row.until;
+    let animated_now = scene.animated_at.max(scene.snapshot.at);
+    let Some(row) = diagram.rows.get(clock_row) else { return clock_row };
+    // Any row that is not an event is blank, or part of a wait.
+    let is_event_in_progress = row.is_event() && animated_now <= row.until;
     if is_event_in_progress {
-        return current;
+        return clock_row;
     }
 
-    let next_event = (current + 1..diagram.rows.len()).find(|index| diagram.rows[*index].is_event());
-    let Some(next) = next_event else { return current };
-    let Some(id) = diagram.message_in(&diagram.rows[next]) else { return current };
+    let next_event = (clock_row + 1..diagram.rows.len()).find(|index| diagram.rows[*index].is_event());
+    let Some(next) = next_event else { return clock_row };
+    let Some(id) = diagram.message_in(&diagram.rows[next]) else { return clock_row };
     let message = scene.trace.message(id);
-    let has_started_to_cross = message.sent_at <= scene.snapshot.at && starts_crossing_at(scene.trace, message) < now;
-    if has_started_to_cross { next } else { current }
+    let has_started_to_cross =
+        message.sent_at <= scene.snapshot.at && starts_crossing_at(scene.trace, message) < animated_now;
+    if has_started_to_cross { next } else { clock_row }
 }
 
 impl Stage<'_> {

@@ -3,8 +3,8 @@
 //!
 //! ```text
 //! │ model wants a charge           │
-//! │ harness saves it, and sends    ├── request 1 ──▶
-//! │ ◷ timed out: outcome unknown   │
+//! │ harness saves it, sends        ├── request 1 ──▶
+//! │ ◷ timed out: unknown           │
 //! │ model asks again for invoice-7 │
 //! │ harness BLOCKS the repeat      │
 //! ```
@@ -86,6 +86,7 @@ impl Stage<'_> {
 pub(super) const fn step_words(step: StepKind) -> &'static [&'static str] {
     match step {
         StepKind::Waits(_) => &["finds it in flight, and waits", "finds it, waits", "waits"],
+        // `Stores` gets a row only if another agent's attempt has completed the record meanwhile.
         StepKind::ReturnsStoredResult(RecordState::Completed) | StepKind::Stores(_, RecordState::Completed) => {
             &["finds it done, sends nothing", "finds it done", "is done"]
         }

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! A key is drawn as a *chip*, a short text on a solid background, or if there is room as a *card* in large type. If a
-//! question stops the run just as a request leaves, its key would be the answer. It is then *withheld*: `[ key ? ]`.
+//! lesson stops to ask the audience which key a departing request carries, that key is *withheld*: `[ key ? ]`.
 //! This file decides which keys are shown, and makes the labels with chips. [`drawing`] draws the rest.
 //!
 //! A *lane* is the vertical line down which a slow message runs. A *copy* is a request that the network duplicated.
@@ -28,8 +28,8 @@ use super::messages::is_network_copy;
 use crate::runs::schedule::FRAME;
 use crate::theme::StyleRole;
 
-/// The width of an In flight column in which a request's name fits on the arrow beside its key.
-const NAME_BESIDE_KEY_FROM: u16 = 30;
+/// The width of an In flight column in which even a long name, such as a lost request's, fits beside a key.
+const LONG_NAME_BESIDE_KEY_FROM: u16 = 30;
 /// The narrowest In flight column whose arrows usually show keys. It holds `req 1 no key` beside one lane.
 const KEYS_FROM: u16 = 19;
 
@@ -73,7 +73,7 @@ impl Stage<'_> {
         let is_resend = !is_network_copy(message) && names::is_repeat(trace, message.id);
         let has_long_name = message.arrives_at().is_none() || is_resend || trace.agents().len() > 1;
         let is_crowded = has_long_name || self.diagram.lanes.len() > 1;
-        let needed_columns = if is_crowded { NAME_BESIDE_KEY_FROM } else { KEYS_FROM };
+        let needed_columns = if is_crowded { LONG_NAME_BESIDE_KEY_FROM } else { KEYS_FROM };
         self.columns.in_flight.width >= needed_columns
     }
 
@@ -102,14 +102,16 @@ impl Stage<'_> {
         match key? {
             Key::Attempt(..) if attempt == 1 => Some(&["makes a key", "new key"]),
             Key::Attempt(..) => Some(&["makes a new key", "new key"]),
+            // A `Given` key is one whose text the trace stores, such as a hash.
             Key::Intent(_) | Key::Given(_) if self.scene.trace.spec().key().is_hashed() => {
                 Some(&["hashes the call", "hashed key"])
             }
+            // These keys are reused between attempts, or come from a real client.
             Key::Intent(_) | Key::Run(..) | Key::Given(_) => None,
         }
     }
 
-    /// The label of a request's arrow with its key.
+    /// The label of a request's arrow with its key. In order of rank, each part takes its longest form that fits.
     pub(super) fn keyed_label(&self, label: Label, message: &Message, key: Key, role: StyleRole) -> Label {
         if self.highlight == Highlight::LargeKeys {
             // A card covers the arrow, and names the request itself.
@@ -124,7 +126,7 @@ impl Stage<'_> {
         }
 
         let label = label.with_optional(Rank::High, role, self.names_beside_key(message));
-        if columns >= NAME_BESIDE_KEY_FROM {
+        if columns >= LONG_NAME_BESIDE_KEY_FROM {
             label.with_styled(Rank::Required, style, self.chip_forms(key))
         } else {
             // The key gets its columns before the name does, so skip its longest form, `key 6E9C`.

@@ -25,7 +25,7 @@ struct Field {
     /// Alternative texts, longest first.
     forms: Vec<String>,
     /// Still shorter texts, longest first. They keep the required fields from being cut, but unlike a short form they
-    /// are never used to make room for an optional field.
+    /// are never used to make room for an optional field. For example, `…-42` for `invoice-42`.
     last_resorts: Vec<String>,
     style: Style,
     /// Whether [`Label::faded`] turns the field grey.
@@ -212,7 +212,7 @@ impl Stage<'_> {
     }
 }
 
-/// The forms of a user's text: whole, and then cut after ever fewer words. None is too short to mean anything.
+/// The forms of a user's text: whole, and then cut after ever fewer words. The shortest cut is to 12 columns.
 pub(super) fn abbreviations(appearance: Appearance, text: &str) -> Vec<String> {
     const WHOLE_COLUMNS_MAX: usize = 96;
     const CUT_COLUMNS: [usize; 7] = [48, 36, 28, 22, 18, 15, 12];

@@ -86,10 +86,11 @@ impl Stage<'_> {
                 let charge = self.scene.trace.ledger().get(charge.index())?;
                 Some(self.effect_entry(index, charge, columns, time_columns))
             }
+            // `key 25D8 seen before`, and below it `no new charge`
             LedgerEntry::Event(event @ EventKind::Replayed { charge: Some(charge), request }) => {
                 let has_time = time_columns > 0;
                 Some(EntryText {
-                    first: self.decision_label(event),
+                    first: self.service_decision_label(event),
                     second: Some(self.no_new_effect_label(cell.agent, request, charge)),
                     is_time_below: has_time && columns < SEEN_BEFORE_COLUMNS + time_columns,
                 })
@@ -127,6 +128,7 @@ impl Stage<'_> {
             }
         }
 
+        // Otherwise the bare time goes at the right.
         let free_columns = self.draw_entry_time(frame, line, time, 0);
         write(frame, Rect { width: free_columns, ..line }, &label.fit(free_columns).line());
     }
@@ -175,7 +177,7 @@ impl Stage<'_> {
 
         // A narrow column uses the format of the axis, and never a less precise one. If a request left at `00:01.250`,
         // an effect at `00:01` would seem to precede it.
-        Some(if self.columns.ledger.width >= EXACT_TIME_WIDTH_MIN { at.to_string() } else { self.time_text(at) })
+        Some(if self.columns.ledger.width >= EXACT_TIME_WIDTH_MIN { at.to_string() } else { self.axis_time_text(at) })
     }
 
     pub(super) fn is_duplicate(&self, row: &Row) -> bool {

@@ -83,11 +83,13 @@ impl Stage<'_> {
         let role = if is_selected { StyleRole::Cursor } else { role };
         let label = self.agent_name_on_arrow(message, row_names_agent);
 
+        // `req 2  25D8`
         if let Payload::Request { key: Some(key), .. } = message.payload
             && self.arrow_shows_key(message)
         {
             return self.keyed_label(label, message, key, role);
         }
+        // Only `25D8`
         if let Some(key) = self.key_in_place_of_name(message) {
             return self.with_key_chip(label, Rank::Required, key);
         }
@@ -126,8 +128,7 @@ impl Stage<'_> {
         }
     }
 
-    /// The key that an arrow shows in place of `req 2` on a phone. With a pinned key, `harness resends` fills the Agent
-    /// column there, so the key has to go on the arrow.
+    /// On a phone, `harness resends` fills the Agent column, so the arrow shows the pinned key in place of `req 2`.
     fn key_in_place_of_name(&self, message: &Message) -> Option<Key> {
         let Payload::Request { key, copy_of: None, .. } = message.payload else { return None };
         let Scene { trace, is_game, causes, .. } = self.scene;

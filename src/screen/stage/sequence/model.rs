@@ -40,7 +40,7 @@ const MODEL: &str = "model";
 const IGNORED: &str = "ignored";
 /// The width of the Agent column's text from which changed words start with `≠`.
 const DIFFERS_SIGN_WIDTH_MIN: u16 = 33;
-/// The original words have the colour of the first key, and reworded ones have the colour of the second.
+/// Successive keys alternate between these two colours, so each wording matches the key that is made from it.
 const ORIGINAL_ROLE: StyleRole = StyleRole::Other;
 const REWORDED_ROLE: StyleRole = StyleRole::Title;
 
@@ -61,6 +61,7 @@ impl Stage<'_> {
         if shows_whole_call {
             &["writes the call", "writes"]
         } else if self.is_reworded(agent, call) {
+            // A second agent on the same operation can start with other words.
             &["writes it in other words", "rewords"]
         } else {
             &["writes a call with", "writes"]
@@ -91,11 +92,10 @@ impl Stage<'_> {
 
         let mut label = self.differs_sign_if(is_reworded);
         let arguments = arguments::changeable(self.scene.trace, agent, call.args).take(FIELDS_MAX);
-        for (index, ChangeableArgument { name, value, other_value, .. }) in arguments.enumerate() {
+        for (index, ChangeableArgument { name, value, value_in_other_call, .. }) in arguments.enumerate() {
             let forms = match &value {
-                Some(value) => {
-                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, other_value.as_deref())
-                }
+                Some(value) => ArgumentText { name: Some(&name), value }
+                    .forms(self.scene.appearance, value_in_other_call.as_deref()),
                 None => vec![format!("no {name} yet"), format!("no {name}")],
             };
             let rank = if index == 0 { Rank::Required } else { Rank::High };
@@ -124,6 +124,7 @@ impl Stage<'_> {
         if call.attempt == 1
             && let Some((first_row, _)) = split_call(text)
         {
+            // The call takes two rows, and this is the upper one.
             vec![format!("{first_row},"), format!("{tool}({ellipsis},")]
         } else {
             vec![text.to_string(), format!("{tool}({ellipsis})")]
@@ -188,12 +189,12 @@ impl Stage<'_> {
         let Some(argument) = arguments::changeable(self.scene.trace, agent, call.args).next() else {
             return Vec::new();
         };
-        let ChangeableArgument { name, value, other_value, needs_name } = argument;
+        let ChangeableArgument { name, value, value_in_other_call, needs_name } = argument;
         match &value {
             Some(value) if needs_name => {
-                ArgumentText { name: Some(&name), value }.forms(appearance, other_value.as_deref())
+                ArgumentText { name: Some(&name), value }.forms(appearance, value_in_other_call.as_deref())
             }
-            Some(value) => forms_showing_difference(appearance, value, other_value.as_deref()),
+            Some(value) => forms_showing_difference(appearance, value, value_in_other_call.as_deref()),
             None => vec![format!("no {name}")],
         }
     }

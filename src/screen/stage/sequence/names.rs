@@ -10,7 +10,7 @@ use retryscope_core::model::AgentId;
 use retryscope_core::model::text::width;
 
 use super::label::{Label, Rank};
-use super::{COLUMNS_MIN, Stage};
+use super::{STAGE_WIDTH_MIN, Stage};
 use crate::explain::wording::distinguishing_operation_id;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::last_chars;
@@ -53,7 +53,7 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let each_has_own_operation = distinguishing_operation_id(trace, agent).is_some();
         // In one of several runs side by side, an ID would be cut to a fragment.
-        let is_narrow_run = self.columns.area.width < COLUMNS_MIN;
+        let is_narrow_run = self.columns.area.width < STAGE_WIDTH_MIN;
         if !each_has_own_operation || is_narrow_run {
             return None;
         }

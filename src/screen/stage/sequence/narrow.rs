@@ -54,11 +54,11 @@ const COLUMNS_MAX: u16 = 40;
 const SQUEEZED_COLUMNS_MIN: u16 = COLUMNS_MIN - 2;
 /// The two corners of a run's top border, and a space on each side of its title.
 const AROUND_TITLE_COLUMNS: usize = 4;
-/// The width from which runs have a gap between them.
+/// Runs at least this wide have a gap between them.
 const GAP_FROM_RUN_COLUMNS: u16 = 24;
 /// The width of the time axis of a short run in a narrow terminal.
 const GUTTER_MIN: u16 = 6;
-/// The width from which the axis has its full margins.
+/// In a window at least this wide, the axis has its full margins.
 const FULL_MARGINS_FROM: u16 = 100;
 /// The rows of a run that are not part of its diagram: two borders, the names of the sides, and the count.
 const FRAME_ROWS: u16 = 4;
@@ -82,16 +82,14 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     let Aligned { axis, runs: diagrams } = aligned_diagrams(runs, height, longest.snapshot.at);
     let top = first_row_in_view(&axis, height, longest.snapshot.at);
 
-    // In a window of medium width, the time axis gives two columns of its margins to the runs.
-    let gutter_columns = axis::width(&axis, longest, area.width);
-    let gutter_columns = gutter_columns - if (ROOMY_FROM..FULL_MARGINS_FROM).contains(&area.width) { 2 } else { 0 };
+    let gutter_columns = gutter_columns(&axis, longest, area.width);
     let run_columns = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(COLUMNS_MAX);
     if run_columns < SQUEEZED_COLUMNS_MIN {
         return;
     }
 
-    // Leave out the title and the count. A stage does not draw its diagram in its own first and last rows, which here
-    // hold `Agent   Ledger` and the bottom border.
+    // From the top, a run has its title, `Agent   Ledger`, the diagram, the bottom border and the count. A stage keeps
+    // one row free above and below its diagram, so it gets everything between the title and the count.
     let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
     let is_scrolled = top > 0 || axis.omitted_start.is_some();
     let axis_stage = Stage::from_diagram(axis, top, Columns::new(stage_area, gutter_columns), longest);
@@ -123,6 +121,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     }
 }
 
+/// In a window of medium width, the time axis gives two columns of its margins to the runs.
+fn gutter_columns(axis: &Diagram, longest: &Scene<'_>, window_columns: u16) -> u16 {
+    let usual = axis::width(axis, longest, window_columns);
+    let is_medium_width = (ROOMY_FROM..FULL_MARGINS_FROM).contains(&window_columns);
+    if is_medium_width { usual - 2 } else { usual }
+}
+
 /// How many runs fit side by side.
 pub(crate) const fn capacity(columns: u16) -> u16 {
     columns.saturating_sub(GUTTER_MIN) / COLUMNS_MIN
@@ -137,7 +142,7 @@ pub(crate) fn shows_every_effect(rows: u16, runs: &[Run<'_>]) -> bool {
     }
     let Aligned { axis, runs: diagrams } = aligned_diagrams(runs, height, end);
     let top = first_row_in_view(&axis, height, end);
-    diagrams.iter().all(|diagram| diagram.totals_above_row(top).is_none_or(|earlier| earlier.effects == 0))
+    diagrams.iter().all(|diagram| diagram.totals_above_row(top).is_none_or(|totals| totals.effects == 0))
 }
 
 fn aligned_diagrams(runs: &[Run<'_>], height: usize, now: Time) -> Aligned {

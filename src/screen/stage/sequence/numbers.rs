@@ -62,7 +62,9 @@ impl Stage<'_> {
         if let Some(number) = self.numbers_in(row_index, Pane::Ledger).last() {
             let x = line.x + capped_u16(words.width()).saturating_sub(CAUSE_NUMBER_COLUMNS);
             let appearance = self.scene.appearance;
-            let style = Style { bg: appearance.dimmed().bg, ..appearance.filled(BADGE_COLOUR) };
+            // A badge is in reverse video, so a red background would turn its digit red.
+            let normal_background = appearance.dimmed().bg;
+            let style = Style { bg: normal_background, ..appearance.filled(BADGE_COLOUR) };
             put(frame, (x, line.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
         }
     }
@@ -78,6 +80,7 @@ impl Stage<'_> {
         let row_index = match place {
             StageAnchor::Arrow(id) => rows.position(|row| self.diagram.message_in(row) == Some(id)),
             StageAnchor::Agent(event) => self.row_of_agent_event(&event),
+            // An action of the harness or a person, such as `harness BLOCKS the repeat`.
             StageAnchor::Step(step) => rows.position(|row| match row.agent_entry() {
                 Some(AgentEntry::Step(other) | AgentEntry::PersonDecides { step: other, .. }) => other == step,
                 _ => false,

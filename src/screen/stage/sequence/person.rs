@@ -7,7 +7,8 @@
 //! │ runs it again │◀╌╌╌╌╌╌╌╌╌╌╌╌╌╌│╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌│╌┤ chooses "failed" │
 //! ```
 //!
-//! A stage without room for the column has the person's rows in the Agent column.
+//! A stage without room for the column has the person's rows in the Agent column. Each list of texts holds
+//! alternatives, of which the longest that fits is drawn.
 
 use std::ops::Range;
 
@@ -47,6 +48,7 @@ impl Stage<'_> {
         for (index, row) in self.rows_in_view() {
             let line = self.line_of(text, index);
             if let Some(label) = self.person_label(row) {
+                // On the Why screen, a decision that caused the outcome gets its number from the list of causes.
                 write(frame, line, &self.with_person_cause_numbers(label, index).fit(text.width).line());
                 if let Some(target) = self.target_of_person_arrow(row) {
                     self.draw_arrow_of_person(
@@ -54,8 +56,7 @@ impl Stage<'_> {
                         Rect { x: target.right(), width: column.x - target.right(), ..line },
                     );
                 }
-            } else if row.at <= self.scene.revealed_until() && self.waits_of_person().any(|wait| wait.contains(&row.at))
-            {
+            } else if row.at <= self.scene.revealed_until() && self.is_person_waiting(row.at) {
                 let dashes = appearance.line_symbol(Stroke::Dashed, UP | DOWN);
                 put(frame, (line.x + WAIT_LINE_INDENT, line.y), dashes, 1, appearance.line_style(ROLE));
             }
@@ -117,6 +118,10 @@ impl Stage<'_> {
         // The whole length is shown before the wait is over. The person chose it in advance, so it gives nothing away.
         let duration = precise_duration(until.since(asked_at));
         Some(self.empty_label().with(StyleRole::Title, [format!("waits {duration}"), duration]))
+    }
+
+    fn is_person_waiting(&self, at: Time) -> bool {
+        self.waits_of_person().any(|wait| wait.contains(&at))
     }
 
     /// When each wait of a person starts and ends.

@@ -11,7 +11,7 @@ use super::diagram::Diagram;
 use super::is_growing;
 use crate::stage::scene::Scene;
 
-/// The rows that stay free below the clock when the stage scrolls: one for a second line, and one for a deadline.
+/// The rows that stay free below the clock when scrolling: for an entry's second line, and for a coming timeout.
 pub(super) const ROWS_AHEAD: usize = 2;
 
 /// Scrolls so that the time `scroll_to` is in the middle of the view. Without one, the clock stays near the bottom.
@@ -23,7 +23,7 @@ pub(super) fn first_row_in_view(diagram: &Diagram, scene: &Scene<'_>, height: us
         None => diagram.first_unfinished_row(scene.snapshot.at) + rows_ahead,
     };
     let first_row_in_view = wanted_bottom.min(scroll_limit(diagram, scene)).saturating_sub(height);
-    if !scene.shows_result {
+    if !scene.keeps_effects_in_view {
         return first_row_in_view;
     }
 
@@ -32,7 +32,8 @@ pub(super) fn first_row_in_view(diagram: &Diagram, scene: &Scene<'_>, height: us
     if effects.len() <= height { first_row_in_view.min(effects.start) } else { effects.end - height }
 }
 
-/// The number of rows beyond which the stage does not scroll. A growing run, or a part of a long run, has no limit.
+/// The number of rows beyond which the stage does not scroll. A growing run has no limit. Nor has a long run that is
+/// laid out only in part, and `continues` below its diagram.
 fn scroll_limit(diagram: &Diagram, scene: &Scene<'_>) -> usize {
     if diagram.continues || is_growing(scene) {
         return usize::MAX;

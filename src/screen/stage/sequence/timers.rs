@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  00:00   ┃ attempt 1 ▰▰▰▰▱▱ 18 s left
-//!  00:12   ● ┃
+//!  00:12   ● ┃                            the clock `●` on the time axis, and beside it the agent's bar
 //!  00:20   ┊ ┊
 //!  00:30   ┊ ◷ timeout
 //! ```
@@ -82,8 +82,8 @@ impl Stage<'_> {
         );
     }
 
-    /// Whether the picture shows a moment at which timers run.
-    fn has_timers(&self) -> bool {
+    /// Countdowns and timers appear only while this holds.
+    fn is_clock_running(&self) -> bool {
         let scene = self.scene;
         // A lesson page can stop between two events with the same time. The old timer has then run out, and the next
         // has not started.
@@ -103,7 +103,7 @@ impl Stage<'_> {
     /// The row in view from which an agent's pending attempt has left.
     fn row_of_countdown(&self, agent: AgentId) -> Option<usize> {
         let attempt = self.pending_attempt(agent)?;
-        if !self.has_timers() {
+        if !self.is_clock_running() {
             return None;
         }
 
@@ -150,6 +150,7 @@ impl Stage<'_> {
 
     /// A space and `cells` cells. The full cells show the share of the timeout that is left, rounded up.
     fn gauge(&self, attempt: PendingAttempt, cells: usize) -> String {
+        // Unlike the text, the gauge also moves between two ticks of the clock.
         let left_ms = attempt.deadline.since(self.scene.animated_until()).as_ms();
         let full = (left_ms * cells as u64).div_ceil(attempt.timeout().as_ms().max(1));
         let full = usize::try_from(full).unwrap_or(cells).min(cells);
@@ -162,7 +163,7 @@ impl Stage<'_> {
     /// During a wait, draws each agent's timer in the next free row from the clock on, and the deadlines below them.
     pub(super) fn draw_timers(&self, frame: &mut Frame<'_>) {
         let Some(wait_start) = self.start_of_wait() else { return };
-        if !self.has_timers() {
+        if !self.is_clock_running() {
             return;
         }
 

@@ -1,7 +1,7 @@
 //! The status bar below the Ledger pane, which counts the effects: `2 charges, $98.00`.
 //!
 //! The [`CountState`] decides its colour and its words. Each list of texts holds alternatives, of which the bar shows
-//! the first that fits.
+//! the first that fits. A tall bar, the *banner*, repeats its point in block letters, from a second list.
 
 use retryscope_core::internal::Currency;
 use retryscope_core::internal::caveat::Caveat;
@@ -188,6 +188,7 @@ fn banner_texts(scene: &Scene<'_>, state: CountState) -> Vec<String> {
     }
 
     // Several operations with at most one charge each read `2 of 3`, because `2 charges` would look like a duplicate.
+    // A count of 0 fails only once the run has ended.
     let missing = counts.into_iter().filter(|&count| count == 0 && scene.failing_verdict(count).is_some()).count();
     if missing > 0 {
         vec![format!("{missing} missing"), format!("{number} of {operations}"), number]
@@ -203,6 +204,7 @@ fn total_amount(scene: &Scene<'_>) -> Option<String> {
     let currency = Currency::of(scene.trace.args_of(charges.first()?));
 
     let mut total_cents = 0_u64;
+    // A long run has many equal charges, whose arguments are read only once.
     for equal_charges in charges.chunk_by(|one, next| one.args == next.args) {
         let args = scene.trace.args_of(&equal_charges[0]);
         let cents = args.amount_cents()?;

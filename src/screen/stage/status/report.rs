@@ -26,7 +26,7 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
     let reports: Vec<Option<Report>> =
         scene.agents_so_far().map(|agent| scene.snapshot.report_of(agent).map(|(_, report)| report)).collect();
     let missing = missing_report_text(scene);
-    let short = join_values(reports.iter().map(|report| report.map_or(missing, names::of_report).to_owned()));
+    let short_reports = join_values(reports.iter().map(|report| report.map_or(missing, names::of_report).to_owned()));
     // Any other report is worse than "completed". `None` if no agent has reported.
     let worst = reports.iter().flatten().max_by_key(|report| **report != Report::Completed);
     let choice = choice_of_person(scene);
@@ -36,37 +36,42 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
     let (role, texts) = if is_wrong {
         let [label, short_label] = outcome::words(OutcomeKind::FalseFailure).long_and_short_label;
         let texts = vec![
-            format!("Reported: {short}, {label}"),
-            format!("{short}, {label}"),
-            format!("{short}, {short_label}"),
+            format!("Reported: {short_reports}, {label}"),
+            format!("{short_reports}, {label}"),
+            format!("{short_reports}, {short_label}"),
             short_label.to_owned(),
         ];
         (outcome_style(OutcomeKind::FalseFailure).role, texts)
     } else {
         let role = worst.map_or(StyleRole::Dim, |report| report_style(*report).role);
-        (role, report_texts(scene, &reports, &short, choice))
+        (role, report_texts(scene, &reports, &short_reports, choice))
     };
 
     // These are drawn in block letters. The last of each list fits the smallest window, so that no banner is empty.
     let banner_texts: &[&str] = match worst {
-        None if scene.misses_report() => &["?"],
+        None if scene.is_report_unobserved() => &["?"],
         None => &["not yet", "..."],
         Some(_) if choice.is_some() => &["resolved", "?"],
         Some(Report::Completed) if reports.contains(&None) => &["not all", "..."],
         Some(Report::Completed) => &["completed", "done"],
-        Some(Report::UnknownEscalate) => &[&short, "unknown", "?"],
-        Some(Report::Failed | Report::FailedBecause(_)) => &[&short, "failed", "fail"],
+        Some(Report::UnknownEscalate) => &[&short_reports, "unknown", "?"],
+        Some(Report::Failed | Report::FailedBecause(_)) => &[&short_reports, "failed", "fail"],
     };
     let banner_texts = banner_texts.iter().map(|text| (*text).to_owned()).collect();
     StatusBar { texts, banner_texts, role, is_final: worst.is_some(), is_wrong }
 }
 
 fn missing_report_text(scene: &Scene<'_>) -> &'static str {
-    if scene.misses_report() { "not observed" } else { "nothing yet" }
+    if scene.is_report_unobserved() { "not observed" } else { "nothing yet" }
 }
 
-/// The ways to state the agents' reports, from the longest down to `short`. `choice` is a person's later decision.
-fn report_texts(scene: &Scene<'_>, reports: &[Option<Report>], short: &str, choice: Option<&str>) -> Vec<String> {
+/// The ways to state the agents' reports, longest first. `choice` is a person's later decision.
+fn report_texts(
+    scene: &Scene<'_>,
+    reports: &[Option<Report>],
+    short_reports: &str,
+    choice: Option<&str>,
+) -> Vec<String> {
     let missing = missing_report_text(scene);
     let reports_differ = reports.iter().any(|report| *report != reports[0]);
     let mut texts = if reports_differ && let Some(named) = named_reports(scene, missing) {
@@ -77,16 +82,16 @@ fn report_texts(scene: &Scene<'_>, reports: &[Option<Report>], short: &str, choi
             Some(Report::UnknownEscalate) => "unknown, asks a person".to_owned(),
             Some(report) => report.to_string(),
         }));
-        vec![format!("Reported: {full}"), format!("Reported: {short}")]
+        vec![format!("Reported: {full}"), format!("Reported: {short_reports}")]
     };
-    texts.push(short.to_owned());
+    texts.push(short_reports.to_owned());
 
     // The decision replaces the longest text, which may still say "asks a person".
     if let Some(choice) = choice {
         let with_choice = [
-            format!("Reported: {short}; the person chose \"{choice}\""),
-            format!("Reported: {short}; person: {choice}"),
-            format!("{short}; person: {choice}"),
+            format!("Reported: {short_reports}; the person chose \"{choice}\""),
+            format!("Reported: {short_reports}; person: {choice}"),
+            format!("{short_reports}; person: {choice}"),
         ];
         texts.splice(..1, with_choice);
     }
@@ -109,6 +114,7 @@ fn named_reports(scene: &Scene<'_>, missing: &str) -> Option<Vec<String>> {
 }
 
 /// A person's decision about a report that still says unknown. It is shown beside that report, and does not change it.
+/// It counts only if the record accepted it. For example, a record refuses "failed" while an attempt is in flight.
 fn choice_of_person(scene: &Scene<'_>) -> Option<&'static str> {
     for agent in scene.trace.agents() {
         if let Some((reported_at, Report::UnknownEscalate)) = scene.snapshot.report_of(agent)

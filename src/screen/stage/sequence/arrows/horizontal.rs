@@ -31,8 +31,8 @@ use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, capped_u16, put, write};
 use crate::widgets::pane::fill;
 
-/// The width of a label's area from which some of the line always stays visible beside the label.
-const LINE_BESIDE_LABEL_FROM: u16 = 20;
+/// In a label area at least this wide, a label inside a line leaves some of that line visible.
+const KEEPS_LINE_VISIBLE_FROM: u16 = 20;
 
 /// A label inside a line has a space on either side.
 const LABEL_PADDING: u16 = 2;
@@ -139,12 +139,14 @@ impl Stage<'_> {
         // The name of a lost message, a resend or a copy needs all the room.
         let has_long_name = message.arrives_at().is_none() || names::is_repeat(self.scene.trace, message.id);
         let mut columns = LABEL_PADDING;
-        if label_area.width >= LINE_BESIDE_LABEL_FROM && !has_long_name {
+        if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_name {
             columns += VISIBLE_LINE;
         }
         if message.is_outbound() {
-            // The head of an outbound arrow takes the area's last cell. The tail is usually left of the area, and takes
-            // none. But if the area starts in column 20, and a copy's tail is in column 22, three more cells are lost.
+            // The tail is usually left of the area, but a copy's tail can be inside it:
+            //
+            //     [  ≡─── copy ───▶]
+            //      ^^^ up_to_tail ^ head
             let head = 1;
             let up_to_tail = (segment.from + 1).saturating_sub(label_area.x);
             columns += head + up_to_tail;

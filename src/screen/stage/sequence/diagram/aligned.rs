@@ -27,12 +27,12 @@ use super::spacing::{Spacing, wait_threshold};
 use super::{AgentActivities, AgentEntry, Arrow, Diagram, Lane, LayoutInput, Row, RowKind, RowOptions};
 use crate::runs::clock::event_count_until;
 
-/// Side by side, most events get a row of their own, so this many events per row are enough to fill the height.
+/// An estimate. Side by side, a row usually has one or two events, such as an arrival and its charge.
 const EVENTS_PER_ROW: usize = 2;
 /// A run with up to this many screenfuls of events is laid out in full.
 const WHOLE_RUN_SCREENFULS_MAX: usize = 2;
 /// A longer run is laid out to an eighth of a screenful after the clock. Nothing after the clock is drawn, so those
-/// events only have to place the next few rows.
+/// events only have to place the next few rows. The exact share is a heuristic.
 const LOOKAHEAD_DIVISOR: usize = 8;
 
 pub(in crate::stage::sequence) struct Aligned {
@@ -105,7 +105,8 @@ impl Aligned {
 /// Lays out a short run in full, and a long run only around `now`.
 ///
 /// For example, 20 rows make a screenful of 40 events, so a run of up to 80 events is short. If 130 events of a long
-/// run have happened, the events 80..136 are laid out: at least a screenful before the clock, and 6 after it.
+/// run have happened, the events 80..136 are laid out: 6 after the clock, and a screenful before it (90), rounded down
+/// to a multiple of 40.
 fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -> Diagram {
     let input = LayoutInput { trace, until: trace.end(), options, hidden_panes: &[], is_side_by_side: true };
     let event_count = trace.event_count();
@@ -193,7 +194,7 @@ fn axis_rows(instants: &RowsPerInstant, spacing: Spacing, wait_threshold: SimDur
     for (&at, &row_count) in instants {
         match previous {
             None => rows.extend([Row::empty(at, RowKind::Filler)].repeat(spacing.margin)),
-            Some(from) if at.since(from) > wait_threshold => rows.extend(spacing.wait(from, at)),
+            Some(from) if at.since(from) > wait_threshold => rows.extend(spacing.rows_for_wait(from, at)),
             Some(from) => rows.extend([Row::empty(from, RowKind::Filler)].repeat(spacing.before_event)),
         }
         rows.extend([Row::empty(at, RowKind::Event)].repeat(row_count));

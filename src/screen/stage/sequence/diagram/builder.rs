@@ -87,7 +87,7 @@ impl<'a> Builder<'a> {
             builder.add_event(event);
         }
 
-        // Steps, attempts and changes may remain after the last event.
+        // Steps, attempts and changes may remain after the last event. Those attempts have no request.
         builder.add_steps_before_event(range.end, end);
         for attempt in std::mem::take(&mut builder.attempts_without_row) {
             builder.add_attempt(attempt, None);
@@ -128,7 +128,8 @@ impl<'a> Builder<'a> {
     /// Adds the expiries and outages up to and including `until`, so that they precede an event at the same instant.
     fn add_service_changes(&mut self, until: Time) {
         while let Some((at, entry)) = self.service_changes.pop_if(|(at, _)| *at <= until) {
-            self.rows.push_ledger(Cell { at, agent: AgentId::default(), entry }, None);
+            let causing_message = None;
+            self.rows.push_ledger(Cell { at, agent: AgentId::default(), entry }, causing_message);
         }
     }
 
@@ -264,7 +265,8 @@ impl<'a> Builder<'a> {
 
         let has_second_line = match event.what {
             EventKind::Replayed { charge, .. } => charge.is_some(),
-            // The second line holds `with key 25D8`, or the time of a duplicate if `DUPLICATE` fills the first.
+            // ch_1 acme $49  00:02    or    ch_2 $49 DUPLICATE
+            // with key 25D8                 at 00:33
             EventKind::Committed { charge, key, .. } => {
                 let is_duplicate = |charge: &Charge| charge.nth > 1;
                 key.is_some() || self.trace.ledger().get(charge.index()).is_some_and(is_duplicate)

@@ -1,10 +1,10 @@
-//! Cuts a diagram between two events of one instant, for the stop of a lesson page.
+//! Cuts a diagram between two events of one instant, at the *stop* where a lesson page waits for the speaker.
 //!
 //! For example, the model rewords its call and the harness sends it, both at 00:31. A page can stop between the two.
 //! The events after the stop are *pending*, and `event_limit` counts those before it.
 //!
 //! The clock reveals rows by their time, so everything after the cut is dated a millisecond later. No row moves, and
-//! the rows that only lead up to the next event stay visible: the model's words, or a person's look at the ledger.
+//! the cut starts at the first pending entry. The model's words above it match no event, so they stay visible.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::EventKind;

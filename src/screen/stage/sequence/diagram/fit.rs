@@ -19,7 +19,7 @@ const EVENTS_PER_ROW: usize = 6;
 /// What the spacing of the rows is chosen for.
 #[derive(Clone, Copy)]
 pub(in crate::stage::sequence) enum Fit<'a> {
-    /// The run up to this time. A lesson page may stop midway.
+    /// The run up to the end of a lesson page. Later events, up to `input.until`, get rows too, but need not fit.
     Until(Time),
     /// The whole run and these others, so that all have one scale.
     SharedWith(&'a [&'a Trace]),
@@ -33,6 +33,7 @@ impl Diagram {
     /// Of a long run, only the events around `now` are laid out, so the cost does not grow with the run.
     pub(in crate::stage::sequence) fn fitted(input: LayoutInput<'_>, fit: Fit<'_>, height: usize, now: Time) -> Self {
         let Some(unspread) = Self::with_event_rows_only(input, height) else {
+            // The run is too long to lay out whole.
             let events = event_count_until(input.trace, input.until);
             let range = events_around(input.trace, events, EVENTS_PER_ROW * height.max(1), now);
             return Builder::build(input, range).spread(input, Spacing::COMPACT);
@@ -88,6 +89,7 @@ impl Diagram {
     fn with_event_rows_only(input: LayoutInput<'_>, height: usize) -> Option<Self> {
         let events = event_count_until(input.trace, input.until);
         let events_per_stage = EVENTS_PER_ROW * height.max(1);
+        // A long run is laid out for one stage on each side of the clock, so a shorter run would save nothing by that.
         if events > 2 * events_per_stage {
             return None;
         }

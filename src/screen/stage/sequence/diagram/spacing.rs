@@ -71,7 +71,7 @@ impl Spacing {
     }
 
     /// The spacing that fills `height` rows best. `rows_with` gives the height of the diagram with a given spacing, and
-    /// `longest_wait` is `None` if the run has no wait.
+    /// `longest_wait` is `None` if the run has no wait. On a lesson page, both cover the run only to the page's end.
     ///
     /// The spare rows are handed out in the order of the steps below. A step that does not fit is skipped.
     pub(super) fn filling(height: usize, longest_wait: Option<SimDuration>, rows_with: impl Fn(Self) -> usize) -> Self {
@@ -130,7 +130,7 @@ impl Spacing {
     }
 
     /// The rows of a wait. The middle row shows the duration.
-    pub(in crate::stage::sequence) fn wait(self, from: Time, until: Time) -> impl Iterator<Item = Row> {
+    pub(in crate::stage::sequence) fn rows_for_wait(self, from: Time, until: Time) -> impl Iterator<Item = Row> {
         let duration = until.since(from);
         let count = self.wait_rows(duration) as u64;
         // A wait is not to scale if it is too short for one row, or so long that its rows were capped.

@@ -104,6 +104,7 @@ impl Spreader {
         if row.gap == Gap::BeforeExchange {
             self.exchange_start = self.rows.len() - 1;
         }
+        // A row can span some time: its request leaves at `at`, and arrives at `until`.
         self.latest = row.until;
     }
 
@@ -123,7 +124,7 @@ impl Spreader {
         if until.since(self.latest) <= self.wait_threshold {
             return false;
         }
-        for row in self.spacing.wait(self.latest, until) {
+        for row in self.spacing.rows_for_wait(self.latest, until) {
             self.push_below_second_line(&Row { activities, ..row });
         }
         self.latest = until;
@@ -136,7 +137,7 @@ impl Spreader {
 
     /// Adds a row. It goes one further down if the second line of an entry above needs its place.
     ///
-    /// A second line is drawn in the next row of the same column. A ledger entry can have one, and so has an attempt
+    /// A second line is drawn in the next row of the same column. Some ledger entries have one, as does an attempt
     /// that shows the arguments which it resends.
     fn push_below_second_line(&mut self, row: &Row) {
         let has_agent_text = row.agent.is_some() || row.has_wait_label();
@@ -154,8 +155,8 @@ impl Spreader {
     /// Moves the latest exchange down until no earlier arrow crosses its card, and a large `=` or `≠` fits between that
     /// card and the one before.
     ///
-    /// For example, a request in row 2 has its card in rows 0 to 4. If its response is in row 5, the sign takes rows 6
-    /// to 9. The next card can then start in row 10, with its request in row 12.
+    /// A card has 5 rows, and the sign has 4. For example, a request in row 2 has its card in rows 0 to 4. If its
+    /// response is in row 5, the sign takes rows 6 to 9. The next card starts in row 10, with its request in row 12.
     fn make_room_for_card(&mut self) {
         let request_row = self.rows.len() - 1;
         let below_previous_arrow =

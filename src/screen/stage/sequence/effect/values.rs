@@ -35,6 +35,7 @@ pub(super) struct Value {
 impl Values {
     pub(super) fn new(appearance: Appearance, effect: &Effect, args: &Args) -> Self {
         let mut arguments = Argument::all(effect, args);
+        // `Argument::all` lists the amount last.
         let amount = if args.amount_cents().is_some() { arguments.pop() } else { None };
 
         let others = arguments.iter().filter(|argument| !argument.value.is_empty());
@@ -61,6 +62,7 @@ impl Values {
         if !first_call.fits_name_and_amount(columns) {
             self.reduce_to_cut_name_and_amount(columns);
         } else if self.list.len() == first_call.list.len() {
+            // Values are matched by position, so the lists must be equally long. Otherwise these are fitted alone.
             let mut is_shown_in_first_call = first_call.label().shown_in(columns).into_iter();
             self.list.retain(|_| is_shown_in_first_call.next() == Some(true));
         }

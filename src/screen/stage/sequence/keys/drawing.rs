@@ -2,11 +2,11 @@
 //!
 //! ```text
 //! │    █ key of request 1 █     │
-//! ├────█     6 E 9 C      █────▶│   a *card*: the key in large type, on top of its arrow
+//! ├────█     6 E 9 C      █────▶│   a *large key* on its *card*, a solid box on top of the arrow
 //! │    ████████████████████     │
 //! │     ≠  a different key      │   the *comparison* of two successive keys
 //! ├╌╌╌╌╌╌╌╌╌[ key ? ]           │   a *withheld* key, which would give away the answer to a question
-//! │        just leaving         │
+//! │        just leaving         │   a note about its request
 //! ```
 //!
 //! Either every key on a page has a card, or none has. Without cards, a key is part of its arrow's label.
@@ -40,11 +40,11 @@ const WITHHELD_NOTE: &str = "just leaving";
 
 impl Stage<'_> {
     pub(in crate::stage::sequence) fn draw_keys(&self, frame: &mut Frame<'_>) {
-        let has_cards = self.has_large_keys();
+        let has_large_keys = self.has_large_keys();
         let mut previous: Option<KeyRow<'_>> = None;
         for row in self.key_rows().filter(|row| self.diagram.rows[row.index].at <= self.scene.revealed_until()) {
             let is_withheld = self.is_key_withheld(row.message);
-            match (has_cards, is_withheld) {
+            match (has_large_keys, is_withheld) {
                 (true, false) => self.draw_card(frame, row),
                 (true, true) => self.draw_withheld_card(frame, row),
                 (false, true) => self.draw_withheld_key(frame, row.index),
@@ -66,7 +66,7 @@ impl Stage<'_> {
     }
 
     /// Whether the page has several keys to compare, and its whole picture is in view.
-    pub(in crate::stage::sequence) fn has_room_for_cards(&self) -> bool {
+    pub(in crate::stage::sequence) fn has_room_for_large_keys(&self) -> bool {
         let is_wide = self.columns.in_flight.width >= LARGE_KEY_IN_FLIGHT_WIDTH;
         let is_scrolled = self.first_row_in_view > 0;
         is_wide && !is_scrolled && self.rows_with_cards().is_some_and(|rows| rows <= self.in_view().len())

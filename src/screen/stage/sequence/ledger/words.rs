@@ -24,7 +24,7 @@ impl Stage<'_> {
         }
         let label = self.empty_label();
         Some(match entry {
-            LedgerEntry::Event(event) => self.decision_label(event),
+            LedgerEntry::Event(event) => self.service_decision_label(event),
             // `Seen` is a person's look at the ledger, with the effect that they found, if any.
             LedgerEntry::Seen(Some(id)) => {
                 let id = self.scene.trace.effect_id(id);
@@ -46,13 +46,14 @@ impl Stage<'_> {
     }
 
     /// How the service handled a message without committing an effect.
-    pub(super) fn decision_label(&self, event: EventKind) -> Label {
+    pub(super) fn service_decision_label(&self, event: EventKind) -> Label {
         let trace = self.scene.trace;
         let contract = &trace.scenario().contract;
         let label = self.empty_label();
 
         match event {
             EventKind::Replayed { charge: Some(charge), request } => {
+                // A label shortens its words to make room for the key. So `seen` is offered only in a narrow column.
                 let is_narrow = self.columns.ledger.width < SEEN_BEFORE_COLUMNS;
                 let forms: &[&str] = if is_narrow { &["seen before", "seen"] } else { &["seen before"] };
                 self.label_with_key(request).with(self.replay_role(request, charge), forms.iter().copied())

@@ -15,8 +15,8 @@ pub(super) struct ChangeableArgument {
     pub(super) name: Text,
     /// `None` if this call lacks the argument.
     pub(super) value: Option<String>,
-    /// The value in the model's other call. `None` if that call lacks the argument.
-    pub(super) other_value: Option<String>,
+    /// `None` if that call lacks the argument.
+    pub(super) value_in_other_call: Option<String>,
     /// Whether the value means nothing without its name, as with a bare `2`. Text and money need no name.
     pub(super) needs_name: bool,
 }
@@ -27,13 +27,14 @@ pub(super) fn changeable(trace: &Trace, agent: AgentId, args: ArgsId) -> impl It
     let args = trace.args(args);
     changed_values(trace, agent).map(move |(name, changed)| {
         let value = args.map().get(name);
-        let other = if value == Some(changed) { original.map().get(name) } else { Some(changed) };
+        let has_changed_value = value == Some(changed);
+        let other = if has_changed_value { original.map().get(name) } else { Some(changed) };
         let is_amount = name == "amountCents";
         ChangeableArgument {
             // An amount is shown as money, and no longer in cents.
             name: Text::new(if is_amount { "amount" } else { name }),
             value: value.map(|value| value_text(name, &near_difference(value, other), args)),
-            other_value: other.map(|other| value_text(name, &near_difference(other, value), original)),
+            value_in_other_call: other.map(|other| value_text(name, &near_difference(other, value), original)),
             needs_name: !changed.is_string() && !is_amount,
         }
     })

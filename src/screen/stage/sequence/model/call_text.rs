@@ -39,9 +39,10 @@ impl<'a> ArgumentText<'a> {
         }
     }
 
-    /// The name is dropped first. The value is then shortened so that it still shows how it differs from `other_value`.
-    pub(super) fn forms(&self, appearance: Appearance, other_value: Option<&str>) -> Vec<String> {
-        let values = forms_showing_difference(appearance, self.value, other_value);
+    /// Alternative texts, longest first. The name is dropped, and then the value is shortened so that it still shows
+    /// how the two calls differ.
+    pub(super) fn forms(&self, appearance: Appearance, value_in_other_call: Option<&str>) -> Vec<String> {
+        let values = forms_showing_difference(appearance, self.value, value_in_other_call);
         let named = self.name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
         named.into_iter().chain(values).collect()
     }

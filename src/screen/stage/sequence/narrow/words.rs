@@ -108,6 +108,7 @@ impl Stage<'_> {
         let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
         let (role, verb, age) =
             if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::Other, "resends", "old") };
+        // A lesson page can supply a text for each attempt. Old arguments are quoted with that of the first.
         let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
 
         let mut forms = Vec::new();
@@ -155,7 +156,6 @@ impl Stage<'_> {
         AgentSide { symbol: self.scene.appearance.arrowhead(LEFT), role, label }
     }
 
-    /// The ledger's side of a row.
     pub(super) fn ledger_side(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
         let label = self.empty_label();

@@ -20,6 +20,7 @@ use crate::widgets::lines::{put, write};
 
 impl Stage<'_> {
     /// Draws `◷ timeout` for each pending attempt, earliest first, with a dashed bar from `row_below_timers`.
+    /// `wait_start` is the time of the latest event of any agent or the service.
     pub(super) fn draw_deadlines(&self, frame: &mut Frame<'_>, wait_start: Time, row_below_timers: usize) {
         let agents = self.scene.trace.agents();
         let mut attempts: Vec<_> = agents.filter_map(|agent| Some((agent, self.pending_attempt(agent)?))).collect();
@@ -64,7 +65,7 @@ impl Stage<'_> {
 
         // The rows that this wait would have if it lasted until the deadline. The timeout goes below them.
         let rows_until_deadline: Vec<_> =
-            self.diagram.spacing.wait(wait_start, deadline).take(self.in_view().len()).collect();
+            self.diagram.spacing.rows_for_wait(wait_start, deadline).take(self.in_view().len()).collect();
         // A distant deadline moves up into view, but never onto a timer or an earlier deadline.
         let last_in_view = self.in_view().end - 1;
         let deadline_row = (first_wait_row + rows_until_deadline.len()).min(last_in_view).max(first_free_row);

@@ -88,7 +88,7 @@ impl<'a> Rows<'a> {
         self.push_agent_below(Gap::BeforeExchange, cell);
     }
 
-    /// The rows are adjacent. If `cells` is empty, no exchange starts.
+    /// Adds a row for each cell, with no space between them. If `cells` is empty, no exchange starts.
     pub(super) fn start_exchange_with_rows(&mut self, mut cells: impl Iterator<Item = Cell<AgentEntry>>) {
         if let Some(first) = cells.next() {
             self.start_exchange(first);
@@ -147,7 +147,7 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// Updates the agent's bit in the set of waiting agents. The whole activity is kept only for a single agent.
+    /// Updates the agent's bit in the set of waiting agents. The activity itself is kept only if the run has one agent.
     pub(super) fn set_activity(&mut self, agent: AgentId, activity: Activity) {
         self.activities.waiting &= !AgentActivities::bit(agent);
         if matches!(activity, Activity::Waiting { .. }) {
@@ -191,6 +191,7 @@ impl<'a> Rows<'a> {
 
     /// Routes a copy that the network makes of a request. A copy that arrives soon after its original gets a row on
     /// arrival. A later copy takes a lane, which branches off from the original's arrow if that is in the last row.
+    /// Side by side, even a quick copy branches off like that, because quick requests take lanes there too.
     pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
         let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
         let last_row = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);

@@ -24,6 +24,7 @@ use crate::widgets::lines::{first_fitting, put, write_centered};
 
 /// The columns between a large `=` or `≠` and its words.
 const SIGN_GAP: u16 = 2;
+const KEY_COLOUR: StyleRole = StyleRole::Other;
 
 /// The ways to state the result of a comparison.
 struct Comparison {
@@ -35,7 +36,7 @@ struct Comparison {
 }
 
 const SAME: Comparison = Comparison {
-    role: StyleRole::Other,
+    role: KEY_COLOUR,
     large_sign: '=',
     beside_large_sign: "the same key",
     one_line: &["= the same key", "= same key", "same key"],
@@ -81,7 +82,7 @@ impl Stage<'_> {
 
     /// Draws the sign in large type from row `y` of the screen, in line with the cards, and the words beside it.
     fn draw_large_comparison(&self, frame: &mut Frame<'_>, y: u16, comparison: &Comparison, style: Style) {
-        // A stage with cards does not scroll, so its first row is in view.
+        // This line supplies only `x` and the width. It is in view, because a stage with cards does not scroll.
         let first_line = self.line_of(self.columns.in_flight_rows(), 0);
         let area = Rect { x: card_x(first_line), y, width: first_line.width, height: key_font::ROWS };
         let sign = comparison.large_sign.to_string();
