@@ -180,7 +180,7 @@ impl<M: Clone> Coordinator<M> {
         // A sender that may not get its response stays pending. Its new role makes the next poll decide on it again.
         for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
             if binding.role == Role::Sender && binding.is_wait_ended_by(send_id, state) {
-                binding.role = Role::FormerSender;
+                binding.role = Role::ResenderDeniedResponse;
             }
         }
 
@@ -214,7 +214,7 @@ impl<M: Clone> Coordinator<M> {
     /// after "create folder" succeeds, the repeat of a failed "write file" needs no warning.
     pub(super) fn note_unguarded_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
         let change = Change::LaterWrite { directory: Some(self.settings.client.directory), sent_at };
-        self.commit_unless_backlogged(store, Update::new(Target::Held, change));
+        self.commit_unless_backlogged(store, Update::new(Target::WithWarningPeriod, change));
     }
 
     /// Drops the update if there is a backlog, which a client could otherwise grow without limit, as by polling a task.

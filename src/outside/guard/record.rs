@@ -13,18 +13,20 @@
 //! | It retries through process B | B is the `waiter`, for attempt 2 | Wait for this call's result |
 //! | The server responds | The state is `Succeeded` | Get the stored result |
 //! | B replies to the client | `seen_at` | Be sent, as a new email |
-//!
-//! Had the server returned an error, the email might still have gone out, so B's reply would also set `held_until`.
-//! Until then a repeat is *withheld once*: the guard answers it with a *warning*, and sends only the next repeat.
 
 mod change;
+mod delivery;
+mod ending;
+mod retention;
+mod state;
+mod warnings;
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use serde::{Deserialize, Serialize};
-use strum::{EnumString, IntoStaticStr};
-
-pub(super) use self::change::{Change, Outcome};
+pub(super) use self::change::Change;
+pub(super) use self::retention::BRIEF_RETENTION;
+pub(super) use self::state::{Outcome, State};
+pub(super) use self::warnings::Warning;
 use super::environment::{Environment, Fingerprint};
 
 /// Microseconds since the Unix epoch. Processes compare these, so a monotonic clock would not do.
@@ -41,71 +43,12 @@ const LONG_AGO: Timestamp = 0;
 /// The value of [`Record::request_deadline`] once the latest request has been answered or cancelled. Such a
 /// deadline has always passed, so the call is not awaited.
 const NO_OPEN_REQUEST: Timestamp = LONG_AGO;
-/// How long a finished call is kept, in case its client cancels late or another process has yet to read the result.
-pub(super) const BRIEF_RETENTION: i64 = 10 * SECOND;
-/// The time from a reply that may cause a retry, such as an error, to [`Record::held_until`].
-pub(super) const HOLD_PERIOD: i64 = 600 * SECOND;
-/// How long the result of a call that has ended may be shared, counted from its first send.
+/// How long a stored result may answer a retry, counted from the call's first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
-const RETENTION: i64 = 7 * 24 * 3_600 * SECOND;
 
 pub(super) fn now() -> Timestamp {
     let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     elapsed.as_micros().try_into().unwrap_or_default()
-}
-
-/// The names are stored in the journal.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, EnumString, IntoStaticStr)]
-#[strum(serialize_all = "kebab-case")]
-pub(super) enum State {
-    #[default]
-    Running,
-    /// The server started a *task*, MCP's background job, and returned a handle that the client polls.
-    Task,
-    /// The server asked for input, which the client supplies by calling again.
-    NeedsInput,
-    Succeeded,
-    /// It succeeded, but an SDK may throw on the result, for example because of the tool's `outputSchema`.
-    Disputed,
-    /// The result says that the work is still going on, and gives no way to follow it.
-    #[strum(serialize = "accepted")]
-    StillWorking,
-    /// An ordinary error, which may have followed an effect.
-    Failed,
-    /// The result reads like a timeout, but nothing reports an error. It may be stored data.
-    GuessedTimeout,
-    /// An error whose cause a wrapper has removed. It may have been a timeout.
-    HiddenCause,
-    /// Refused before any effect.
-    Rejected,
-    /// A person stopped it, and the server was told.
-    Stopped,
-    Unknown,
-    /// A person found that it took effect.
-    Applied,
-    /// A person found that it had no effect.
-    NotApplied,
-}
-
-impl State {
-    /// Whether the call has ended in a way that a reply can tell the client.
-    pub(super) const fn has_result(self) -> bool {
-        matches!(self, Self::Succeeded | Self::Disputed | Self::StillWorking | Self::Failed | Self::Applied)
-    }
-
-    /// Whether the server has reported that the call took effect.
-    pub(super) const fn is_success(self) -> bool {
-        matches!(self, Self::Succeeded | Self::Disputed)
-    }
-
-    /// Whether the response may stand for a timeout, without saying so.
-    pub(super) const fn may_hide_timeout(self) -> bool {
-        matches!(self, Self::GuessedTimeout | Self::HiddenCause)
-    }
-
-    pub(super) const fn may_have_effect(self) -> bool {
-        !matches!(self, Self::NeedsInput | Self::Rejected | Self::NotApplied)
-    }
 }
 
 /// What a person found out about a call.
@@ -127,21 +70,7 @@ pub(super) struct Client {
     pub(super) environment: Environment,
 }
 
-/// Notes that a client was warned about a recorded call, when a later call was withheld. The journal stores it as JSON.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Warning {
-    pub(super) process: ProcessId,
-    /// `None` in a call from format version 1.
-    pub(super) directory: Option<DirectoryId>,
-    /// Whether the withheld call was the same operation.
-    pub(super) is_repeat: bool,
-    /// Whether the withheld call came from another environment than the record's. Earlier releases did not store this.
-    #[serde(default)]
-    pub(super) is_foreign: bool,
-    pub(super) at: Timestamp,
-}
-
-/// One operation. Its arguments and response can be large, and are loaded separately.
+/// One call. Its arguments and response can be large, and are loaded separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an independent column of the journal")]
 pub(super) struct Record {
@@ -165,7 +94,7 @@ pub(super) struct Record {
     /// Whether the call was made under `--strict`.
     pub(super) is_strict: bool,
     pub(super) started_at: Timestamp,
-    /// The ID of the task that the server started for this call.
+    /// The ID of the *task*, MCP's background job, that the server started for this call.
     pub(super) task_id: Option<String>,
     /// When the server may forget the task.
     pub(super) task_expires_at: Option<Timestamp>,
@@ -191,17 +120,18 @@ pub(super) struct Record {
     pub(super) was_abandoned: bool,
     /// When the result reached the client.
     pub(super) seen_at: Option<Timestamp>,
-    /// Until when a doubtful reply makes the guard withhold a call once:
-    ///
-    /// - After a result such as an ordinary error or a late success, this applies to a repeat.
-    /// - If the response may hide a timeout, it applies to other calls to the tool. A repeat has no time limit.
-    pub(super) held_until: Option<Timestamp>,
+
+    /// If a request may be a retry but cannot get this call's result, the guard answers with a *warning*, and sends
+    /// only the next try. These are the warnings so far.
+    pub(super) warnings: Vec<Warning>,
+    /// The end of the warning period, which starts when the client gets a reply that invites a retry, such as an error.
+    /// See [`delivery`].
+    pub(super) warn_until: Option<Timestamp>,
     /// Until when the result may answer a retry. `None` once another write has been sent or has ended, because that
     /// write may have undone this one.
     pub(super) replay_until: Option<Timestamp>,
     /// Whether a warning has shown the result. A client that still calls again then means a new write.
     pub(super) was_shown_in_warning: bool,
-    pub(super) warnings: Vec<Warning>,
 }
 
 impl Record {
@@ -229,7 +159,7 @@ impl Record {
     }
 
     /// Whether another write may have undone this call, so that its result must not answer a retry.
-    pub(super) const fn is_superseded(&self) -> bool {
+    pub(super) const fn is_result_outdated(&self) -> bool {
         self.replay_until.is_none()
     }
 
@@ -254,88 +184,12 @@ impl Record {
         }
     }
 
-    /// Whether `client` had been warned about this call when its new call arrived. `is_repeat` describes the new call.
-    pub(super) fn has_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
-        let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
-        if is_repeat {
-            // A repeat needs a warning of its own. Otherwise any other call to the tool could use that warning up.
-            warnings.any(|warning| warning.is_repeat)
-        } else {
-            // If a model polls by repeating a call, each new record inherits the warnings of the previous one. Those
-            // are older than the record, and count only for further repeats.
-            warnings.any(|warning| warning.at >= self.started_at)
-        }
-    }
-
-    /// The warnings that `client` is presumed to have read.
-    pub(super) fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
-        self.warnings.iter().copied().filter(move |warning| {
-            // If guard A took the call's latest request and also has the new one, the client has kept its guard. So a
-            // warning from guard B went to another client.
-            if client.process == self.waiter {
-                return warning.process == client.process;
-            }
-
-            // Some clients start a guard for each call, so they are recognised by their directory.
-            let went_to_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
-            // Some also change a variable each time: the call has `RUN=1`, the warning goes to `RUN=2`, and must count
-            // for `RUN=3`. But a client that still has `RUN=1` keeps its variables, so `RUN=2` was someone else.
-            let went_to_other_client = warning.is_foreign && self.has_environment(&client.environment);
-            went_to_same_directory && !went_to_other_client
-        })
-    }
-
-    /// Whether this call can block others until it finishes or a person resolves it.
-    pub(super) const fn is_unresolved(&self) -> bool {
-        match self.state {
-            State::Running | State::Task | State::Unknown => true,
-            State::Stopped => self.treats_failure_as_unknown(),
-            State::Succeeded | State::Disputed | State::StillWorking => self.is_strict && self.seen_at.is_none(),
-            State::Failed
-            | State::GuessedTimeout
-            | State::HiddenCause
-            | State::NeedsInput
-            | State::Rejected
-            | State::Applied
-            | State::NotApplied => false,
-        }
-    }
-
-    /// The time after which this call no longer affects new calls, except those with the same identity. [`NEVER`] means
-    /// that no such time is known.
-    pub(super) fn relevant_until(&self) -> Timestamp {
-        match self.state {
-            // A rejected call had no effect, so it is irrelevant from the start.
-            State::Rejected => LONG_AGO,
-            // A repeat needs a warning even after `held_until`.
-            state if state.may_hide_timeout() => NEVER,
-            // A hold starts at `seen_at`, so it ends later. Without either, the client may still retry at any time.
-            _ => self.held_until.or(self.seen_at).unwrap_or(NEVER),
-        }
-    }
-
-    /// When to delete the record, if it last changed at `now`. `None` keeps the record until it is resolved.
-    pub(super) fn expires_at(&self, now: Timestamp) -> Option<Timestamp> {
-        if self.is_unresolved() {
-            return None;
-        }
-
-        // A call with an identity must go on blocking repeats, even after the client has seen its result.
-        let is_finished = self.state == State::Rejected || (self.seen_at.is_some() && self.identity.is_none());
-        if !is_finished {
-            return Some(now + RETENTION);
-        }
-        let end_of_hold = self.held_until.unwrap_or(LONG_AGO);
-        Some(end_of_hold.max(now + BRIEF_RETENTION))
-    }
-
     /// Makes a new request the one that waits for the result.
     pub(super) const fn begin_attempt(&mut self, process: ProcessId, deadline: Timestamp) {
         self.waiter = process;
         self.latest_attempt += 1;
         self.request_deadline = deadline;
-        self.seen_at = None;
-        self.held_until = None;
+        self.mark_result_unseen();
     }
 
     pub(super) fn begin_send(&mut self, process: ProcessId) {

@@ -38,9 +38,8 @@ pub(super) enum Target {
     Call(CallId),
     /// The call that returned this task id to this client. See [`Table::find_task`].
     Task(String, Client),
-    /// All *held* calls. A call is held for a while after a result that leaves doubt, such as an error. If the client
-    /// repeats a held call, it gets one warning before the repeat is sent.
-    Held,
+    /// All calls with a [`Record::warn_until`], such as one whose error has just reached the client.
+    WithWarningPeriod,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -144,8 +143,8 @@ pub(super) trait Table {
             Change::Finish { outcome: Outcome::Success | Outcome::DisputedSuccess, .. } => {
                 self.set_response(record.id, update.response.as_deref())?;
                 // After "create folder" succeeds, the repeat of a failed "write file" needs no warning.
-                let end_hold = Change::LaterWrite { directory: record.directory, sent_at: record.started_at };
-                self.update(&Update::new(Target::Held, end_hold))
+                let end_warning_period = Change::LaterWrite { directory: record.directory, sent_at: record.started_at };
+                self.update(&Update::new(Target::WithWarningPeriod, end_warning_period))
             }
             Change::Finish { .. } | Change::LoseTask => self.set_response(record.id, update.response.as_deref()),
             Change::Resolve(_) => {

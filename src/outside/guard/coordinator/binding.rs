@@ -32,7 +32,7 @@ pub(super) enum Role {
     Sender,
     /// The request was sent under an earlier call's key, and the server has responded. But the request must not get
     /// that response (see [`Binding::may_get_response`]), so it needs a new decision.
-    FormerSender,
+    ResenderDeniedResponse,
     /// The request was not sent. The call may belong to another process, so only the journal shows its end.
     Follower,
 }
@@ -78,7 +78,8 @@ impl Binding {
         Update::of_call(self.send_id.call, Change::GiveUp { attempt: Some(self.attempt), overdue_at })
     }
 
-    pub(super) const fn give_up_without_time_limit(self) -> Update {
+    /// Like [`Self::give_up`], but sets no new time limit for the server.
+    pub(super) const fn stop_waiting(self) -> Update {
         self.give_up(NEVER)
     }
 }

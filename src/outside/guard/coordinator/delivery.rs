@@ -106,7 +106,7 @@ impl<M: Clone> Coordinator<M> {
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
             // Another request still waits for the call, so the call is not stopped, and the server may take its time.
-            return vec![binding.give_up_without_time_limit()];
+            return vec![binding.stop_waiting()];
         }
 
         // Nobody waits any more. Unless the server responds by `overdue_at`, the call's outcome becomes unknown.

@@ -4,30 +4,31 @@
 //! says, in draft 2020-12, what the source means in one [`Dialect`]. Besides the SDKs' dialects there is the lenient
 //! *shape*, which keeps only the required fields and the types.
 //!
-//! A `$ref` is replaced with its target, so a circular or explosive one reaches a limit here. A *child*, which is the
-//! schema of a member or an item, becomes a numbered definition instead, so a recursive type still works. For example,
+//! The copy follows two rules:
 //!
-//! ```json
-//! {"title": "Node", "required": ["id"], "properties": {"next": {"$ref": "#"}}}
-//! ```
+//! 1. Each `$ref` of the source is replaced with a copy of its target. `{"$ref": "#"}` would make a validator loop on
+//!    one value. Here it reaches [`DEPTH_MAX`], and the rewrite fails.
+//! 2. A *child*, the schema of a member or an item, is copied only once, into a numbered definition. A cycle through a
+//!    child therefore works. It is safe, because each round goes one level deeper into a finite value.
 //!
-//! becomes, in essence, these two definitions:
+//! For example, the linked list `{"properties": {"next": {"$ref": "#"}}}` becomes, in essence:
 //!
-//! ```json
-//! {"0": {"required": ["id"], "properties": {"next": {"$ref": "#/$defs/1"}}},
-//!  "1": {"allOf": [{"required": ["id"], "properties": {"next": {"$ref": "#/$defs/1"}}}]}}
-//! ```
+//! | Definition | Source | Copy |
+//! |---|---|---|
+//! | 0 | The root | `{"properties": {"next": {"$ref": "#/$defs/1"}}}`, by rule 2 |
+//! | 1 | The child `next` | The same again, inside an `allOf`, by rule 1 |
+
+mod keywords;
+mod schema_copy;
 
 use std::collections::HashMap;
 use std::ptr;
 
-use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value, json};
 
+use self::schema_copy::SchemaCopy;
 use super::dialect::{Dialect, KeywordKind};
-use super::pattern::Pattern;
-use super::validator::{BoundedSchema, TIME_CHECK, undecidable, undecidable_unless};
-use super::{formats, quirks};
+use super::validator::BoundedSchema;
 
 /// The validator's compile time grows with the square of the number of subschemas.
 const SUBSCHEMAS_MAX: usize = 4_000;
@@ -59,7 +60,8 @@ pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
 struct Rewriter<'a> {
     root: &'a Value,
     dialect: Dialect,
-    /// Whether the failure of a copied part can make the whole valid, as under `not` or `oneOf`.
+    /// Whether the failure of a copied part can make the whole valid, as under `not` or `oneOf`. The validator fails a
+    /// part that it cannot decide, and must know whether that is the cautious choice.
     has_negation: bool,
 
     /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
@@ -74,42 +76,6 @@ struct Rewriter<'a> {
     subschemas_left: usize,
     text_bytes_left: usize,
     pattern_bytes_left: usize,
-}
-
-/// The parts from which the copy of one schema is assembled.
-#[derive(Default)]
-struct SchemaCopy {
-    keywords: Map<String, Value>,
-    /// Schemas that a value must fit too, such as the target of a `$ref`.
-    extra_schemas: Vec<Value>,
-    /// A value that fails one of these schemas is *undecidable*: the SDK's verdict on it cannot be predicted.
-    preconditions: Vec<Value>,
-}
-
-impl SchemaCopy {
-    fn set(&mut self, keyword: &str, value: Value) {
-        self.keywords.insert(keyword.to_owned(), value);
-    }
-
-    fn assemble(self) -> Value {
-        let Self { mut keywords, mut extra_schemas, preconditions } = self;
-        if !extra_schemas.is_empty() {
-            // A schema has room for only one `allOf`, so the source's is nested in ours.
-            if let Some(source_parts) = keywords.remove("allOf") {
-                extra_schemas.push(json!({ "allOf": source_parts }));
-            }
-            keywords.insert("allOf".to_owned(), extra_schemas.into());
-        }
-
-        let takes_constant_time = keywords.keys().all(|keyword| keyword == "type");
-        let schema = if preconditions.is_empty() {
-            Value::Object(keywords)
-        } else {
-            json!({ "if": { "allOf": preconditions }, "then": keywords, "else": undecidable() })
-        };
-        // Nothing fits the format `TIME_CHECK` after the validator's deadline, so the remaining work is skipped.
-        if takes_constant_time { schema } else { json!({ "if": { "format": TIME_CHECK }, "then": schema }) }
-    }
 }
 
 impl<'a> Rewriter<'a> {
@@ -165,63 +131,6 @@ impl<'a> Rewriter<'a> {
         Some(copy.assemble())
     }
 
-    /// Adds one keyword of `schema` to its copy. `None` means that the whole rewrite fails.
-    fn copy_keyword(
-        &mut self,
-        schema: &'a Value,
-        keyword: &str,
-        value: &'a Value,
-        depth: usize,
-        copy: &mut SchemaCopy,
-    ) -> Option<()> {
-        let Some(kind) = KeywordKind::of(keyword) else { return Some(()) };
-        let is_shape = self.dialect == Dialect::Shape;
-        let is_tuple = schema["items"].is_array();
-        // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
-        let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
-
-        self.has_negation |= matches!(keyword, "not" | "oneOf" | "if" | "maxContains");
-        copy.preconditions.extend(quirks::predictable_values(self.dialect, keyword, value));
-
-        match keyword {
-            "$ref" | "$dynamicRef" | "$recursiveRef" => match self.resolve_reference(value) {
-                Some(target) => copy.extra_schemas.push(self.copy_schema(target, depth + 1)?),
-                // The rest of the shape can still show a missing field or a wrong type.
-                None if is_shape => {}
-                None => return None,
-            },
-            // The alternatives may differ only in keywords that the shape leaves out, so several of them may match.
-            "oneOf" if is_shape => {
-                copy.extra_schemas.push(json!({ "anyOf": self.copy_keyword_value(kind, value, depth)? }));
-            }
-            "type" if is_nullable => copy.set(keyword, with_null(self.copy_literal(value)?)),
-            "format" => copy.extra_schemas.extend(self.format_reference(value.as_str()?)),
-            "pattern" => copy.extra_schemas.push(self.pattern_reference(value.as_str()?)?),
-            // An object is undecidable if the regex engines may disagree about the name of one of its members.
-            "patternProperties" => {
-                for source in value.as_object()?.keys() {
-                    let disputed = self.parse_pattern(source)?.disputed_text_schema();
-                    copy.preconditions.push(json!({ "propertyNames": { "not": disputed } }));
-                }
-                copy.set(keyword, self.copy_keyword_value(kind, value, depth)?);
-            }
-            // Older drafts write a tuple with `items: [..]` and `additionalItems`. Draft 2020-12 calls these
-            // `prefixItems` and `items`.
-            "items" if is_tuple => {
-                if !is_shape {
-                    copy.set("prefixItems", self.copy_keyword_value(kind, value, depth)?);
-                }
-            }
-            "additionalItems" => {
-                if is_tuple {
-                    copy.set("items", self.copy_keyword_value(kind, value, depth)?);
-                }
-            }
-            _ => copy.set(keyword, self.copy_keyword_value(kind, value, depth)?),
-        }
-        Some(())
-    }
-
     fn copy_keyword_value(&mut self, kind: KeywordKind, value: &'a Value, depth: usize) -> Option<Value> {
         match (kind, value) {
             (KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas, Value::Array(schemas)) => {
@@ -264,50 +173,8 @@ impl<'a> Rewriter<'a> {
         self.text_bytes_left = self.text_bytes_left.checked_sub(text.len())?;
         Some(())
     }
-
-    /// `None` unless the reference is a JSON pointer into this schema. Nothing is ever fetched.
-    fn resolve_reference(&self, reference: &Value) -> Option<&'a Value> {
-        let pointer = percent_decode_str(reference.as_str()?.strip_prefix('#')?).decode_utf8().ok()?;
-        self.root.pointer(&pointer)
-    }
-
-    /// A reference to the definition of a format. `None` if the format is only an annotation.
-    fn format_reference(&mut self, name: &str) -> Option<Value> {
-        let accepted = formats::accepted_values(name)?;
-        self.named_definitions.insert(name.to_owned(), undecidable_unless(&accepted));
-        Some(reference(name))
-    }
-
-    /// A reference to the definition of a pattern. `None` if the pattern cannot be used.
-    fn pattern_reference(&mut self, source: &'a str) -> Option<Value> {
-        let next_number = self.pattern_numbers.len();
-        let name = format!("pattern-{}", self.pattern_numbers.entry(source).or_insert(next_number));
-        if !self.named_definitions.contains_key(&name) {
-            let schema = self.parse_pattern(source)?.to_schema();
-            self.named_definitions.insert(name.clone(), schema);
-        }
-        Some(reference(&name))
-    }
-
-    fn parse_pattern(&mut self, source: &str) -> Option<Pattern> {
-        let pattern = Pattern::parse(source)?;
-        self.pattern_bytes_left = self.pattern_bytes_left.checked_sub(pattern.compiled_bytes()?)?;
-        Some(pattern)
-    }
 }
 
 fn reference(definition: &str) -> Value {
     json!({ "$ref": format!("#/$defs/{definition}") })
-}
-
-/// Adds `null` to the value of `type`.
-fn with_null(types: Value) -> Value {
-    let mut types = match types {
-        Value::Array(types) => types,
-        single => vec![single],
-    };
-    if !types.iter().any(|name| name == "null") {
-        types.push("null".into());
-    }
-    types.into()
 }

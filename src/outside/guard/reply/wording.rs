@@ -133,7 +133,7 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
     if *is_foreign && doubt.relation != Relation::SameOperationElsewhere {
         text.push(' ');
         text.push_str(FOREIGN_NOTE);
-    } else if is_unseen_repeat && record.is_superseded() {
+    } else if is_unseen_repeat && record.is_result_outdated() {
         text.push_str(" Another write may have changed the data since.");
     }
 
@@ -160,8 +160,8 @@ fn outcome_phrase(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -
     let record = &earlier.record;
     let client_saw_result = record.seen_at.is_some();
     match earlier.state {
-        // A success has `held_until` only if its reply came after the client's presumed timeout.
-        State::Succeeded if client_saw_result && record.held_until.is_some() => "succeeded, after a long wait.",
+        // A success has `warn_until` only if its reply came after the client's presumed timeout.
+        State::Succeeded if client_saw_result && record.warn_until.is_some() => "succeeded, after a long wait.",
         State::Succeeded if client_saw_result => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
         State::Disputed => {

@@ -14,6 +14,8 @@ pub(super) struct MemoryJournal {
     /// The current process id of each of the two guards.
     pub(super) live_processes: [ProcessId; 2],
     pub(super) defect: Option<Defect>,
+    /// Tells the end of a write from its start, for [`Defect::IgnoresEndedWrites`].
+    pub(super) is_recording_response: bool,
 }
 
 #[derive(Clone, Hash)]
@@ -38,7 +40,8 @@ impl Table for MemoryJournal {
     fn select(&self, target: &Target) -> Result<Vec<Record>> {
         let is_selected = |record: &&Record| match target {
             Target::Call(id) => record.id == *id,
-            Target::Held => record.held_until.is_some(),
+            Target::WithWarningPeriod => record.warn_until.is_some(),
+            // The checker's server starts no background jobs.
             Target::Task(..) => false,
         };
         Ok(self.calls.values().map(|stored| &stored.record).filter(is_selected).cloned().collect())
@@ -59,7 +62,9 @@ impl Table for MemoryJournal {
         stored.clone_from(record);
         for warning in &mut stored.warnings {
             match self.defect {
+                // Pretend that the warned request had this call's arguments.
                 Some(Defect::CountsWarningToOtherCall) => warning.is_repeat = true,
+                // Pretend that the warned client had this call's environment variables.
                 Some(Defect::CountsForeignWarning) => warning.is_foreign = false,
                 _ => {}
             }
@@ -80,7 +85,8 @@ impl Table for MemoryJournal {
     }
 
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
-        if self.defect == Some(Defect::IgnoresLaterWrites) {
+        let ignores_this_end = self.is_recording_response && self.defect == Some(Defect::IgnoresEndedWrites);
+        if ignores_this_end || self.defect == Some(Defect::IgnoresLaterWrites) {
             return Ok(());
         }
         for StoredCall { record, .. } in self.calls.values_mut() {

@@ -1,0 +1,65 @@
+//! Gathers the facts for the reply to a request that is not sent, because it may be a retry of an earlier call.
+//!
+//! The decision gives a [`Doubt`], such as "call 7 has the same arguments, so warn once". An [`Obstacle`] adds call 7's
+//! record, arguments and response, so that the reply can quote them to the model.
+
+use super::{Admission, Step, find_call};
+use crate::guard::coordinator::{Answer, Obstacle, ReplyContent};
+use crate::guard::decision::{Doubt, EarlierCall, Relation, WithheldUntil};
+use crate::guard::record::Record;
+use crate::guard::store::{Payload, Result};
+
+/// How many earlier calls a warning quotes. It lists the ids of the others.
+const QUOTED_CALLS_MAX: usize = 3;
+
+impl<M> Admission<'_, M> {
+    /// Answers that the same operation is unknown, and that a person must resolve it.
+    pub(super) fn refuse(&mut self, earlier: &EarlierCall) -> Result<Step> {
+        let doubt = Doubt {
+            call: earlier.record.id,
+            relation: Relation::SameOperation,
+            withheld_until: WithheldUntil::Resolved,
+        };
+        let mut obstacle = self.obstacle(doubt, earlier);
+        self.add_quotation(&mut obstacle)?;
+        Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ReplyContent::Nothing))
+    }
+
+    /// Answers with a warning about the calls that the request may repeat, from the latest.
+    pub(super) fn withhold(&mut self, doubts: Vec<Doubt>, earlier_calls: &[EarlierCall]) -> Result<Step> {
+        let has_client_timed_out = self.now >= self.request.deadline;
+        let mut obstacles = Vec::new();
+        for mut doubt in doubts.iter().rev().copied() {
+            // A warning after the client's timeout does not count as read, so the repeat will get another.
+            if has_client_timed_out && doubt.withheld_until == WithheldUntil::Warned {
+                doubt.withheld_until = WithheldUntil::WarnedAgain;
+            }
+            let mut obstacle = self.obstacle(doubt, find_call(earlier_calls, doubt.call)?);
+            // A call from another working directory is never quoted.
+            if obstacles.len() < QUOTED_CALLS_MAX && doubt.relation != Relation::SameOperationElsewhere {
+                self.add_quotation(&mut obstacle)?;
+            }
+            obstacles.push(obstacle);
+        }
+        Ok(Step::Reply(Answer::Withheld(obstacles), ReplyContent::Warning(doubts)))
+    }
+
+    fn obstacle(&self, doubt: Doubt, earlier: &EarlierCall) -> Obstacle {
+        let is_foreign = !earlier.record.has_environment(&self.settings.client.environment);
+        Obstacle { doubt, earlier: earlier.clone(), is_foreign, payload: Payload::default() }
+    }
+
+    /// Adds the earlier call's arguments and response. A *foreign* call had other environment variables, and may belong
+    /// to another account, so its response is left out.
+    fn add_quotation(&mut self, obstacle: &mut Obstacle) -> Result<()> {
+        let record = &obstacle.earlier.record;
+        obstacle.payload = self.table.payload(record.id)?;
+        if obstacle.is_foreign {
+            obstacle.payload.response = None;
+        } else if record.state.has_result() && !record.was_shown_in_warning {
+            // A client that reads the result here and still calls again means a new write, and must not get a replay.
+            self.table.save(&Record { was_shown_in_warning: true, ..record.clone() })?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,120 @@
+//! Tests the model checker itself: it must find a broken promise in a guard that has a planted bug or the wrong
+//! options.
+//!
+//! A correct guard answers a possible retry with one *warning*, and sends the next try. It never answers with the
+//! result of a call that another write may have undone. `World::new` takes the setup whose promises are checked, and
+//! then the setup that the guards really have.
+
+use std::collections::HashSet;
+
+use super::{
+    DEFAULT, Event, Response, STATED_TIMEOUT, STRICT, Setup, TRUSTING_KEYS, World, explore, explore_from_start,
+};
+
+/// A deliberate fault in the guard, which the exploration must find.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Defect {
+    /// The journal forgets that another write has followed a call.
+    IgnoresLaterWrites,
+    /// The journal notes that another write was sent, but forgets that it has ended.
+    IgnoresEndedWrites,
+    /// A warning to a call with other arguments lets an identical retry through.
+    CountsWarningToOtherCall,
+    /// A warning to a client in another environment lets a retry through.
+    CountsForeignWarning,
+    /// A warning after the client's timeout lets a retry through.
+    CountsLateWarning,
+    /// No warning lets a retry through.
+    ForgetsWarnings,
+}
+
+#[test]
+fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
+    for (promised, actual, problem) in [
+        (DEFAULT, TRUSTING_KEYS, "an operation was repeated"),
+        (STRICT, STATED_TIMEOUT, "a possible retry"),
+        (STATED_TIMEOUT, DEFAULT, "a possible retry"),
+        (STATED_TIMEOUT, STRICT, "a person was needed"),
+    ] {
+        let violation =
+            explore_from_start(Setup { requests: 2, ..promised }, Setup { requests: 2, ..actual }).unwrap_err();
+        assert!(violation.starts_with(problem), "{violation}");
+    }
+}
+
+#[test]
+fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
+    for defect in [Defect::IgnoresLaterWrites, Defect::IgnoresEndedWrites] {
+        let mut world = World::new(DEFAULT, Setup { defect: Some(defect), ..DEFAULT });
+        // Starting with two different writes, like "set on" and "set off", only shortens the search.
+        for arguments in [0, 1] {
+            world.apply(Event::Request { guard: 0, arguments }).unwrap();
+        }
+        let violation = explore(&world, &mut Vec::new(), &mut HashSet::new()).unwrap_err();
+        assert!(violation.starts_with("a write was lost"), "{violation}");
+    }
+}
+
+#[test]
+fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
+    let actual = Setup { requests: 2, guards: 2, ..DEFAULT };
+    let mut world = World::new(Setup { has_two_environments: true, ..actual }, actual);
+    world.apply(Event::Request { guard: 0, arguments: 0 }).unwrap();
+    // The second call is joined instead of sent, and then gets the first one's success.
+    let delay = world.apply(Event::Request { guard: 1, arguments: 0 }).unwrap_err();
+    assert!(delay.starts_with("a call was delayed"), "{delay}");
+    world.apply(Event::Respond { flight: 0, response: Response::Success }).unwrap();
+    let loss = world.apply(Event::Poll { guard: 1 }).unwrap_err();
+    assert!(loss.starts_with("a write was lost"), "{loss}");
+}
+
+const ORIGINAL: Event = Event::Request { guard: 0, arguments: 0 };
+/// The first result reads like a timeout, so any next request needs a warning.
+const POSSIBLE_TIMEOUT: [Event; 2] = [ORIGINAL, Event::Respond { flight: 0, response: Response::GuessedTimeout }];
+
+/// The exploration must pass without the defect, and fail with it. The first events are given, because some defects
+/// only show after a fourth request or a restart.
+fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
+    let explore_with = |defect| {
+        let mut world = World::new(setup, Setup { defect, ..setup });
+        start.iter().try_for_each(|event| world.apply(*event))?;
+        explore(&world, &mut start.to_vec(), &mut HashSet::new())
+    };
+    explore_with(None).unwrap();
+    let violation = explore_with(Some(defect)).unwrap_err();
+    assert!(violation.starts_with(problem) || violation.starts_with("a possible retry"), "{defect:?}: {violation}");
+}
+
+#[test]
+fn a_warning_to_other_arguments_must_not_let_a_repeat_through() {
+    let setup = Setup { has_guessed_timeouts: true, ..DEFAULT };
+    assert_found(Defect::CountsWarningToOtherCall, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
+}
+
+#[test]
+fn a_warning_in_another_environment_must_not_let_a_repeat_through() {
+    let setup = Setup { guards: 2, has_two_environments: true, ..DEFAULT };
+    let start = [ORIGINAL, Event::Stop { request: 0 }, Event::Crash { guard: 0 }];
+    assert_found(Defect::CountsForeignWarning, setup, &start, "an operation was repeated");
+}
+
+#[test]
+fn a_late_warning_must_not_let_a_repeat_through() {
+    let start = [
+        ORIGINAL,
+        // This write may undo the original, whose result must then no longer answer a retry.
+        Event::Request { guard: 0, arguments: 1 },
+        Event::Respond { flight: 1, response: Response::Success },
+        // The retry waits for the original, which is still running, and will get a warning when that ends.
+        ORIGINAL,
+        Event::CancelOnTimeout { request: 0 },
+        // The retry's client times out first, so it never reads the warning.
+        Event::SilentTimeout,
+    ];
+    assert_found(Defect::CountsLateWarning, Setup { requests: 4, ..DEFAULT }, &start, "an operation was repeated");
+}
+
+#[test]
+fn a_warning_that_was_read_must_let_the_next_try_through() {
+    assert_found(Defect::ForgetsWarnings, DEFAULT, &POSSIBLE_TIMEOUT, "a client was withheld again");
+}

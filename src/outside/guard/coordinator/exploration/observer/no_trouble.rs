@@ -1,0 +1,41 @@
+//! The guard's third promise: if nothing has gone wrong, a request is forwarded at once, and no person is needed.
+//! *Trouble* is a timeout, an ambiguous error, a crash or a person's resolution. With `--strict`, the guard does not
+//! make this promise.
+//!
+//! A *write* is one execution of the tool. Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the
+//! difference.
+
+use super::{Checked, NO_WRITES, Observer, Status};
+
+impl Observer {
+    /// Whether the guard would have no excuse for delaying a new request with these arguments.
+    pub(in super::super) fn must_forward_at_once(&self, guard: usize, arguments: usize) -> bool {
+        let has_doubtful_write = self.stopped != NO_WRITES || self.guessed_timeouts != NO_WRITES;
+        if self.has_had_trouble || has_doubtful_write || self.promised.policy.is_strict {
+            return false;
+        }
+
+        let can_join_identical_request = self.requests.iter().any(|request| {
+            request.status == Status::Waiting
+                && request.arguments == arguments
+                && self.directory(request.guard) == self.directory(guard)
+                && self.environment(request.guard) == self.environment(guard)
+        });
+        if can_join_identical_request {
+            return false;
+        }
+
+        // The repeat of a failed write may get one warning. The guard need not count a warning to another client.
+        let failed = self.writes_with_arguments(guard, arguments) & self.knowledge(guard).errors;
+        let own_requests = self.requests.iter().filter(|request| request.guard == guard);
+        let warned = own_requests.fold(NO_WRITES, |warned, request| warned | request.learned.repeat_warnings);
+        let may_cause_warning = failed & !self.possibly_fixed & !warned;
+        may_cause_warning == NO_WRITES
+    }
+
+    /// No person is needed unless there has been trouble.
+    pub(in super::super) const fn check_person_may_be_needed(&self) -> Checked {
+        let is_excused = self.has_had_trouble || self.promised.policy.is_strict;
+        if is_excused { Ok(()) } else { Err("a person was needed although nothing had gone wrong") }
+    }
+}

@@ -1,0 +1,106 @@
+//! Decides whether an earlier call is a reason to *withhold* a new one: to answer with a warning instead of sending it.
+//!
+//! For example, call 7 emails "Hello" to Ada, and its client times out. A new call that emails "Hi" may be a reworded
+//! retry. It gets a warning that describes call 7, and is sent if the model then tries again.
+//!
+//! A *repeat* has the same arguments as the earlier call. It also gets a warning in the *warning period*: the 10
+//! minutes after a reply that invites a retry, such as an error.
+
+use super::{Case, EarlierCall, Relation};
+use crate::guard::record::{CallId, Record, State};
+
+/// A reason to withhold the new call: it may be a retry of `call`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::guard) struct Doubt {
+    pub(in crate::guard) call: CallId,
+    pub(in crate::guard) relation: Relation,
+    pub(in crate::guard) withheld_until: WithheldUntil,
+}
+
+/// The event after which a withheld call is sent, if the client repeats it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::guard) enum WithheldUntil {
+    /// The client has had one warning.
+    Warned,
+    /// The client has had a second warning. The coordinator puts this in place of `Warned` if the client has presumably
+    /// timed out, and so may not read the first.
+    WarnedAgain,
+    /// The earlier call has ended.
+    CallEnds,
+    /// A person has *resolved* the earlier call, by saying whether it took effect.
+    Resolved,
+    /// The call is never sent. The operation may run only once, and a person has confirmed that it did.
+    Forever,
+}
+
+impl Case<'_> {
+    pub(super) fn reason_to_withhold(&self, earlier: &EarlierCall) -> Option<Doubt> {
+        if !earlier.state.may_have_effect() {
+            return None;
+        }
+        let relation = self.relation(earlier)?;
+        let withheld_until = self.withheld_until(earlier, relation)?;
+        Some(Doubt { call: earlier.record.id, relation, withheld_until })
+    }
+
+    /// What must happen before the new call is sent, if anything. The strictest rule comes first.
+    fn withheld_until(&self, earlier: &EarlierCall, relation: Relation) -> Option<WithheldUntil> {
+        let record = &earlier.record;
+        // A warning lets the next try through. `--identity` (run only once) and `--strict` both forbid that, and need a
+        // person instead, unless one has already confirmed the effect.
+        let is_confirmed_by_person = earlier.state == State::Applied;
+        if relation.is_repeat() && self.call.may_run_only_once() {
+            return Some(if is_confirmed_by_person { WithheldUntil::Forever } else { WithheldUntil::Resolved });
+        }
+
+        let is_in_doubt = self.is_outcome_in_doubt(earlier, relation);
+        if self.policy.is_strict && is_in_doubt && !is_confirmed_by_person {
+            return Some(WithheldUntil::Resolved);
+        }
+
+        let is_same_operation = relation == Relation::SameOperation;
+        if is_same_operation && earlier.is_running(self.call.arrived_at) {
+            return Some(WithheldUntil::CallEnds);
+        }
+
+        let needs_warning = is_in_doubt || (is_same_operation && self.repeat_needs_warning(record));
+        if needs_warning && !record.has_warned(self.client, relation.is_repeat(), self.call.arrived_at) {
+            return Some(WithheldUntil::Warned);
+        }
+        None
+    }
+
+    /// Whether the client was left without the outcome of `earlier`, as after a timeout, and so may be retrying it.
+    fn is_outcome_in_doubt(&self, earlier: &EarlierCall, relation: Relation) -> bool {
+        let record = &earlier.record;
+        // A call that a person has stopped may have taken effect first.
+        if matches!(earlier.state, State::Unknown | State::Stopped) {
+            return true;
+        }
+
+        // "Error executing tool send" may hide a timeout, so a repeat is suspect however late it comes. Calls with
+        // other arguments are suspect only until the warning period is over.
+        if earlier.state.may_hide_timeout() {
+            let is_warning_period_over = record.warn_until.is_some_and(|until| until <= self.call.arrived_at);
+            return relation.is_repeat() || !is_warning_period_over;
+        }
+
+        match record.seen_at {
+            // The client has no result. That is normal only while it waits, and has never given up.
+            None => record.was_abandoned || !self.is_awaited_by_other_request(earlier),
+            // The client has the result now, but may have given up and made the new call before that.
+            Some(seen_at) => record.was_abandoned && self.call.arrived_at < seen_at,
+        }
+    }
+
+    /// Whether a repeat needs a warning, even if the earlier call's outcome is not in doubt.
+    fn repeat_needs_warning(&self, earlier: &Record) -> bool {
+        if self.had_seen_result(earlier) {
+            self.is_in_warning_period(earlier)
+        } else {
+            // The result was still on its way, so the repeat may be a retry. But a client with other environment
+            // variables is taken to be someone else, who means a write of their own.
+            !self.is_foreign(earlier)
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Decides on a *repeat*: a new call of the same operation as an earlier one, from the same working directory.
+//!
+//! | The earlier call | The repeat |
+//! |---|---|
+//! | is still running | *joins* it, and waits for its end |
+//! | has a result that the client has not seen | gets a *replay* of that result |
+//! | has an unknown outcome | is refused until a person has checked |
+//!
+//! A *foreign* call was made with other environment variables, and so perhaps for another account. It can cause a
+//! refusal, but is never joined, replayed or resent.
+
+use super::sharing::may_share;
+use super::{Case, Decision, EarlierCall, Sharing};
+use crate::guard::record::State;
+
+impl Case<'_> {
+    /// Decides on a repeat of `earlier`. Returns `None` if `earlier` neither answers nor forbids the repeat, which may
+    /// then still need a warning.
+    pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
+        let record = &earlier.record;
+        // A result may not be shared if, for example, a later write may have undone it.
+        let may_share = may_share(self.call, &self.client, earlier);
+        let is_foreign = self.is_foreign(record);
+
+        // With `--trust-keys`, the server is trusted to recognise a repeat, so a call without a result is sent again.
+        let is_unknown = earlier.state == State::Unknown;
+        let is_running_unawaited = earlier.state == State::Running && !earlier.is_awaited;
+        let can_resend = self.policy.trust_keys && !is_foreign && record.key.is_some() && self.call.key.is_some();
+        if can_resend && (is_unknown || is_running_unawaited) {
+            // A client that repeats the key itself asks for the first call's result, and would get it without a guard.
+            let has_same_key = self.call.key == record.key;
+            return Some(Decision::Resend(record.id, Sharing::allowed_if(may_share || has_same_key)));
+        }
+
+        // Once a client has given up, the server has until `overdue_at` to respond. After that, joining the call could
+        // mean waiting for ever, so its outcome counts as unknown.
+        let is_overdue = is_running_unawaited && self.call.arrived_at >= record.overdue_at;
+        if is_unknown || is_overdue {
+            return Some(Decision::Refuse(record.id));
+        }
+
+        if earlier.state == State::Running && !is_foreign {
+            return Some(Decision::Join(record.id, Sharing::allowed_if(may_share)));
+        }
+        if may_share { self.decide_replay(earlier) } else { None }
+    }
+
+    /// Decides on a repeat that may share the response of `earlier`. Returns `None` if no replay is called for.
+    fn decide_replay(&self, earlier: &EarlierCall) -> Option<Decision> {
+        let record = &earlier.record;
+        if earlier.state == State::Task {
+            // The call has started a background job. The stored response is its handle, with which the client can poll.
+            return Some(Decision::Replay(record.id));
+        }
+
+        // A client that has read "sent" and asks again wants a second email, unless `--identity` forbids one.
+        let means_new_write = self.had_seen_result(record) && !self.call.may_run_only_once();
+        if !earlier.state.has_result() || means_new_write {
+            return None;
+        }
+        if self.is_awaited_by_other_request(earlier) {
+            // The result is being delivered, so the journal does not yet show whether the client had seen it.
+            return Some(Decision::Wait);
+        }
+        Some(Decision::Replay(record.id))
+    }
+}

@@ -1,0 +1,47 @@
+//! Assembles the copy of one JSON schema, with two additions that signal to our validator.
+//!
+//! - [`undecidable`] marks a value for which an SDK's verdict cannot be predicted.
+//! - The custom format [`TIME_CHECK`] fits every value until the validator's deadline, and none afterwards.
+//!
+//! Each leaves a note for the validator, which then reports `Undecided` if its verdict cannot be trusted.
+
+use serde_json::{Map, Value, json};
+
+use crate::guard::output_schema::validator::{TIME_CHECK, undecidable};
+
+/// The parts from which the copy of one schema is assembled.
+#[derive(Default)]
+pub(super) struct SchemaCopy {
+    pub(super) keywords: Map<String, Value>,
+    /// Schemas that a value must fit too, such as the target of a `$ref`.
+    pub(super) extra_schemas: Vec<Value>,
+    /// A value that fails one of these schemas is *undecidable*: the SDK's verdict on it cannot be predicted.
+    pub(super) preconditions: Vec<Value>,
+}
+
+impl SchemaCopy {
+    pub(super) fn set(&mut self, keyword: &str, value: Value) {
+        self.keywords.insert(keyword.to_owned(), value);
+    }
+
+    pub(super) fn assemble(self) -> Value {
+        let Self { mut keywords, mut extra_schemas, preconditions } = self;
+        if !extra_schemas.is_empty() {
+            // A schema has room for only one `allOf`, so the source's is nested in ours.
+            if let Some(source_parts) = keywords.remove("allOf") {
+                extra_schemas.push(json!({ "allOf": source_parts }));
+            }
+            keywords.insert("allOf".to_owned(), extra_schemas.into());
+        }
+
+        let takes_constant_time = keywords.keys().all(|keyword| keyword == "type");
+        let schema = if preconditions.is_empty() {
+            Value::Object(keywords)
+        } else {
+            json!({ "if": { "allOf": preconditions }, "then": keywords, "else": undecidable() })
+        };
+        // After the deadline, the `if` fails and the work is skipped. The value then passes, but the validator discards
+        // that verdict.
+        if takes_constant_time { schema } else { json!({ "if": { "format": TIME_CHECK }, "then": schema }) }
+    }
+}
