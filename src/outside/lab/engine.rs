@@ -197,9 +197,9 @@ impl Engine {
     /// Submits a call and waits for the response. Dropping the future records a client disconnect.
     pub(crate) async fn submit(&self, call: Call, hooks: CallHooks) -> Result<CallEnd, CallError> {
         let (respond, response) = oneshot::channel();
-        let Ticket { run, call } =
+        let Ticket { run, call: call_number } =
             self.update(|state| state.add_call(call, hooks, respond)).map_err(CallError::Full)?;
-        let _guard = DisconnectGuard { engine: self, run, on_drop: |state: &mut State| state.disconnect(call) };
+        let _guard = DisconnectGuard { engine: self, run, on_drop: |state: &mut State| state.disconnect(call_number) };
         match response.await {
             Ok(result) => result.map(|(response, charge)| CallEnd::Responded { response, charge }),
             Err(_sender_dropped) => Ok(CallEnd::ResetConnection),
@@ -231,6 +231,7 @@ impl Engine {
     /// Records that the client gave up on a call. The call may still take effect.
     pub fn cancel(&self, Ticket { run, call }: Ticket) {
         self.update_run(run, |state| {
+            // The report points out a timeout that is shorter than the scenario's round trip.
             state.record_if_abandoned_within_latency(call);
             state.end_call_without_success(call);
             state.live.cancel(call);
@@ -243,7 +244,7 @@ impl Engine {
         state.charge(select(&state.live)?)
     }
 
-    /// Refuses further confirmations of a payment intent. Returns false if it is already charged.
+    /// Refuses further confirmations of a Stripe `PaymentIntent`. Returns false if it is already charged.
     pub(crate) fn cancel_intent(&self, intent: &str) -> bool {
         self.update(|state| state.live.cancel_intent(intent))
     }
@@ -256,6 +257,7 @@ impl Engine {
     /// Records the client's reported status.
     pub fn report(&self, report: Report) {
         self.update(|state| {
+            // A client that reports only after every delayed request has arrived may simply have waited out the delay.
             state.current.has_reported_after_arrivals = state.live.last_request_due().is_none();
             state.live.report(AgentId::default(), report);
         });
@@ -296,7 +298,8 @@ impl Engine {
         self.reset(Some(setup));
     }
 
-    /// Records that the lab has started the client's command for the current run.
+    /// Records that the lab has started the client's command for the current run. If an earlier run had a write,
+    /// this one should have it too, and the report points out a client that skips it.
     pub(super) fn record_client_start(&self) {
         let mut state = self.lock();
         state.current.follows_run_with_writes = state.has_earlier_write;

@@ -30,7 +30,7 @@ pub(super) enum WriteDetection {
 
 #[derive(Debug, Default)]
 pub(super) struct Aim {
-    /// The requests that wrote nothing in the fault-free run.
+    /// What wrote nothing in the fault-free run: the requests before its first write, and the kinds that only read.
     pub prelude: Prelude,
     /// The kinds of request since the fault was first injected.
     seen_kinds: HashSet<Fingerprint>,
@@ -112,5 +112,6 @@ impl Target {
 pub(super) fn is_aimed(setup: &Setup) -> bool {
     let plan = &setup.scenario.fault.plan;
     let starts_at_once = plan.call(1).is_some() || plan.outages.iter().any(|outage| outage.from.is_zero());
-    setup.when == FaultSchedule::AsPlanned && plan.len() == 1 && starts_at_once
+    let is_recurring = setup.when != FaultSchedule::AsPlanned;
+    !is_recurring && plan.len() == 1 && starts_at_once
 }

@@ -99,7 +99,7 @@ impl State {
     }
 
     fn has_fault_hit_write(&self, assessment: &Assessment, ledger: &Ledger, options: &Options) -> bool {
-        let is_known_write = if self.upstream.is_some() {
+        let are_faulted_calls_writes = if self.upstream.is_some() {
             // A real service proves a write by its count.
             assessment.has_tested_effect
         } else if self.is_any_path {
@@ -109,7 +109,7 @@ impl State {
             // Every call to the mock payment API is a write.
             true
         };
-        self.live.faulted_calls().any(|call| is_known_write || self.wrote_in_fault_free_run(call, ledger))
+        self.live.faulted_calls().any(|call| are_faulted_calls_writes || self.wrote_in_fault_free_run(call, ledger))
     }
 
     /// Whether a request of the same kind as `call`, which counts from 1, had an effect in the run without a fault.

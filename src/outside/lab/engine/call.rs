@@ -94,7 +94,9 @@ impl Call {
         // A key that the service does not read, as in the wrong header, prevents no duplicate. But it still shows which
         // requests belong together.
         let sent_key = found_key.as_ref().map(|key| key.value.as_str());
+        // The clock shows which values in the payload are the current time, and so change with each attempt.
         let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
+        // `Identity` finds a JSON-RPC or GraphQL procedure in the payload by itself, but must be told an action.
         let identity = Identity::sent_at(&normalized_route(route, sent_key), &payload, now_unix_s)
             .with_action(aws_or_soap_action)
             .with_caller(evidence::caller(header_pairs(headers)))
@@ -143,6 +145,7 @@ fn trace_args(route: &str, headers: &HeaderMap, payload_label: &str, payload: Va
     if !payload.is_null() {
         args.insert(payload_label.to_owned(), payload_for_trace(payload));
     }
+    // Neither of the validated names is a top-level field here.
     Args::new(args).expect("only `customer` and `amountCents` are validated")
 }
 

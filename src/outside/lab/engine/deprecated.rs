@@ -118,6 +118,7 @@ impl Engine {
     #[deprecated(note = "use `set_connection_error`")]
     pub fn note_wrong_now(&self, wrong: Option<String>) {
         let is_counted = self.lock().upstream.as_ref().is_some_and(|link| link.counting == Counting::Total);
+        // This method also served for a failed count, which the lab now records by itself.
         if is_counted { self.set_count_error(wrong) } else { self.set_connection_error(wrong) }
     }
 
@@ -127,23 +128,31 @@ impl Engine {
         let counting = if is_counted { Counting::Total } else { Counting::Responses };
         let mut state = self.lock();
         state.upstream =
-            Some(UpstreamLink { count_requests, land_timeout: land_within, counting, lag: Duration::ZERO });
+            Some(UpstreamLink { count_requests, in_flight_timeout: land_within, counting, lag: Duration::ZERO });
         state.evidence = None;
         state.reset(None);
         receiver
     }
 
+    /// Records the upstream's response. Calls `send_to_client` unless a fault replaces that response.
     #[deprecated(note = "use `Lab::open_with` with an upstream")]
-    pub fn served(&self, order: Dispatch, made: Option<u32>, served: UpstreamOutcome, keep: impl FnOnce()) {
-        self.update_run(order.run, |state| {
-            if state.live.served(order.request, made, served) {
-                keep();
+    pub fn served(
+        &self,
+        dispatch: Dispatch,
+        new_effects: Option<u32>,
+        outcome: UpstreamOutcome,
+        send_to_client: impl FnOnce(),
+    ) {
+        self.update_run(dispatch.run, |state| {
+            if state.live.served(dispatch.request, new_effects, outcome) {
+                send_to_client();
             }
         });
     }
 
+    /// Records effects that were counted only after their responses.
     #[deprecated(note = "use `Lab::open_with` with an upstream")]
-    pub fn made_late(&self, run: u32, made: u32) {
-        self.update_run(run, |state| state.live.made_late(made));
+    pub fn made_late(&self, run: u32, new_effects: u32) {
+        self.update_run(run, |state| state.live.made_late(new_effects));
     }
 }

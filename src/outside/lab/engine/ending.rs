@@ -24,9 +24,9 @@ impl Engine {
     /// Ends `run`, if it is the current run, once everything in flight has landed.
     pub fn finish(&self, run: u32) {
         self.update_run(run, |state| state.current.is_closed = true);
-        let Some(horizon) = self.drain(run) else { return };
+        let Some(end_time) = self.drain(run) else { return };
         self.update_run(run, |state| {
-            state.conclude(horizon, self.options());
+            state.conclude(end_time, self.options());
             state.current.forwarders.clear();
         });
     }
@@ -78,15 +78,15 @@ impl Engine {
     /// Lands and counts what is in flight. Returns the time up to which remaining events may be fast-forwarded, or
     /// `None` as soon as `run` is no longer the current run.
     fn drain(&self, run: u32) -> Option<Time> {
-        let horizon = self.update_run(run, |state| state.live.now() + state.setup.scenario.horizon)?;
+        let deadline = self.update_run(run, |state| state.live.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
         loop {
             if is_real_time {
-                while self.update_run(run, |state| state.poll_delayed_request(horizon))? {
+                while self.update_run(run, |state| state.poll_delayed_request(deadline))? {
                     std::thread::sleep(POLL_INTERVAL);
                 }
             } else {
-                self.update_run(run, |state| state.fast_forward(horizon))?;
+                self.update_run(run, |state| state.fast_forward(deadline))?;
             }
 
             let has_responded = self.await_responses(run);
@@ -95,7 +95,7 @@ impl Engine {
             }
             // A fault can imitate a queue that delivers a request again when its lease expires. That may happen during
             // the wait for responses, so check for due requests once more.
-            let is_request_due = self.update_run(run, |state| state.poll_delayed_request(horizon))?;
+            let is_request_due = self.update_run(run, |state| state.poll_delayed_request(deadline))?;
             if !is_request_due {
                 break;
             }
@@ -105,17 +105,17 @@ impl Engine {
         self.update_run(run, |state| {
             state.record_uncleared_errors();
             if is_real_time {
-                state.mark_unknown_if_undelivered(horizon);
+                state.mark_unknown_if_undelivered(deadline);
                 state.live.now()
             } else {
-                horizon.max(state.live.now())
+                deadline.max(state.live.now())
             }
         })
     }
 
     /// Returns whether the upstream responded to everything in time.
     fn await_responses(&self, run: u32) -> bool {
-        let limit = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.land_timeout);
+        let limit = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.in_flight_timeout);
         let in_flight =
             || self.inspect_run(|current, live, _| if current == run { live.upstream_in_flight() } else { 0 });
         let has_responded = self.wait_until(|| limit, || in_flight() == 0);
@@ -143,17 +143,18 @@ impl Engine {
 }
 
 impl State {
-    /// Whether a request is due within the horizon and worth waiting for. Updates the countdown.
-    fn poll_delayed_request(&mut self, horizon: Time) -> bool {
-        let may_wait = !self.is_interrupted && self.live.next_wake().is_some_and(|next| next <= horizon);
+    /// Whether a request is due and worth waiting for. The wait goes on while the next event is due by the deadline,
+    /// and the countdown shows the time until the last request.
+    fn poll_delayed_request(&mut self, deadline: Time) -> bool {
+        let may_wait = !self.is_interrupted && self.live.next_wake().is_some_and(|next| next <= deadline);
         self.current.awaited_arrival = if may_wait { self.live.last_request_due() } else { None };
         self.current.awaited_arrival.is_some()
     }
 
     /// A delayed request that never reached the upstream might have caused a duplicate.
-    fn mark_unknown_if_undelivered(&mut self, horizon: Time) {
+    fn mark_unknown_if_undelivered(&mut self, deadline: Time) {
         let Some(due) = self.live.last_request_due() else { return };
-        let remedy = if due > horizon { "Raise the scenario's horizon" } else { "Let the lab wait" };
+        let remedy = if due > deadline { "Raise the scenario's horizon" } else { "Let the lab wait" };
         let has_default_time_scale = (self.setup.time_scale - 1.0).abs() < f64::EPSILON;
         let verb = if has_default_time_scale { "pass" } else { "lower" };
         self.live.warn(&format!(
@@ -164,9 +165,9 @@ impl State {
 
     /// Skips the clock ahead to deliver delayed requests now. The mock runs on this clock, so it behaves as after the
     /// full delay. A real service gets the requests early.
-    fn fast_forward(&mut self, horizon: Time) {
+    fn fast_forward(&mut self, deadline: Time) {
         let now = self.live.now();
-        if let Some(due) = self.live.last_request_due().filter(|due| *due <= horizon) {
+        if let Some(due) = self.live.last_request_due().filter(|due| *due <= deadline) {
             let warning = if self.upstream.is_some() {
                 format!("A request logged at {due} was really delivered at {now}, so the full delay was not tested.")
             } else {
@@ -174,6 +175,6 @@ impl State {
             };
             self.live.warn(&warning);
         }
-        self.live.land(horizon);
+        self.live.land(deadline);
     }
 }

@@ -4,8 +4,13 @@
 //! as `Idempotency-Key`. A vendor's contract or `--key` can name the place instead. If the vendor reads only a header,
 //! a key in the body is *misplaced*, and the lab assumes that the service ignores it.
 //!
-//! `--key` has two uses. It can name the place of the key, as in `--key X-Request-Id`, or a field that only tells tasks
-//! apart, as in `--key order_id`.
+//! `--key` can name the place of the key, or just a field that tells tasks apart. That depends on the service:
+//!
+//! | Service | `--key` names the place of the key |
+//! |---|---|
+//! | Has a vendor's contract | Never |
+//! | A real service | If it is a well-known name for a key, such as `idempotency_key` |
+//! | The mock of `--any-path` | Usually, but a name such as `order_id` also needs `--contract keyed` |
 
 mod candidates;
 mod places;
@@ -34,19 +39,19 @@ const IDENTIFIER_WORDS: &str = "id number no name";
 pub(crate) struct KeyRule {
     /// If this is empty, every usual place counts. Otherwise the first is the one to recommend for a misplaced key.
     places: Vec<KeyPlace>,
-    matching: Matching,
+    matching: NameMatching,
+    /// Whether `places` is only a fallback, for a request that has no key in a usual place.
+    prefers_usual_places: bool,
 }
 
 /// How the name of a place is compared with a request's fields.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Matching {
+enum NameMatching {
     /// A field at the top level, with exactly that name. Vendors' contracts use this.
     Exact,
     /// A path from the top level, in any letter case.
     Path,
-    /// Like `Path`, but only if the request has no key in a usual place.
-    LastResort,
-    /// A name or a path at any depth. A real service then decides for itself whether it reads the key there.
+    /// A name or a path at any depth. Used in front of a real service, which decides for itself where it reads the key.
     #[default]
     AnyDepth,
 }
@@ -61,7 +66,7 @@ pub(crate) struct FoundKey {
 /// Whether a key is where the service reads it.
 #[derive(Clone, Debug)]
 enum Placement {
-    Counted,
+    Accepted,
     Misplaced { belongs_in: KeyPlace },
 }
 
@@ -77,10 +82,10 @@ impl KeyRule {
         })
     }
 
-    /// In front of a real service, `--key` names the key's place only if it has the name of an idempotency key.
+    /// The rule in front of a real service. `key_name` is the value of `--key`.
     pub(crate) fn for_service(key_name: Option<&str>) -> Self {
         match key_name {
-            Some(name) if fields::is_key(name) => Self::named(name, Matching::AnyDepth),
+            Some(name) if fields::is_key(name) => Self::named(name, NameMatching::AnyDepth),
             _ => Self::default(),
         }
     }
@@ -88,15 +93,19 @@ impl KeyRule {
     /// The rule for the mock of `--any-path`, which stands in for any API, if the user has passed `--key name`.
     fn for_any_path(name: &str, options: &Options) -> Self {
         if !names_only_task(name) {
-            return Self::named(name, Matching::Path);
+            return Self::named(name, NameMatching::Path);
         }
         // Every retry repeats a field such as `order_id`, so deduplicating by it would pass a client that sends no
         // idempotency key. The mock does so only if the user has asked for it with `--contract keyed`.
-        if options.states_keyed_contract { Self::named(name, Matching::LastResort) } else { Self::default() }
+        if options.states_keyed_contract {
+            Self { prefers_usual_places: true, ..Self::named(name, NameMatching::Path) }
+        } else {
+            Self::default()
+        }
     }
 
     /// `--key` does not say whether `name` is a header, a field or a query parameter, so the likeliest comes first.
-    fn named(name: &str, matching: Matching) -> Self {
+    fn named(name: &str, matching: NameMatching) -> Self {
         use KeyPlace::{Field, Header, Query};
 
         // `X-Request-Id` looks like a header, but `meta.request-id` is a path to a field.
@@ -109,25 +118,25 @@ impl KeyRule {
         } else {
             vec![Header(name.into()), Query(name.into()), Field(name.into())]
         };
-        Self { places, matching }
+        Self { places, matching, prefers_usual_places: false }
     }
 
     /// The key that counts, or else a misplaced one.
     pub(crate) fn find(&self, request: KeySources<'_>) -> Option<FoundKey> {
         let read_named_places = |matching| self.places.iter().find_map(|place| request.read(place, matching));
-        if self.matching == Matching::LastResort {
+        if self.prefers_usual_places {
             let (place, value) = request.read_usual_places().or_else(|| read_named_places(self.matching))?;
-            return Some(FoundKey { value, place, placement: Placement::Counted });
+            return Some(FoundKey { value, place, placement: Placement::Accepted });
         }
         if let Some((place, value)) = read_named_places(self.matching) {
-            return Some(FoundKey { value, place, placement: Placement::Counted });
+            return Some(FoundKey { value, place, placement: Placement::Accepted });
         }
 
         // A key anywhere else is misplaced, unless the rule names no place.
-        let (place, value) = read_named_places(Matching::AnyDepth).or_else(|| request.read_usual_places())?;
+        let (place, value) = read_named_places(NameMatching::AnyDepth).or_else(|| request.read_usual_places())?;
         let placement = match self.places.first() {
             Some(right_place) => Placement::Misplaced { belongs_in: right_place.clone() },
-            None => Placement::Counted,
+            None => Placement::Accepted,
         };
         Some(FoundKey { value, place, placement })
     }

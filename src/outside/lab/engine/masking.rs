@@ -18,7 +18,8 @@ use crate::evidence::Fingerprint;
 use crate::evidence::secrets::Masker;
 use crate::http::key::truncate_key;
 
-/// The ledger of the mock payment API looks up charges by these arguments, so they are never masked.
+/// The ledger of the mock payment API looks up charges by these arguments, so they are never masked. A call to any
+/// other service has none of them at the top level, because its payload is nested under `body` or `arguments`.
 const LEDGER_FIELDS: [&str; 4] = ["customer", "amountCents", "object", "payment_intent"];
 
 /// The secrets of one run.
@@ -39,7 +40,7 @@ impl Secrets {
         let key_fingerprint = call.key.as_ref().map(Fingerprint::of);
         let has_secret = self.masker.mask_and_remember(key_fingerprint, |visitor| {
             match &mut call.key {
-                // With `--key Authorization`, the whole key is a secret. In any other key, only known secrets are.
+                // With `--key Authorization`, a credential names the task and is shown as its key, so mask all of it.
                 Some(key) if call.key_kind == KeyKind::SecretTaskName => visitor.mask_whole(key),
                 Some(key) => visitor.mask_idempotency_key(key),
                 None => {}
@@ -49,12 +50,14 @@ impl Secrets {
             call.credentials.iter().for_each(|credential| visitor.collect_header_credential(credential));
         });
         if has_secret {
+            // A placeholder may be longer than the secret that it replaces.
             call.key = call.key.as_deref().map(truncate_key);
             call.args = with_ledger_fields(args, &call.args);
         }
     }
 
-    /// Masks a call to the mock payment API, and keeps its arguments for [`Self::restore`].
+    /// Masks a call to the mock payment API, and keeps its arguments for [`Self::restore`]. Returns `Full` if the kept
+    /// arguments exceed their size limit.
     pub(super) fn mask_payment(&mut self, call: &mut Call) -> Result<(), Full> {
         if call.args.map().keys().all(|name| LEDGER_FIELDS.contains(&name.as_str())) {
             return Ok(());

@@ -1,4 +1,4 @@
-//! What the mock of `--any-path` assumes about a repeated PUT.
+//! What the mock of `--any-path`, which stands in for any API, assumes about a repeated PUT.
 //!
 //! Without a query, a PUT replaces the resource at its URL, so an identical one is no second effect. With a query it
 //! may append, as Azure's `comp=appendblock` does, so every such request counts.
@@ -23,7 +23,7 @@ const OVERWRITE_ASSUMED: &str = "The mock took a PUT that repeated another's URL
 pub(crate) enum UrlWrite {
     /// Changes the resource at the URL. Its `content` is set only for a PUT, which replaces the whole resource.
     Resource(ResourceWrite),
-    /// Has the fingerprint of the URL and the body.
+    /// A PUT that may append, identified by its URL and body.
     PutWithQuery(Fingerprint),
 }
 
@@ -48,7 +48,8 @@ impl UrlWrite {
 impl State {
     /// Says what the verdict rests on, if an overwrite was not counted.
     pub(super) fn overwrite_warning(&self) -> Option<String> {
-        (overwrites(&self.live) > 0).then(|| OVERWRITE_ASSUMED.to_owned())
+        let overwrite_count = overwrites(&self.live);
+        (overwrite_count > 0).then(|| OVERWRITE_ASSUMED.to_owned())
     }
 
     /// Whether a PUT with a query had an effect twice.

@@ -4,8 +4,8 @@
 //! There are two sources:
 //!
 //! - The run's events show two effects for one task.
-//! - The ledger suspects a *changed retry*, which differs so much from its first attempt that it was taken for a new
-//!   task. For example, the user passed `--expect 1`, but two tasks had one effect each.
+//! - The lab's [`Ledger`], which groups calls into tasks, suspects a *changed retry*. That differs so much from its
+//!   first attempt that it was taken for a new task. For example, two tasks took effect under `--expect 1`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,8 +21,8 @@ use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, NameComparison};
 pub(crate) struct RepeatedEffect {
     pub first: Entry,
     pub second: Entry,
-    /// Whether the two values of the `--key` field are the same. `None` unless both requests have that field, and no
-    /// idempotency key.
+    /// Whether the two values of the `--key` field are the same. `None` unless both requests have that field, and
+    /// neither has an idempotency key.
     pub names: Option<NameComparison>,
     pub has_same_caller: bool,
 }
@@ -39,7 +39,7 @@ impl Repeats {
     pub(super) fn find(ledger: &Ledger, assessment: &Assessment, live: &Live) -> Self {
         let changed_retries = ledger.changed_retries();
         match assessment.verdict {
-            // More tasks took effect than the client has, so some of them must be changed retries.
+            // More tasks took effect than were expected, so some of them must be changed retries.
             Some(Verdict::Duplicate) if ledger.has_surplus_task() => {
                 let effective: Vec<_> = changed_retries.filter(|retry| retry.have_both_taken_effect).collect();
                 Self::of_duplicate(&effective, ledger, live)
@@ -59,7 +59,7 @@ impl Repeats {
         calls.extend(in_events.iter().map(|[_, second]| ledger_index(second.call)));
 
         // Prefer a changed retry as the example. The events attach a surplus effect to the latest task, which need not
-        // be the task that it repeats.
+        // be the task that it repeats: after the orders A and B, a changed retry of A can appear as a duplicate of B.
         let pair = changed_retries.first().and_then(|retry| effects_of(*retry, live)).or(in_events.first().copied());
         let example = pair.map(|[first, second]| {
             let both_calls = [ledger_index(first.call), ledger_index(second.call)];

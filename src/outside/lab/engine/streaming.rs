@@ -22,7 +22,8 @@ impl Engine {
     /// Records that the mock answers a tool call with an event stream. Returns false if it must use JSON instead.
     pub(crate) fn begin_stream(&self) -> bool {
         let mut state = self.lock();
-        // `broken-response` should break a JSON body, because a connection reset already tests a broken stream.
+        // A substitute is what the client gets in place of a lost response. A broken one should be a JSON body,
+        // because a connection reset already tests a broken stream.
         if state.next_substitute() == Some(LostResponseSubstitute::BrokenResponse) {
             return false;
         }

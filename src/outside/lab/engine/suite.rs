@@ -11,7 +11,7 @@ use std::sync::Arc;
 pub(in crate::lab) use self::overlap::{Overlap, Traffic};
 use super::{Engine, Setup};
 
-/// The control API's state for one execution of the client.
+/// The control API's state for one execution of the test command.
 #[derive(Clone, Default)]
 pub(in crate::lab) struct Suite {
     /// The setup from the command line, which a reset restores. `None` until the API is used.

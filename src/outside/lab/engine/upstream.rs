@@ -43,7 +43,7 @@ pub type CountRequest = Sender<()>;
 pub(super) struct UpstreamLink {
     pub count_requests: UnboundedSender<CountRequest>,
     /// How long to wait for the responses that are still in flight when a run ends.
-    pub land_timeout: Duration,
+    pub in_flight_timeout: Duration,
     pub counting: Counting,
     /// The longest time from a response to the count that showed its effect. It outlives a reset.
     pub lag: Duration,
@@ -53,12 +53,12 @@ impl Engine {
     /// Replaces the mock service with an upstream, and starts a new run.
     pub(crate) fn attach_upstream(
         &self,
-        land_timeout: Duration,
+        in_flight_timeout: Duration,
         counting: Counting,
     ) -> UnboundedReceiver<CountRequest> {
         let (count_requests, receiver) = unbounded_channel();
         let mut state = self.lock();
-        state.upstream = Some(UpstreamLink { count_requests, land_timeout, counting, lag: Duration::ZERO });
+        state.upstream = Some(UpstreamLink { count_requests, in_flight_timeout, counting, lag: Duration::ZERO });
         state.evidence = Some(Evidence::new(Ledger::new(counting)));
         state.reset(None);
         receiver
@@ -97,8 +97,8 @@ impl Engine {
             }
 
             state.add_effects_to_trace(&effects);
-            // Both branches record the response in the trace, and return false if a fault keeps it from the client.
             let reaches_client = if response.is_broken {
+                // The real client gets the part that arrived, while the trace shows a broken connection.
                 state.pass_on_broken_response(dispatch.call);
                 break_off_upstream(&mut state.live, dispatch.request)
             } else {

@@ -60,7 +60,8 @@ impl Attempt {
         }
     }
 
-    /// Records the whole body. A request that is no write can be a retry, but not a first attempt.
+    /// Records the whole body. Only a write is followed as a first attempt. But any request may be a retry, because a
+    /// retry that has lost its body may no longer match `--match`.
     pub(crate) fn set_body(&mut self, body: &Bytes, is_write: bool) {
         let Stage::Receiving { mut request, .. } = std::mem::replace(&mut self.stage, Stage::Ignored) else { return };
         request.body = body.clone();
@@ -74,7 +75,7 @@ impl Attempt {
         self.stage = Stage::Ignored;
     }
 
-    /// Records the reply, and passes it on. A broken one gives the client a reason to retry, whatever its status.
+    /// Records the reply, and passes it on. A reply whose body is cut off counts as a failure, whatever its status.
     pub(crate) fn end(mut self, reply: io::Result<Reply>) -> io::Result<Reply> {
         self.status = reply.as_ref().ok().filter(|reply| !is_broken(reply)).map(Reply::status);
         reply

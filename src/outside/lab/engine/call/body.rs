@@ -77,8 +77,12 @@ fn read_multipart(multipart: &Multipart<'_>) -> Option<Value> {
             _ => index.to_string(),
         };
         let value = match std::str::from_utf8(part.content) {
+            // Text fields that differ only by trailing line breaks count as equal.
             Ok(text) if !part.is_file() => text.trim_end_matches("\r\n").into(),
-            _ => digest(&[part.file_name.as_deref().unwrap_or_default().as_bytes(), part.content].concat()),
+            _ => {
+                let file_name = part.file_name.as_deref().unwrap_or_default();
+                digest(&[file_name.as_bytes(), part.content].concat())
+            }
         };
         fields.insert(name, value);
     }

@@ -60,6 +60,7 @@ impl State {
         let mut warnings = Vec::new();
         warnings.extend(self.unmatched_writes_warning());
         warnings.extend(self.latency_warning());
+        // A shortfall is a reason why the run tested too little, such as a fault that only hit a login.
         if let Some(shortfall) = judgement.shortfall {
             warnings.push(format!("{}.", capital(&shortfall.reason())));
         }
@@ -87,7 +88,7 @@ impl State {
         warnings
     }
 
-    /// `--key` has an effect if it names a task, or the place of an idempotency key that counted.
+    /// Warns if `--key` matched nothing: neither a field that names a task, nor the place of an idempotency key.
     fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
         let name = options.key.as_ref()?;
         let is_used = self.evidence.as_ref()?.ledger.has_named_task() || self.current.key_places.has_place_named(name);
@@ -139,7 +140,9 @@ fn several_kinds_warning(options: &Options) -> String {
 fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options) -> Option<String> {
     let shown = list_first_few(untested_tasks)?;
     let tasks = counted(untested_tasks.len(), "task");
-    let remedy = if setup.when != FaultSchedule::AsPlanned {
+    // A fault recurs on every n-th request, as with `--every`, or by chance.
+    let is_fault_recurring = setup.when != FaultSchedule::AsPlanned;
+    let remedy = if is_fault_recurring {
         "Inject the fault more often, or use a scenario,"
     } else if options.has_explicit_match {
         "Use --every or a scenario"

@@ -8,7 +8,7 @@ use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::text::capital;
 use serde_json::Value;
 
-use super::{KeyPlace, Matching};
+use super::{KeyPlace, NameMatching};
 use crate::evidence::{fields, payload};
 use crate::http::client::header_pairs;
 
@@ -21,14 +21,14 @@ pub(crate) struct KeySources<'a> {
 }
 
 impl KeySources<'_> {
-    /// The value of the header, field or query parameter that `--key` names.
+    /// The value of the header, field or query parameter that `--key` names. It identifies a task, as an order ID does.
     pub(in crate::lab::engine) fn task_name(self, name: &str) -> Option<String> {
         let in_header = self.header(|other| other.eq_ignore_ascii_case(name)).map(|(_, value)| value.to_owned());
         in_header.or_else(|| payload::find_field(self.payload, name)).or_else(|| payload::find_field(self.query, name))
     }
 
     /// The value in a place, and where exactly it was.
-    pub(super) fn read(self, place: &KeyPlace, matching: Matching) -> Option<(KeyPlace, String)> {
+    pub(super) fn read(self, place: &KeyPlace, matching: NameMatching) -> Option<(KeyPlace, String)> {
         match place {
             KeyPlace::Header(name) => {
                 let (_, value) = self.header(|other| other.eq_ignore_ascii_case(name))?;
@@ -79,22 +79,22 @@ fn read_usual_field(tree: &Value) -> Option<(String, String)> {
 }
 
 /// The dotted path to the field `name`, and its value.
-fn read_field(tree: &Value, name: &str, matching: Matching) -> Option<(String, String)> {
+fn read_field(tree: &Value, name: &str, matching: NameMatching) -> Option<(String, String)> {
     // `metadata[key]`, `metadata.key` and `/metadata/key` have the same steps.
     let mut steps = name.split(['[', ']', '.', '/']).filter(|step| !step.is_empty());
 
     match matching {
-        Matching::Exact => {
+        NameMatching::Exact => {
             let value = non_empty_text(tree.get(name)?)?;
             Some((name.to_owned(), value))
         }
-        Matching::Path | Matching::LastResort => {
+        NameMatching::Path => {
             // A field may itself be called `metadata.key`, so try the whole name before its steps.
             let field = child(tree, name).or_else(|| steps.clone().try_fold(tree, child))?;
             let path = steps.collect::<Vec<_>>().join(".");
             Some((path, non_empty_text(field)?))
         }
-        Matching::AnyDepth => {
+        NameMatching::AnyDepth => {
             // `find_field` does not say where the value was, so a second search finds its path.
             let value = payload::find_field(tree, name)?;
             let last_step = steps.next_back()?;

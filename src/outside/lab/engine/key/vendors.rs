@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::sources::unquote;
-use super::{KeyPlace, KeyRule, KeySources, Matching};
+use super::{KeyPlace, KeyRule, KeySources, NameMatching};
 use crate::http::ApiError;
 use crate::http::key::KEY_BYTES_MAX;
 
@@ -44,7 +44,7 @@ impl From<Entry> for VendorRule {
             places.extend(entry.fields.into_iter().map(KeyPlace::Query));
         }
         Self {
-            rule: KeyRule { places, matching: Matching::Exact },
+            rule: KeyRule { places, matching: NameMatching::Exact, prefers_usual_places: false },
             bytes_max: entry.max_length.unwrap_or(KEY_BYTES_MAX),
             allows_unicode: entry.unicode,
         }
@@ -78,6 +78,7 @@ impl VendorRule {
     }
 
     /// Refuses a request whose key is empty, too long or has a forbidden character, or that has two keys.
+    /// `self` is `'static` because an `ApiError` borrows the name of the key's place.
     pub(crate) fn validate(&'static self, request: KeySources<'_>) -> Result<(), ApiError> {
         let mut keys = BTreeSet::new();
         for place in &self.rule.places {
@@ -116,7 +117,7 @@ impl VendorRule {
     }
 }
 
-/// `None` if the field is absent. A value that is no text reads as empty, and so as invalid.
+/// `None` if the field is absent. A value that is not a string reads as empty, and so as invalid.
 fn text_of(field: &Value) -> Option<&str> {
     match field {
         Value::Null => None,

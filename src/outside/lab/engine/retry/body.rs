@@ -76,6 +76,7 @@ fn whole_body_defect(
         });
     }
 
+    // A multipart body looks unfinished if it was cut short, but also if its header names the wrong boundary.
     let is_unfinished_multipart = Multipart::read(first.headers(), first_decoded)
         .is_some_and(|multipart| multipart.is_complete)
         && Multipart::read(retry.headers(), retry_decoded).is_some_and(|multipart| !multipart.is_complete);
@@ -107,9 +108,12 @@ fn compare_contents(
 
     let is_json = |body: &[u8]| Node::of_json(body).is_some();
     let has_same_type = first.media_type() == retry.media_type();
-    // The first body was JSON and the retry claims the same type, but is neither JSON nor a piece of that body.
-    if has_same_type && !is_cut_short(first_decoded, retry_decoded) && !is_json(retry_decoded) && is_json(first_decoded)
-    {
+    // The retry claims the same type and is not just cut short, yet it is not JSON although the first body was.
+    let is_garbled_json = has_same_type
+        && !is_cut_short(first_decoded, retry_decoded)
+        && !is_json(retry_decoded)
+        && is_json(first_decoded);
+    if is_garbled_json {
         return DefectDetail::Decoding(CONTENT_TYPE.to_string()).into();
     }
 
@@ -136,9 +140,9 @@ fn compare_contents(
 
     let defect = match &differences.defective {
         Some(field) if field.name == WHOLE_BODY => Some(DefectDetail::lost_body(sizes)),
-        Some(field) => Some(DefectDetail::Content { body: sizes, field: Some(field.clone()) }),
+        Some(field) => Some(DefectDetail::LostContent { body: sizes, field: Some(field.clone()) }),
         None if differences.missing.is_empty() => None,
-        None => Some(DefectDetail::Fields(differences.missing.clone())),
+        None => Some(DefectDetail::MissingFields(differences.missing.clone())),
     };
     BodyComparison { defect, differences }
 }

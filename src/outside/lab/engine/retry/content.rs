@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::evidence::{fields, json_size, payload};
 use crate::http::multipart::Multipart;
 
-/// A longer name shows that a body with `=` in it is no form.
+/// A longer name shows that a body with `=` in it is not a form.
 const NAME_BYTES_MAX: usize = 200;
 /// What a client sends in place of a value that it has lost, such as `undefined` in JavaScript and `None` in Python.
 const BLANK_TEXTS: [&str; 6] = ["", "{}", "[]", "null", "undefined", "None"];
@@ -75,7 +75,7 @@ impl Node {
             if name.is_empty() || name.len() > NAME_BYTES_MAX || name.contains(char::is_whitespace) {
                 return None;
             }
-            // Base64 may end with `=`, which is no value.
+            // Base64 may end with `=`, which is not a value.
             has_value |= !value.trim_matches('=').is_empty();
         }
         if has_value { Some(Self::of_query(text)) } else { None }

@@ -15,7 +15,7 @@ pub(crate) struct RetryDefect {
     detail: DefectDetail,
 }
 
-/// The defects that have different causes.
+/// The kinds of defect, one for each likely cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DefectKind {
     /// The body, a file or a value is empty or cut short.
@@ -43,7 +43,7 @@ pub(crate) enum DefectKind {
 /// an empty body also lacks the key that was in it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DefectDetail {
-    Content {
+    LostContent {
         body: Sizes,
         /// The field that lost content. `None` if the body as a whole did.
         field: Option<DefectiveField>,
@@ -52,7 +52,7 @@ pub(super) enum DefectDetail {
     Key(KeyPlace),
     /// The header that does not describe the body.
     Decoding(String),
-    Fields(Vec<String>),
+    MissingFields(Vec<String>),
     Query(Vec<String>),
     Header(String),
     /// The retry's own path, which repeats a part of the first attempt's.
@@ -81,7 +81,7 @@ impl Sizes {
 impl DefectDetail {
     /// The body as a whole is empty or cut short.
     pub(super) const fn lost_body(sizes: Sizes) -> Self {
-        Self::Content { body: sizes, field: None }
+        Self::LostContent { body: sizes, field: None }
     }
 
     /// Whether two correct requests for different tasks can differ in this way.
@@ -91,11 +91,11 @@ impl DefectDetail {
 
     pub(super) const fn kind(&self) -> DefectKind {
         match self {
-            Self::Content { .. } => DefectKind::Content,
+            Self::LostContent { .. } => DefectKind::Content,
             Self::EncodedTwice => DefectKind::EncodedTwice,
             Self::Key(_) => DefectKind::Key,
             Self::Decoding(_) => DefectKind::Decoding,
-            Self::Fields(_) => DefectKind::Fields,
+            Self::MissingFields(_) => DefectKind::Fields,
             Self::Query(_) => DefectKind::Query,
             Self::Header(_) => DefectKind::Header,
             Self::Path(_) => DefectKind::Path,
@@ -117,7 +117,7 @@ impl RetryDefect {
     pub(crate) fn reason(&self) -> String {
         let list = |names: &[String]| names.iter().map(|name| masked(name)).collect::<Vec<_>>().join(", ");
         let what = match &self.detail {
-            DefectDetail::Content { body, field } => {
+            DefectDetail::LostContent { body, field } => {
                 let field = field.as_ref().map(|field| format!(", and {}", field.describe())).unwrap_or_default();
                 format!("lost its body: it had {}{field}", body.describe("byte"))
             }
@@ -126,7 +126,7 @@ impl RetryDefect {
                 format!("dropped the idempotency key that was in {}", place.describe(Protocol::Http))
             }
             DefectDetail::Decoding(header) => format!("had a body that cannot be decoded as its {header} header says"),
-            DefectDetail::Fields(names) => format!("lost {} from its body", list(names)),
+            DefectDetail::MissingFields(names) => format!("lost {} from its body", list(names)),
             DefectDetail::Query(names) => format!("lost {} from its query", list(names)),
             DefectDetail::Header(name) => format!("lost its {} header", masked(name)),
             DefectDetail::Path(path) => format!("went to another path, {}", masked(path)),
@@ -154,6 +154,7 @@ impl DefectKind {
 }
 
 /// A retry that went to another path. That alone fails no run, because a client may fall back to another endpoint.
+/// Only a path that repeats its own segments is also a defect, [`DefectKind::Path`].
 #[derive(Clone, Debug)]
 pub(crate) struct PathChange {
     route: String,
@@ -183,7 +184,7 @@ impl DefectiveField {
     }
 }
 
-/// The first fields and parameters that differ, as a report may show them.
+/// Up to `NAMES_MAX` fields and parameters that differ, as a report may show them.
 pub(super) fn changed_names(body: &Differences, query: &Differences) -> Vec<String> {
     let parameters = query.changed.iter().map(|name| format!("the query's {}", masked(name)));
     body.changed.iter().map(|name| masked(name)).chain(parameters).take(NAMES_MAX).collect()

@@ -29,13 +29,13 @@ const KEPT_PERCENT_MIN: usize = 75;
 
 #[derive(Debug, Default)]
 pub(super) struct Differences {
-    /// The first fields that the retry does not have.
+    /// Up to `NAMES_MAX` fields that the retry does not have.
     pub missing: Vec<String>,
     /// The first field that is still there, but without all of its content.
     pub defective: Option<DefectiveField>,
     /// The first field that repeats its content, as `["ann", "ann"]` does after `["ann"]`. It may be [`WHOLE_BODY`].
     pub repeated: Option<String>,
-    /// The first fields that have another value, or are new.
+    /// Up to `NAMES_MAX` fields that have another value, or are new.
     pub changed: Vec<String>,
     /// Whether any value changed. `changed` can still be empty, if the body has no fields.
     pub has_change: bool,
@@ -174,11 +174,12 @@ impl Differences {
         let sizes = Sizes::of(first, retry);
         // A number that is a piece of another, as 1000000 is of 10000000, is just another value.
         let is_number = first.iter().all(|byte| byte.is_ascii_digit() || *byte == b'.');
+        // A field that identifies no task, such as a remark or a timestamp, may get shorter in a correct retry.
         let may_be_cut = field.may_identify_task() && !is_number && first.len() >= CUT_TEXT_BYTES_MIN;
         if may_be_cut && (is_cut_short(first, retry) || is_base64_cut_short(first, retry)) {
             return self.add_defect(field, FieldDefect::CutText(sizes));
         }
-        // A much shorter text that is no piece of the first may belong to another task, so it is a change as well.
+        // A much shorter text that is not part of the first may belong to another task, so it is a change as well.
         if may_be_cut && first.len() >= CONTENT_BYTES_MIN && has_shrunk(sizes) {
             self.add_defect(field, FieldDefect::CutText(sizes));
         }
@@ -193,7 +194,7 @@ impl Differences {
         if is_cut_short(first, retry) {
             return self.add_defect(field, FieldDefect::CutFile(sizes));
         }
-        // A smaller file that is no piece of the first may belong to another task, so it is a change as well.
+        // A smaller file that is not part of the first may belong to another task, so it is a change as well.
         if has_shrunk(sizes) || has_only_deletions(first, retry) {
             self.add_defect(field, FieldDefect::CutFile(sizes));
         }

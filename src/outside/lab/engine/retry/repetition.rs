@@ -1,7 +1,7 @@
 //! Recognises a retry that was built on top of the first attempt, and so has some of its values twice.
 //!
 //! For example, a client appends its parameters to the same URL before each attempt, so `?to=ann` becomes
-//! `?to=ann&to=ann`.
+//! `?to=ann&to=ann`. A [`Node`] is one value of a parsed query or body, which may be JSON, a form or XML.
 
 use std::collections::{HashMap, HashSet};
 

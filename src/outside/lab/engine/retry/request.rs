@@ -9,6 +9,9 @@
 //! | `POST /orders` without a key | `NoKeyOnSamePath` |
 //! | `POST /orders` with `k2` | `NewKeyOnSamePath` |
 //! | `POST /orders/cancel` with `k1`, or `PUT /orders` | None |
+//! | `POST /orders` with `k2`, but the same task name | `SamePathAndTask` |
+//!
+//! A *task name* is the value of the field that the user names with `--key`, such as an order's ID.
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
@@ -64,7 +67,7 @@ pub(in crate::lab::engine) enum TaskCount {
 /// `/api/api/orders` counts as the same path as `/api/orders`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pairing {
-    /// They have the same path, and the same idempotency key or `--key` value.
+    /// They have the same path, and the same idempotency key or task name.
     SamePathAndTask,
     SameKeyOnAnotherPath,
     /// They have the same path, and at least one has no key.
@@ -117,7 +120,7 @@ impl SentRequest {
         if is_merge_patch || self.head.method == Method::PATCH { NullMeaning::Deletion } else { NullMeaning::Absent }
     }
 
-    /// The change, if `later` may be a retry of this request on another path. The body of `later` is not needed.
+    /// The change, if `later` may be a retry of this request on another path. The body of `later` may still be unread.
     pub(in crate::lab::engine) fn path_change(&self, later: &Self, hints: &TaskHints<'_>) -> Option<PathChange> {
         let has_moved = match self.pair_with(later, hints)? {
             Pairing::SameKeyOnAnotherPath => true,
@@ -141,8 +144,7 @@ impl SentRequest {
             return None;
         }
         let [first, retry] = [self, later].map(|request| request.features(hints));
-        // A task's name is the value of the field that `--key` names. For names and keys, `None` means that one of the
-        // requests has none to compare.
+        // For names and keys, `None` means that one of the requests has none to compare.
         let has_same_task_name = first.identity.has_same_name(&retry.identity);
         let has_other_procedure = first.procedure.zip(retry.procedure).is_some_and(|(first, retry)| first != retry);
         if has_same_task_name == Some(false) || has_other_procedure {
@@ -172,6 +174,7 @@ impl SentRequest {
     /// Whether a request that differs from this one, and shares no key with it, is still its retry.
     pub(super) fn resembles(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
         let [first, retry] = [self, later].map(|request| request.features(hints).identity);
+        // Requests are of one kind if they have the same endpoint and field names.
         let is_only_task = hints.tasks == TaskCount::One && first.kind() == retry.kind();
         // Two keys that differ suggest two tasks, however similar the payloads are.
         let both_have_keys = first.has_same_key(&retry).is_some();

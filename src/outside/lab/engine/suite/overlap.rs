@@ -3,9 +3,9 @@
 //! A test begins with a reset and ends when it reads its result. A second reset alone proves nothing, because a test
 //! need not read its result. While an earlier test is still open, each of these is a sign of overlap:
 //!
-//! - A run's result is read twice. Overlapping tests always end this way.
+//! - A run's result is read twice. Overlapping tests always end this way, because both read the latest run.
 //! - A result is read although no request has arrived, or while a client is waiting.
-//! - A reset follows a failed request, so that its retry would arrive in the next run.
+//! - A reset comes while a client is waiting, or after a failed request whose retry would arrive in the next run.
 
 use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{EventKind, Payload, Response};
@@ -16,7 +16,7 @@ pub(in crate::lab) struct Overlap {
     open_tests: u32,
     /// Whether the current run began while another test was open.
     began_during_open_test: bool,
-    /// Whether the current run's result was read since its last fault was armed.
+    /// Whether the current run's result was read since its last fault was added.
     was_result_read: bool,
     is_detected: bool,
 }
