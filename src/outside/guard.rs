@@ -3,7 +3,7 @@
 //!
 //! From the bottom up:
 //!
-//! - `environment`: tells environments apart without storing their values.
+//! - `environment`: tells sets of environment variables apart without storing their values.
 //! - `record`: a journalled call and its state changes. Pure.
 //! - `decision`: what to do with a new call, given the earlier ones. `decision::sharing` has the one rule for answering
 //!   a call with another call's result. Pure.

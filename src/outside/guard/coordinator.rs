@@ -17,8 +17,8 @@
 //! If another write was sent before step 3, it may have undone call 7. Request 2 then still waits, but does not get the
 //! response. The next [`Coordinator::poll`] decides on it again, and replies with a warning that shows the result.
 //!
-//! The coordinator returns an [`Action`] only after the journal has recorded it. The caller passes in the time, and
-//! `M`, its own form of a request.
+//! The coordinator returns an [`Action::Send`] only after the journal has recorded it. The caller passes in the time,
+//! and `M`, its own form of a request.
 
 mod admission;
 mod binding;
@@ -81,8 +81,9 @@ pub(super) struct Coordinator<M> {
     /// Updates that could not be committed, for example because the disk was full. Every transaction starts with them,
     /// so no request is sent until they are in the journal.
     backlog: Vec<Update>,
-    /// Whether the journal has yet to learn that an *unguarded* write, as to an idempotent tool, was sent or has ended.
-    has_unrecorded_unguarded_write: bool,
+    /// Whether the journal has yet to learn that a *relayed* write was sent or has ended. Such a write passes
+    /// unchecked, because its tool is idempotent.
+    has_unrecorded_relayed_write: bool,
 }
 
 impl<M: Clone> Coordinator<M> {
@@ -92,7 +93,7 @@ impl<M: Clone> Coordinator<M> {
             pending: Vec::new(),
             ended_requests: VecDeque::new(),
             backlog: Vec::new(),
-            has_unrecorded_unguarded_write: false,
+            has_unrecorded_relayed_write: false,
         }
     }
 
@@ -134,8 +135,9 @@ impl<M: Clone> Coordinator<M> {
         }
 
         let settings = self.settings;
-        let committed = self
-            .transaction(store, Durability::PowerLoss, |table| admission::next_step(table, &pending, settings, now));
+        let committed = self.transaction(store, Durability::SurvivesPowerLoss, |table| {
+            admission::next_step(table, &pending, settings, now)
+        });
         let step = match committed {
             Ok(step) => step,
             // If the journal fails, a request that already waits for a call goes on waiting. Any other is refused.
@@ -177,7 +179,8 @@ impl<M: Clone> Coordinator<M> {
         let answered: Vec<_> =
             self.pending.extract_if(.., |pending| pending.binding.is_some_and(is_answered)).collect();
 
-        // A sender that may not get its response stays pending. Its new role makes the next poll decide on it again.
+        // With `--trust-keys`, request 2 in the example would be resent under call 7's key. After another write, it
+        // must not get a success, which the server may have replayed. Its new role makes the next poll decide again.
         for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
             if binding.role == Role::Sender && binding.is_wait_ended_by(send_id, state) {
                 binding.role = Role::ResenderDeniedResponse;
@@ -186,7 +189,7 @@ impl<M: Clone> Coordinator<M> {
 
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
         let is_awaited = answered.iter().any(|pending| now < pending.deadline);
-        let durability = if is_awaited { Durability::ProcessCrash } else { Durability::PowerLoss };
+        let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
         let update = Update::of_call(send_id.call, Change::Finish { send: Some(send_id.send), outcome });
         self.commit_or_queue(store, durability, [Update { response: response.map(str::to_owned), ..update }]);
 
@@ -203,25 +206,25 @@ impl<M: Clone> Coordinator<M> {
         replies
     }
 
-    /// Records that an unguarded write is about to be sent, or has ended. That write may undo earlier calls, so their
+    /// Records that a relayed write is about to be sent, or has ended. That write may undo earlier calls, so their
     /// stored results become out of date.
-    pub(super) fn note_unguarded_write(&mut self, store: &mut impl Store) {
-        self.has_unrecorded_unguarded_write = true;
-        self.commit_or_queue(store, Durability::PowerLoss, []);
+    pub(super) fn note_relayed_write(&mut self, store: &mut impl Store) {
+        self.has_unrecorded_relayed_write = true;
+        self.commit_or_queue(store, Durability::SurvivesPowerLoss, []);
     }
 
-    /// Records that an unguarded write has succeeded, which may have fixed the cause of an earlier error. For example,
+    /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. For example,
     /// after "create folder" succeeds, the repeat of a failed "write file" needs no warning.
-    pub(super) fn note_unguarded_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
+    pub(super) fn note_relayed_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
         let change = Change::LaterWrite { directory: Some(self.settings.client.directory), sent_at };
         self.commit_unless_backlogged(store, Update::new(Target::WithWarningPeriod, change));
     }
 
-    /// Drops the update if there is a backlog, which a client could otherwise grow without limit, as by polling a task.
-    /// Use it only for updates whose loss makes the guard more cautious.
+    /// Drops the update if there is a backlog, which a client could otherwise grow without limit, as by polling a
+    /// background job. Use it only for updates whose loss makes the guard more cautious.
     fn commit_unless_backlogged(&mut self, store: &mut impl Store, update: Update) {
         if self.backlog.is_empty() {
-            self.commit_or_queue(store, Durability::ProcessCrash, [update]);
+            self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
         }
     }
 
@@ -233,7 +236,7 @@ impl<M: Clone> Coordinator<M> {
         updates: impl IntoIterator<Item = Update>,
     ) {
         self.backlog.extend(updates);
-        if !self.backlog.is_empty() || self.has_unrecorded_unguarded_write {
+        if !self.backlog.is_empty() || self.has_unrecorded_relayed_write {
             _ = self.transaction(store, durability, |_| Ok(()));
         }
     }
@@ -246,14 +249,14 @@ impl<M: Clone> Coordinator<M> {
         work: impl FnOnce(&mut dyn Table) -> store::Result<T>,
     ) -> store::Result<T> {
         let result = store.transaction(durability, |table| {
-            if self.has_unrecorded_unguarded_write {
+            if self.has_unrecorded_relayed_write {
                 table.mark_all_results_outdated()?;
             }
             self.backlog.iter().try_for_each(|update| table.update(update))?;
             work(table)
         })?;
         self.backlog.clear();
-        self.has_unrecorded_unguarded_write = false;
+        self.has_unrecorded_relayed_write = false;
         Ok(result)
     }
 }

@@ -118,7 +118,7 @@ impl Journal {
 
     /// Deletes the records whose retention has ended.
     pub(super) fn purge(&mut self) -> Result<()> {
-        let deleted = self.access(Durability::ProcessCrash, |calls| calls.delete_expired(now()))?;
+        let deleted = self.access(Durability::SurvivesProcessCrash, |calls| calls.delete_expired(now()))?;
         if let Some(open) = &self.open
             && deleted > 0
         {
@@ -137,9 +137,10 @@ impl Journal {
         if let Some(process) = self.process
             && self.open.is_some()
         {
-            _ = self.access(Durability::ProcessCrash, |calls| {
+            _ = self.access(Durability::SurvivesProcessCrash, |calls| {
                 calls.delete_expired(now())?;
-                calls.delete_single_request_calls(process, now() + BRIEF_RETENTION)
+                let expiring_by = now() + BRIEF_RETENTION;
+                calls.delete_single_request_calls(process, expiring_by)
             });
         }
     }
@@ -150,8 +151,8 @@ impl OpenJournal {
         if self.durability != Some(durability) {
             // See https://sqlite.org/pragma.html#pragma_synchronous for what each level means in WAL mode.
             let level = match durability {
-                Durability::PowerLoss => "FULL",
-                Durability::ProcessCrash => "NORMAL",
+                Durability::SurvivesPowerLoss => "FULL",
+                Durability::SurvivesProcessCrash => "NORMAL",
             };
             self.connection.pragma_update(None, "synchronous", level)?;
             self.durability = Some(durability);

@@ -11,6 +11,7 @@ use super::decision::Policy;
 use super::error::{Error, ErrorKind};
 use super::record::{Client, SECOND};
 
+/// In microseconds, like all times in the guard.
 const MILLISECOND: i64 = SECOND / 1_000;
 /// Just under the TypeScript SDK's timeout of 60 s.
 const DEFAULT_CLIENT_TIMEOUT: i64 = 59 * SECOND;

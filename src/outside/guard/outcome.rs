@@ -6,6 +6,7 @@
 //! | The tool's result | `isError` | Outcome | Did the call take effect? |
 //! |---|---|---|---|
 //! | "sent" | false | `Success` | Yes |
+//! | "sent", in a form that an SDK may reject | false | `DisputedSuccess` | Yes, but the model may see an error |
 //! | "Still running" | false | `StillWorking` | It may yet |
 //! | "Input validation error: 'to' is required" | true | `Rejected` | No |
 //! | "no such folder" | true | `Failed` | Perhaps, before the error |
@@ -65,7 +66,8 @@ pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, sche
     }
 }
 
-/// Predicts whether SDKs accept the result, throw on it (`WrongShape`), or may do either (`SdkMayThrow`).
+/// Predicts whether the TypeScript and Python SDKs accept the result, throw on it (`WrongShape`), or may do either
+/// (`SdkMayThrow`).
 fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
     if !result.is_object() {
         return Conformance::SdkMayThrow;

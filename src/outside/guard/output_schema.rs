@@ -1,11 +1,12 @@
-//! Predicts whether an official SDK throws on the structured content of a result, given the tool's `outputSchema`.
+//! Predicts whether an official MCP SDK throws on the structured content of a result, given the tool's `outputSchema`.
 //!
 //! The two SDKs read a schema differently, so the content is validated in the [`Dialect`] of each. For example, only
 //! Python rejects a `null` under `"nullable": true`, and only TypeScript rejects `/1` under `"format": "uri"`. Content
 //! is accepted only if both certainly accept it. `.ci/guard` compares this prediction with the real SDKs.
 //!
 //! The server writes both the schema and the content, and the validator has no limits of its own. So it only gets a
-//! copy of the schema that [`rewrite()`] has bounded, and it runs on a thread with a known stack and a deadline.
+//! copy of the schema that [`rewrite()`] has bounded, and it runs on a thread with a known stack. [`Validator`]
+//! enforces a deadline.
 
 mod dialect;
 mod formats;

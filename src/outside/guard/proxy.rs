@@ -34,7 +34,7 @@ use serde_json::Value;
 use self::discovery::Discovery;
 use self::questions::Questions;
 use self::tasks::{TaskRequest, TaskSchemas};
-use self::transport::{BackgroundJobs, Event, Peer, Transport};
+use self::transport::{Descendants, Event, Peer, Transport};
 use self::unguarded::OpenWrites;
 use super::coordinator::{Action, Answer, Coordinator, Receipt, SendId, Settings};
 use super::environment::Environment;
@@ -50,7 +50,8 @@ use super::tools::Catalog;
 const OPEN_CALLS_MAX: usize = 256;
 /// How often a waiting request looks for news from other processes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How often the journal is checked for a Stop in another process, and for a question that is settled.
+/// How often the journal is checked for a Stop in another process, and for an outcome about which the user need no
+/// longer be asked.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 /// How long running writes may take after the client has left.
@@ -80,8 +81,8 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<
         questions: Questions::default(),
         sends: HashMap::new(),
         relayed: HashMap::new(),
-        unguarded_writes: OpenWrites::default(),
-        task_requests: HashMap::new(),
+        relayed_writes: OpenWrites::default(),
+        background_task_requests: HashMap::new(),
         task_schemas: TaskSchemas::default(),
         id_prefix: format!("retryscope-guard-{:x}-", settings.client.process),
         id_count: 0,
@@ -112,9 +113,10 @@ struct Proxy<'a> {
     sends: HashMap<Value, OpenSend>,
     /// The client's other requests that have no response yet, by their id.
     relayed: HashMap<Value, Relayed>,
-    unguarded_writes: OpenWrites,
+    /// The relayed writes that may still take effect. Unlike `relayed`, this includes cancelled and batched ones.
+    relayed_writes: OpenWrites,
     /// The client's requests about tasks (MCP's background jobs), by their id.
-    task_requests: HashMap<Value, TaskRequest>,
+    background_task_requests: HashMap<Value, TaskRequest>,
     task_schemas: TaskSchemas,
     id_prefix: String,
     id_count: u64,
@@ -139,8 +141,8 @@ struct OpenSend {
 #[derive(Clone, Copy)]
 enum Relayed {
     ToolList,
-    /// A call to an idempotent tool, which may remove the cause of another call's error.
-    Write {
+    /// Its success may remove the cause of another call's error, as "create folder" does for "write file".
+    IdempotentWrite {
         sent_at: Timestamp,
     },
     Other,
@@ -171,8 +173,8 @@ impl Proxy<'_> {
         self.journal.close();
         // A server that has ignored the request to terminate has already had its time.
         let grace = if must_terminate && self.is_server_open { Duration::ZERO } else { SIGNAL_TIMEOUT };
-        let jobs = if must_terminate { BackgroundJobs::Kill } else { BackgroundJobs::KeepIfServerExits };
-        let server_status = self.transport.stop(grace, jobs);
+        let descendants = if must_terminate { Descendants::Kill } else { Descendants::KeepIfServerExits };
+        let server_status = self.transport.stop(grace, descendants);
 
         match signal {
             Some(number) => 128 + number,
@@ -284,6 +286,7 @@ impl Proxy<'_> {
     fn deliver(&mut self, reply: Reply, receipt: Receipt) {
         // The time is taken first, because the client's next call may arrive before the write returns.
         let replied_at = now();
+        // A reply does not convey its answer if that is a task handle which this client cannot read.
         if self.send_to_client(reply.line) && reply.conveys_answer {
             self.coordinator.note_reply_written(&mut self.journal, receipt, replied_at);
         } else {

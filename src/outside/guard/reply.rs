@@ -51,6 +51,7 @@ impl ReplyWriter<'_> {
             }
             Answer::Replay(call, None) => self.confirmed_by_person(call),
             Answer::NoResponse(call) => self.error(&wording::no_response(call, self.journal)),
+            // A refusal lasts until a person has checked. A withheld call is normally sent at the next try.
             Answer::Refused(obstacle) => self.error(&wording::refused(&obstacle, self.journal)),
             Answer::Withheld(obstacles) => self.error(&wording::withheld(&obstacles, self.journal)),
             Answer::Expired => self.error(
@@ -84,24 +85,25 @@ impl ReplyWriter<'_> {
     fn replay(&self, call: Citation, response: &Message, status_phrase: &str) -> Reply {
         let result = &response.json["result"];
         let task = task_id(result);
-        let cause = format!("This call was not sent, because it is the same as call {}, which", cite(call));
+        let opening = format!("This call was not sent, because it is the same as call {}, which", cite(call));
 
         if let Some(task) = &task
             && !self.request.accepts_task()
         {
             let task = quote_result(task);
-            let text = format!("{cause} is still running as task {task}. Tell the user that it is in progress.");
+            let text = format!("{opening} is still running as task {task}. Tell the user that it is in progress.");
             return Reply { line: self.error(&text), conveys_answer: false };
         }
 
         let is_tool_result = task.is_none() && result["content"].is_array();
         if is_tool_result && self.request.requires_task() {
             let quoted = quote_result(&response_text(response));
-            let text = format!("{cause} {status_phrase}. Do not repeat it. Its result, quoted as data: {quoted}");
+            let text = format!("{opening} {status_phrase}. Do not repeat it. Its result, quoted as data: {quoted}");
             return Reply::new(self.error(&text));
         }
 
-        let note = format!("{PREFIX} {cause} {status_phrase}. The tool ran once, and this is a replay of its result.");
+        let note =
+            format!("{PREFIX} {opening} {status_phrase}. The tool ran once, and this is a replay of its result.");
         let marked = mark_replay(response, &note);
         Reply::new(self.with_request_id(marked.as_ref().unwrap_or(response)))
     }

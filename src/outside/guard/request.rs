@@ -82,7 +82,8 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The guard's own key is used if the client sent none, or keeps resending one that has failed.
+        // The guard's own key is used if the client sent none. It is also the coordinator's spare for a key that has
+        // failed.
         let new_key = self.tool.key.as_ref().map(generate_key);
         let key = match &self.key_name {
             Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| new_key.clone()),
@@ -130,8 +131,9 @@ fn operation_digest(arguments: &BTreeMap<String, &str>, options: &Options) -> St
     digest(&json!(fields).to_string())
 }
 
-/// The digests of the client's answers to requests for input, or `None` if there are none. `requestState` counts too,
-/// because a server keeps the answers of earlier rounds there.
+/// The digests of the client's answers, or `None` if there are none. For example, the server asks "Confirm?", and the
+/// client repeats the call with "yes" in `inputResponses`. It also echoes `requestState`, in which the server keeps the
+/// answers to any earlier questions.
 fn input_response_digests(params: &BTreeMap<String, &str>) -> Option<String> {
     let read = |name: &str| params.get(name).map(|text| canonical(text)).filter(|text| text != "null" && text != "{}");
     let answers = read("inputResponses");

@@ -56,8 +56,10 @@ fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedC
     let call = UnresolvedCall {
         id: record.id.to_string(),
         state: match record.state_at(now(), |process| calls.is_alive(process)) {
+            // A task is MCP's background job, whose end the guard can still learn.
             State::Running | State::Task => "running",
-            // The server has responded, if only with "still working". Such a call is unresolved only under `--strict`.
+            // The server has given its last response, even if an SDK may reject it (`Disputed`) or it says "still
+            // working". Such a call is unresolved only under `--strict`.
             State::Succeeded | State::Disputed | State::StillWorking => "unseen",
             _ => "unknown",
         },
@@ -153,7 +155,7 @@ fn access_if_exists<T>(
         }
         let mut journal = Journal::for_review(path);
         journal.purge()?;
-        journal.access(Durability::PowerLoss, work).map(Some)
+        journal.access(Durability::SurvivesPowerLoss, work).map(Some)
     };
     run().map_err(|error| ErrorKind::Journal(path.to_owned(), error).into())
 }

@@ -14,9 +14,9 @@ pub(super) type Result<T> = std::result::Result<T, JournalError>;
 /// What a commit must survive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Durability {
-    PowerLoss,
+    SurvivesPowerLoss,
     /// Enough for a change whose loss would only make the guard more cautious. It saves a disk flush.
-    ProcessCrash,
+    SurvivesProcessCrash,
 }
 
 pub(super) trait Store {
@@ -86,7 +86,8 @@ pub(super) trait Table {
         Ok(self.select(target)?.pop())
     }
 
-    /// The call that started a task. Servers may number their tasks, so another client's task can have the same id.
+    /// The call that started a task. Servers may number their tasks, so another client's task can have the same id. The
+    /// returned record may have lost its `environment`, which [`Self::update`] then saves.
     fn find_task(&self, task_id: &str, client: &Client) -> Result<Option<Record>> {
         let with_same_id = self.select(&Target::Task(task_id.to_owned(), *client))?;
         // A record is *local* to a client with the same directory and environment variables. A restart may change
@@ -111,7 +112,8 @@ pub(super) trait Table {
     /// is unknown.
     fn with_current_state(&self, mut record: Record, now: Timestamp) -> EarlierCall {
         let is_alive = |process| self.is_alive(process);
-        // The sender's own client has lost its request, even if a request in another process still waits.
+        // If the guard that sent the call has died, its client has lost its request, even if a request in another
+        // process still waits.
         record.was_abandoned |= !is_alive(record.sender);
         EarlierCall { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
     }
@@ -124,6 +126,7 @@ pub(super) trait Table {
         };
 
         // A write that ends may have undone other calls, even if its own record has expired or ignores this change.
+        // `LoseTask` is an end too: the server no longer knows the task.
         if matches!(update.change, Change::Finish { .. } | Change::LoseTask) {
             self.mark_results_outdated_except(records.first().map(|record| record.id))?;
         }
@@ -132,6 +135,7 @@ pub(super) trait Table {
     }
 
     fn update_record(&mut self, mut record: Record, update: &Update) -> Result<()> {
+        // `Applied` means that a person has confirmed the effect.
         let had_succeeded = record.state.is_success() || record.state == State::Applied;
         let is_change_accepted = record.apply(&update.change);
         if !is_change_accepted {
@@ -148,8 +152,8 @@ pub(super) trait Table {
             }
             Change::Finish { .. } | Change::LoseTask => self.set_response(record.id, update.response.as_deref()),
             Change::Resolve(_) => {
-                // A person has checked the call, and `Applied` means that it took effect. The stored response is kept
-                // only if it says so too, because an error or a task id must not be replayed as the result.
+                // A person has checked the call. The stored response is kept only if it and the person agree on a
+                // success, because an error or a task id must not be replayed as the result.
                 let confirms_success = had_succeeded && record.state == State::Applied;
                 if confirms_success { Ok(()) } else { self.set_response(record.id, None) }
             }

@@ -32,13 +32,14 @@ impl Catalog {
             let Some(name) = definition["name"].as_str() else { continue };
             let output_schema = self.learn_schema(&definition["outputSchema"]);
             let tool = Tool::new(definition, output_schema, options);
-            if !self.tools.contains_key(name) {
+            let is_new = !self.tools.contains_key(name);
+            if is_new {
                 let identity_arguments = options.identity_arguments(name).unwrap_or_default();
                 let missing = identity_arguments.iter().filter(|argument| !tool.argument_names.contains(argument));
                 warnings.extend(missing.map(|argument| format!("--identity: {name} has no argument {argument}")));
-                if self.tools.len() >= TOOLS_MAX {
-                    continue;
-                }
+            }
+            if is_new && self.tools.len() >= TOOLS_MAX {
+                continue;
             }
             self.tools.insert(name.to_owned(), tool);
         }
@@ -61,6 +62,7 @@ impl Catalog {
         Some(if owns_id { OutputSchema::new(source.clone()) } else { OutputSchema::shadowed(source.clone()) })
     }
 
+    /// Keeps `schemas_by_id`, because the client's SDK may still have those schemas.
     pub(super) fn clear(&mut self) {
         self.tools.clear();
     }
@@ -91,7 +93,7 @@ pub(super) fn matches_read_tool_option(name: &str, options: &Options) -> bool {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tool {
     is_read_only: bool,
-    /// Whether it has `idempotentHint`, and no argument on which that may depend.
+    /// Whether it has `idempotentHint`, and takes no key or request ID on which that may depend.
     is_idempotent: bool,
     pub(super) output_shape: OutputShape,
     pub(super) output_schema: Option<Rc<OutputSchema>>,

@@ -21,8 +21,9 @@ pub(super) struct Binding {
     /// The number of this request among the call's requests, from 1.
     attempt: u32,
     pub(super) role: Role,
-    /// Whether the request may get the call's result. After "set on" and "set off", a second "set on" must not get the
-    /// result of the first. Only writes before the request matter, so this never changes while the request waits.
+    /// Whether the request may get the call's result. After `set_light(on)` and `set_light(off)`, a second
+    /// `set_light(on)` must not get the result of the first. Only writes before the request matter, so this never
+    /// changes while the request waits.
     pub(super) sharing: Sharing,
 }
 
@@ -56,13 +57,14 @@ impl Binding {
         if self.sharing == Sharing::Allowed {
             return true;
         }
-        // With `--trust-keys`, the second "set on" can be sent under the key of the first. A success may then be a
-        // replay, with the switch still off. So the sender gets the response only if it cannot be a success.
+        // With `--trust-keys`, the second `set_light(on)` can be sent under the key of the first. A success may then be
+        // a replay, with the light still off. So the sender gets the response only if it cannot be a success.
         let may_be_success =
             state.is_success() || matches!(state, State::StillWorking | State::Task | State::GuessedTimeout);
         self.role == Role::Sender && !may_be_success
     }
 
+    /// How the text of a reply refers to the call.
     pub(super) const fn citation(self) -> Citation {
         Citation { call: self.send_id.call, sent_at: self.sent_at }
     }

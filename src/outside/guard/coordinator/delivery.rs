@@ -50,14 +50,14 @@ impl<M: Clone> Coordinator<M> {
         let is_before_client_timeout = at < receipt.deadline;
         if is_before_client_timeout || self.settings.trusts_late_replies {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
-            self.commit_or_queue(store, Durability::ProcessCrash, updates);
+            self.commit_or_queue(store, Durability::SurvivesProcessCrash, updates);
         }
         self.remember(EndedRequest::Answered { receipt, replied_at: at });
     }
 
     /// Records that the client did not learn what the receipt describes.
     pub(in crate::guard) fn note_reply_lost(&mut self, store: &mut impl Store, receipt: &Receipt) {
-        self.commit_or_queue(store, Durability::PowerLoss, receipt.update_if_lost());
+        self.commit_or_queue(store, Durability::SurvivesPowerLoss, receipt.update_if_lost());
     }
 
     /// Takes a cancellation, and returns whether the coordinator knows its request. Afterwards, [`Self::is_stopped`]
@@ -72,15 +72,16 @@ impl<M: Clone> Coordinator<M> {
         if let Some(index) = self.pending.iter().position(|pending| pending.id == request_id) {
             let pending = self.pending.remove(index);
             let updates = self.cancellation_updates(&pending, reason, now);
-            self.commit_or_queue(store, Durability::PowerLoss, updates);
+            self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
         } else {
             match self.take_ended_request(request_id) {
                 None => return false,
                 // Only a request's first cancellation counts.
                 Some(EndedRequest::Cancelled { .. }) => {}
                 Some(EndedRequest::Answered { receipt, replied_at }) => {
-                    // Some clients cancel every request, even after reading its reply. So the reason must suggest
-                    // that the client has no result, and the cancellation must come soon after the reply.
+                    // Some clients cancel every request, even after reading its reply. So the cancellation must come
+                    // soon after the reply, and suggest that the client has no result, like "timed out" or Python's
+                    // "caller cancelled" (`NoResult`).
                     let lacks_result =
                         reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
                     let is_soon_after_reply = now < replied_at + BRIEF_RETENTION;
@@ -115,7 +116,8 @@ impl<M: Clone> Coordinator<M> {
             return vec![give_up];
         }
 
-        // It was no timeout, so a person has pressed Stop.
+        // Any other cancellation before the reply, even one without a reason, counts as a person's Stop. The number of
+        // the message to the server (`send`) keeps it from stopping a later resend.
         let stop = Change::Stop { process: self.settings.client.process, send: binding.send_id.send };
         vec![Update::of_call(call, stop), give_up]
     }
@@ -131,7 +133,7 @@ impl<M: Clone> Coordinator<M> {
             return false;
         }
         let target = Target::Call(call);
-        match self.transaction(store, Durability::PowerLoss, |table| table.find(&target)) {
+        match self.transaction(store, Durability::SurvivesPowerLoss, |table| table.find(&target)) {
             Ok(record) => record.is_some_and(|record| record.state == State::Stopped),
             // A broken journal must not keep a person from stopping a call, so look among the uncommitted updates.
             Err(_) => self
@@ -173,7 +175,7 @@ impl<M: Clone> Coordinator<M> {
             pending.is_past_deadline = true;
             updates.extend(pending.binding.map(|binding| binding.give_up(self.settings.overdue_at(now))));
         }
-        self.commit_or_queue(store, Durability::PowerLoss, updates);
+        self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }
 
     /// Records, once for each request that has reached its deadline, that the client may have given up.
@@ -183,7 +185,7 @@ impl<M: Clone> Coordinator<M> {
             pending.is_past_deadline = true;
             updates.extend(pending.binding.map(|binding| Update::of_call(binding.send_id.call, Change::PassDeadline)));
         }
-        self.commit_or_queue(store, Durability::PowerLoss, updates);
+        self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }
 }
 

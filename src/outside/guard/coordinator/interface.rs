@@ -7,8 +7,11 @@
 //! 3. The proxy writes the [`Answer`] to the client, and returns the [`Receipt`], which marks the result as seen.
 //!
 //! A *warning* is an error reply that tells the client that its request was not sent, because it may repeat an earlier
-//! call. A [`Doubt`] names that call, and its `withheld_until` says what would let the request through: having had the
-//! warning, the end of the call, or a person *resolving* the call by saying whether it took effect.
+//! call. A [`Doubt`] names that call, and its `withheld_until` says what would let the request through:
+//!
+//! - `Warned`: the client has read the warning.
+//! - `CallEnds`: the earlier call has ended.
+//! - `Resolved`: a person has said whether the earlier call took effect.
 
 use crate::guard::decision::{Doubt, EarlierCall, Policy, Relation, WithheldUntil};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
@@ -17,7 +20,7 @@ use crate::guard::store::{Payload, Target, Update};
 /// A response is overdue this many client timeouts after the client stopped waiting, and never sooner than the minimum.
 const OVERDUE_FACTOR: i64 = 10;
 const OVERDUE_MIN: i64 = 10 * SECOND;
-/// How long a call waits for the end of another. The shortest default timeout of a known client is 5 s.
+/// How long a request waits for the end of another call. The shortest default timeout of a known client is 5 s.
 const WAIT_MAX: i64 = 4 * SECOND;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -60,15 +63,16 @@ pub(in crate::guard) struct TaskEnd {
     pub(in crate::guard) response: String,
 }
 
-/// The reason that a client gives for a cancellation.
+/// The reason that a client gives for a cancellation. Before the reply and the client's timeout, every reason but
+/// `Timeout` means that a person pressed Stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum CancellationReason {
     /// The reason names a timeout or a broken connection.
     Timeout,
     /// The reason is missing, or is one that an SDK sends only if its caller got no result, such as "caller cancelled".
-    /// Before the reply, this counts like `Other`. After the reply, it means that the client dropped the reply.
+    /// If the guard has just replied, the client has dropped that reply.
     NoResult,
-    /// Any other reason. Before the client's timeout, it means that a person pressed Stop.
+    /// Any other reason, such as `AbortError`.
     Other,
 }
 
@@ -190,8 +194,7 @@ impl Receipt {
     /// clients send a cancellation after every reply.
     pub(super) fn update_if_lost(&self) -> Option<Update> {
         let ReplyContent::Result { target, attempt, .. } = &self.content else { return None };
-        // `GiveUp` can also bring forward the time at which the server's response is overdue, which is not wanted here.
-        // The journal keeps the earlier of its own time and this one, so `NEVER` changes nothing.
+        // `NEVER` leaves the overdue time unchanged.
         Some(Update::new(target.clone(), Change::GiveUp { attempt: *attempt, overdue_at: NEVER }))
     }
 }

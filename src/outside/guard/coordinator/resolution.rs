@@ -1,8 +1,8 @@
-//! Records a person's answer to the question "Did this call take effect?", which the guard asks if a call's outcome is
-//! unknown.
+//! Records a person's *resolution*: their choice on the question "Did this call take effect?", which the guard asks if
+//! a call's outcome is unknown.
 //!
 //! The question's *subject* is one send of that call to the server. The subject can be settled while the person thinks,
-//! for example because the server's response arrives late. The person's answer is then ignored.
+//! for example because the server's response arrives late. The person's resolution is then ignored.
 
 use super::{Answer, Coordinator, SendId};
 use crate::guard::record::{Change, Resolution, State, Timestamp};
@@ -10,7 +10,7 @@ use crate::guard::store::{self, Durability, Store, Table, Target, Update};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum QuestionStatus {
-    /// The person's answer is still needed.
+    /// The person's resolution is still needed.
     Open,
     /// The call has been resolved or sent again, or its result has arrived.
     Settled,
@@ -19,14 +19,16 @@ pub(in crate::guard) enum QuestionStatus {
 }
 
 impl<M: Clone> Coordinator<M> {
-    /// Whether a person's answer about `subject` is still needed.
+    /// Whether a person's resolution of `subject` is still needed.
     pub(in crate::guard) fn question_status(
         &mut self,
         store: &mut impl Store,
         subject: SendId,
         now: Timestamp,
     ) -> QuestionStatus {
-        let status = self.transaction(store, Durability::PowerLoss, |table| subject_status(table, subject, now));
+        // Even a read first commits any queued updates to the journal (`store`), so it must be durable.
+        let status =
+            self.transaction(store, Durability::SurvivesPowerLoss, |table| subject_status(table, subject, now));
         // If the journal cannot be read, the question stays open.
         status.unwrap_or(QuestionStatus::Open)
     }
@@ -42,7 +44,7 @@ impl<M: Clone> Coordinator<M> {
         resolution: Resolution,
         now: Timestamp,
     ) -> Result<(), Answer> {
-        let status = self.transaction(store, Durability::PowerLoss, |table| {
+        let status = self.transaction(store, Durability::SurvivesPowerLoss, |table| {
             let status = subject_status(table, subject, now)?;
             if status == QuestionStatus::Open {
                 table.update(&Update::of_call(subject.call, Change::Resolve(resolution)))?;

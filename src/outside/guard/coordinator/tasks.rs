@@ -1,7 +1,8 @@
 //! Records what the client's own requests show about a call that returned a task handle.
 //!
 //! A *task* here is MCP's background job: the server returns its id (the handle), and the client polls for the result.
-//! While the journal fails, updates are queued in a *backlog*, except for polls, which are safe to drop.
+//! While the journal of calls (`store`) fails, updates are queued in a *backlog*, except for polls, which are safe to
+//! drop.
 
 use std::mem::discriminant;
 
@@ -30,7 +31,7 @@ impl<M: Clone> Coordinator<M> {
         self.commit_or_queue_once(store, Update::new(self.task_target(task_id), change));
     }
 
-    /// Records that the client has cancelled a task. It need not ask about that task again.
+    /// Records that the client has cancelled a task. The call ends at once, because the client may never poll again.
     pub(in crate::guard) fn stop_task(&mut self, store: &mut impl Store, task_id: String) {
         self.commit_or_queue_once(store, Update::new(self.task_target(task_id), Change::StopTask));
     }
@@ -52,11 +53,13 @@ impl<M: Clone> Coordinator<M> {
         arrived_at: Timestamp,
     ) -> Receipt {
         let target = self.task_target(task_id);
-        // An `attempt` or a `send` of `None` means the call's latest.
+        // `None` means the call's latest request from the client (`attempt`), or message to the server (`send`).
         let content = ReplyContent::Result { target: target.clone(), attempt: None, state: end.outcome.state() };
         let change = Change::Finish { send: None, outcome: end.outcome };
         let update = Update { target, change, response: Some(end.response) };
-        self.commit_or_queue(store, Durability::ProcessCrash, [update]);
+        // The client is about to get this result. If a power loss undoes the update, the call is unknown, which is
+        // safe.
+        self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
         Receipt { request_id, deadline: arrived_at + self.settings.client_timeout, content }
     }
 
@@ -69,7 +72,7 @@ impl<M: Clone> Coordinator<M> {
     fn commit_or_queue_once(&mut self, store: &mut impl Store, update: Update) {
         let kind = discriminant(&update.change);
         if !self.backlog.iter().any(|queued| queued.target == update.target && discriminant(&queued.change) == kind) {
-            self.commit_or_queue(store, Durability::PowerLoss, [update]);
+            self.commit_or_queue(store, Durability::SurvivesPowerLoss, [update]);
         }
     }
 }

@@ -58,12 +58,12 @@ impl Case<'_> {
             return Some(WithheldUntil::Resolved);
         }
 
-        let is_same_operation = relation == Relation::SameOperation;
-        if is_same_operation && earlier.is_running(self.call.arrived_at) {
+        let is_repeat_in_same_directory = relation == Relation::SameOperation;
+        if is_repeat_in_same_directory && earlier.is_running(self.call.arrived_at) {
             return Some(WithheldUntil::CallEnds);
         }
 
-        let needs_warning = is_in_doubt || (is_same_operation && self.repeat_needs_warning(record));
+        let needs_warning = is_in_doubt || (is_repeat_in_same_directory && self.repeat_needs_warning(record));
         if needs_warning && !record.has_warned(self.client, relation.is_repeat(), self.call.arrived_at) {
             return Some(WithheldUntil::Warned);
         }

@@ -7,7 +7,8 @@
 use super::{EarlierCall, NewCall};
 use crate::guard::record::{Client, Record};
 
-/// Whether `call` may get the result of `earlier`. Every join, replay and resend asks this function.
+/// Whether `call` may get the result of `earlier`. It must be the same request, from the same working directory and
+/// environment variables (`is_local_to`).
 pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) -> bool {
     let record = &earlier.record;
     let is_same_request = call.is_same_operation(record) && has_same_inputs(call, record) && record.is_local_to(client);
@@ -22,13 +23,14 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
     if call.may_run_only_once() {
         return true;
     }
-    // A client that has read the result in a warning, and still calls again, means a new write.
+    // The guard has withheld a call, and quoted this result in its reply. A client that still calls again means a new
+    // write.
     if record.was_shown_in_warning {
         return false;
     }
 
     match record.replay_until {
-        // Another write, such as "set off", was sent or has ended since.
+        // Another write, such as "set off", has cleared the field when it was sent or ended.
         None => false,
         // The result must be recent. Yesterday's backup must not answer today's request.
         Some(until) => earlier.is_running(call.arrived_at) || call.arrived_at < until,

@@ -1,4 +1,5 @@
-//! Creates and validates the database file. A file that is not a usable journal is left unchanged.
+//! Creates and validates the file of the guard's journal of tool calls. A file that is not a usable journal is left
+//! unchanged.
 
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -25,7 +26,7 @@ const HEADER_BYTES: u64 = 100;
 /// Saving a record uses a different `UPDATE` statement for each set of changed columns, so the cache must be large.
 const CACHED_STATEMENTS_MAX: usize = 64;
 /// `secure_delete` overwrites deleted arguments, and macOS only flushes to the disk with `fullfsync`.
-/// `journal_size_limit` shrinks the write-ahead log to at most 8 MiB when the log is reset.
+/// `journal_size_limit` shrinks `SQLite`'s own write-ahead log to at most 8 MiB when the log is reset.
 const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA fullfsync = ON; PRAGMA journal_size_limit = 8388608;";
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -27,7 +27,8 @@ impl Liveness {
 
     /// Takes this process's lock, and removes the files of dead processes.
     ///
-    /// Call it within a transaction, so that no other process is between creating its file and locking it.
+    /// Call it within a write transaction of the journal, so that no other process is between creating its file and
+    /// locking it.
     pub(super) fn mark_alive(&mut self, process: ProcessId) -> io::Result<()> {
         if self.own_lock.is_some() {
             return Ok(());

@@ -6,7 +6,8 @@ use rusqlite::types::{FromSqlError, Value};
 use crate::guard::environment::Fingerprint;
 use crate::guard::record::{Record, Timestamp};
 
-/// The columns that [`values`] fills and [`read`] reads, in order. A query selects the id after them.
+/// The columns that [`values`] fills and [`read`] reads, in order. A query selects the id after them. Some have other
+/// names than their fields, such as `held_until` for `warn_until`, and `send` for `latest_send`.
 pub(super) const COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, task, \
     sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, held_until, replay_until, \
     warnings, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, was_shown, relevant_until, \
@@ -49,8 +50,11 @@ pub(super) fn values(record: &Record, now: Timestamp) -> [Value; COLUMN_COUNT] {
 }
 
 pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
-    let salt: Option<i64> = row.get(21)?;
-    let hash: Option<i64> = row.get(22)?;
+    const SALT_COLUMN: usize = 21;
+    const HASH_COLUMN: usize = 22;
+
+    let salt: Option<i64> = row.get(SALT_COLUMN)?;
+    let hash: Option<i64> = row.get(HASH_COLUMN)?;
     Ok(Record {
         tool: row.get(0)?,
         operation: row.get(1)?,

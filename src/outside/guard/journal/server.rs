@@ -32,16 +32,16 @@ pub(in crate::guard) struct Server {
 
 impl Server {
     pub(in crate::guard) fn new(command: &[OsString]) -> Self {
-        let words: Vec<String> = command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        let mut hashed_words: Vec<String> = words
+        let command: Vec<String> = command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
+        let mut hashed_words: Vec<String> = command
             .iter()
             .enumerate()
-            .map(|(index, word)| if is_path(&words, index) { absolute(word) } else { word.clone() })
+            .map(|(index, word)| if is_path(&command, index) { absolute(word) } else { word.clone() })
             .collect();
-        if runs_current_project(&words) {
+        if runs_current_project(&command) {
             hashed_words.push(absolute("."));
         }
-        Self { digest: digest(&hashed_words.join("\0")), name: display_name(&words) }
+        Self { digest: digest(&hashed_words.join("\0")), name: display_name(&command) }
     }
 }
 
@@ -113,9 +113,9 @@ fn names_location(argument: &str) -> bool {
 /// The program and its script or package, such as "npx mail". The rest of a command line may hold credentials.
 fn display_name(command: &[String]) -> String {
     // In `npx -y server`, the package follows `-y`.
-    let mut words = command.iter().map(String::as_str).filter(|word| *word != "-y");
-    let program = words.next();
-    let script = words.next().filter(|word| is_safe_to_show(word) && !looks_like_credential(word, command));
+    let mut parts = command.iter().map(String::as_str).filter(|word| *word != "-y");
+    let program = parts.next();
+    let script = parts.next().filter(|word| is_safe_to_show(word) && !looks_like_credential(word, command));
     let names = program.into_iter().chain(script).filter_map(|word| word.rsplit(['/', '\\']).next());
     names.collect::<Vec<_>>().join(" ")
 }
@@ -168,6 +168,7 @@ mod tests {
         ] {
             assert_eq!(server(line).digest, digest(&line.replace(' ', "\0")));
         }
+        // `guard/journal` counts as a path only because it exists in the test's working directory.
         for file in ["Cargo.toml", "not-yet-created.db", "./data", "guard/journal"] {
             let absolute = path::absolute(file).unwrap();
             assert_eq!(server(&format!("node {file}")).digest, digest(&format!("node\0{}", absolute.display())));

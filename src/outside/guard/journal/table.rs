@@ -1,7 +1,8 @@
 //! The SQL queries on the `calls` table, which has one row for each tool call that a guard has sent.
 //!
 //! A row holds a [`Record`], the server that it belongs to, and a [`Payload`]: the arguments and the response, which
-//! can be large and are loaded separately. [`Table`] documents most of the methods.
+//! can be large and are loaded separately. [`Table`] documents most of the methods, and [`Record`] the columns.
+//! `held_until` is its `warn_until`, and `task` is the ID of an MCP background job.
 
 use rusqlite::types::{ToSql, Value, ValueRef};
 use rusqlite::{Connection, OptionalExtension as _, Params, Row, params, params_from_iter};
@@ -35,7 +36,8 @@ impl CallsTable<'_> {
         Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [now])?)
     }
 
-    /// Deletes the calls that expire by `limit`, and whose only request came from the client of `process`.
+    /// Cleans up when the guard `process` exits. Deletes the calls that expire by `limit` anyway, and whose only
+    /// request came through that process (`waiter`), so that no other guard needs them.
     pub(super) fn delete_single_request_calls(&self, process: ProcessId, limit: Timestamp) -> Result<()> {
         self.execute("DELETE FROM calls WHERE expires_at <= ? AND waiter = ? AND attempt = 1", [limit, process])
     }

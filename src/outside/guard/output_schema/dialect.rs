@@ -17,7 +17,8 @@ pub(super) enum Dialect {
 }
 
 impl Dialect {
-    /// Whether this dialect validates with the keyword. Unknown keywords are sorted out by [`KeywordKind::of`] instead.
+    /// Whether this dialect validates with the keyword. It can also be true for an unknown keyword, so check
+    /// [`KeywordKind::of`] too.
     pub(super) fn applies_keyword(self, keyword: &str) -> bool {
         let draft = match self {
             Self::Shape => return SHAPE_KEYWORDS.contains(&keyword),

@@ -1,11 +1,12 @@
-//! Imitates how MCP's TypeScript SDK checks the JSON Schema keyword `format`, through `ajv-formats` 3.
+//! Imitates how MCP's TypeScript SDK checks the JSON Schema keyword `format`, through `ajv-formats` 3. If that check
+//! fails, the model sees an error and may retry a call that succeeded.
 //!
 //! That library departs from the standards in both directions: it accepts the offset `+0000`, and rejects the address
 //! `root@localhost`. The schemas here accept the usual values of each format, and none that the library rejects.
 
 use serde_json::{Value, json};
 
-use super::validator::PORTABLE_PATTERN;
+use super::validator::PORTABLE_PATTERN_FORMAT;
 
 /// Every day of the year but 29 February.
 const MONTH_AND_DAY: &str = "(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31";
@@ -46,17 +47,21 @@ pub(super) fn accepted_values(format: &str) -> Option<Value> {
         "ipv4" | "ipv6" => json!({ "format": format }),
         "uri" => matching(&format!("{SCHEME}{PATH_CHARACTER}+{query_and_fragment}")),
         "uri-reference" => matching(&format!("{PATH_CHARACTER}*{query_and_fragment}")),
+        // As in `/orders/{id}{?page,size}`.
         "uri-template" => matching(&format!(r"({TEMPLATE_CHARACTER}|%{HEX}{{2}}|\{{[+#./;?&]?\w+\*?(,\w+\*?)*\}})*")),
+        // As in `https://shop.test:8080/orders`.
         "url" => matching(r"(https?|ftp)://([A-Za-z0-9]+(-[A-Za-z0-9]+)*\.)+[A-Za-z]{2,}(:\d{2,5})?(/[!-~\pL]*)?"),
 
         "json-pointer" => matching(POINTER),
+        // As in `1/name`.
         "relative-json-pointer" => matching(&format!(r"(0|[1-9]\d*)(#|{POINTER})")),
+        // As in `#/first%20name`.
         "json-pointer-uri-fragment" => matching(&format!(r"#(/([\w.!$&'()*+,;:=@/-]|%{HEX}{{2}}|~[01])*)?")),
 
         "uuid" => matching(&format!("(urn:uuid:)?{HEX}{{8}}(-{HEX}{{4}}){{3}}-{HEX}{{12}}")),
         // `ajv-formats` needs only one line of valid Base64, so anything may follow a line break.
         "byte" => matching(&format!(r"({BASE64}{{4}})*({BASE64}{{2}}==|{BASE64}{{3}}=)?([\r\n](?s:.*))?")),
-        "regex" => json!({ "format": PORTABLE_PATTERN }),
+        "regex" => json!({ "format": PORTABLE_PATTERN_FORMAT }),
         "int32" => json!({ "multipleOf": 1, "minimum": i32::MIN, "maximum": i32::MAX }),
         "int64" => json!({ "multipleOf": 1 }),
         _ => return None,

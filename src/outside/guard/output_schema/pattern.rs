@@ -19,8 +19,8 @@ use serde_json::{Value, json};
 use super::validator::undecidable;
 
 const SOURCE_BYTES_MAX: usize = 1024;
-/// An expression's size in bytes is taken to be the first of these limits under which it compiles. `.{1,255}` already
-/// needs the larger one.
+/// `regex` does not report a compiled size, but can enforce a limit. So the first of these limits under which an
+/// expression compiles serves as its size in bytes. `.{1,255}` already needs the larger one.
 const COMPILED_SIZE_LIMITS: [usize; 2] = [256 * 1024, 2 * 1024 * 1024];
 const NOT_ASCII: &str = r"[^\x00-\x7F]";
 
@@ -163,6 +163,8 @@ impl Pattern {
         self.dispute_text_matching(match class.kind {
             // `--` subtracts, so this is any Unicode digit but 0 to 9.
             ClassPerlKind::Digit => r"[\p{Nd}--0-9]",
+            // Separator controls, the next-line control, the byte order mark, and every Unicode separator but the
+            // space.
             ClassPerlKind::Space => r"[\x1C-\x1F\x85\uFEFF\pZ--\x20]",
             ClassPerlKind::Word => NOT_ASCII,
         });

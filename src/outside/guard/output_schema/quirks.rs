@@ -34,7 +34,8 @@ pub(super) fn predictable_values(dialect: Dialect, keyword: &str, keyword_value:
             let limit = LARGE_NUMBER.min(keyword_value.as_f64()? * QUOTIENT_MAX);
             Some(json!({ "exclusiveMinimum": -limit, "exclusiveMaximum": limit }))
         }
-        // If the schema names `constructor`, the content needs that member. Otherwise Ajv validates the inherited one.
+        // If the schema names `constructor`, the check is predictable only if the value has its own such member.
+        // Otherwise Ajv validates the inherited one.
         (Dialect::TypeScript, "properties" | "required" | "dependencies") => {
             let inherited: Vec<&str> =
                 INHERITED_MEMBERS.split(' ').filter(|name| mentions(keyword_value, name)).collect();
@@ -45,7 +46,7 @@ pub(super) fn predictable_values(dialect: Dialect, keyword: &str, keyword_value:
             Some(json!({ "format": NO_WHOLE_FLOAT }))
         }
         // In this draft, the Python SDK's validator has rules of its own for which members and items have been
-        // evaluated. No content is predictable, which the schema `false` expresses.
+        // evaluated. No value is predictable, which the schema `false` expresses.
         (Dialect::Python(Draft::V2019), "unevaluatedItems" | "unevaluatedProperties") => Some(Value::Bool(false)),
         _ => None,
     }

@@ -29,7 +29,7 @@ const UNSUPPORTED_KEYWORDS: [&str; 7] = [
 pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
     let mut survey = Survey { draft, subschema_count: 0, has_reference: false, has_inner_id: false };
     let mut without_patterns = schema.clone();
-    if survey.visit(&mut without_patterns, 0).is_none() {
+    if survey.check_and_strip_patterns(&mut without_patterns, 0).is_none() {
         return false;
     }
 
@@ -47,8 +47,8 @@ struct Survey {
 }
 
 impl Survey {
-    /// Visits a schema or a list of schemas, and removes each `pattern`. `None` if a part is not supported.
-    fn visit(&mut self, schema: &mut Value, depth: usize) -> Option<()> {
+    /// Takes a schema or a list of schemas. `None` if a part is not supported.
+    fn check_and_strip_patterns(&mut self, schema: &mut Value, depth: usize) -> Option<()> {
         self.subschema_count += 1;
         if depth > DEPTH_MAX || self.subschema_count > SUBSCHEMAS_MAX {
             return None;
@@ -59,13 +59,15 @@ impl Survey {
         }
 
         match schema {
-            Value::Array(schemas) => schemas.iter_mut().try_for_each(|schema| self.visit(schema, depth)),
-            Value::Object(keywords) => self.visit_keywords(keywords, depth),
+            Value::Array(schemas) => {
+                schemas.iter_mut().try_for_each(|schema| self.check_and_strip_patterns(schema, depth))
+            }
+            Value::Object(keywords) => self.check_keywords(keywords, depth),
             _ => Some(()),
         }
     }
 
-    fn visit_keywords(&mut self, keywords: &mut Map<String, Value>, depth: usize) -> Option<()> {
+    fn check_keywords(&mut self, keywords: &mut Map<String, Value>, depth: usize) -> Option<()> {
         if UNSUPPORTED_KEYWORDS.iter().any(|keyword| keywords.contains_key(*keyword)) {
             return None;
         }
@@ -86,10 +88,14 @@ impl Survey {
         for (keyword, value) in keywords {
             match KeywordKind::of(keyword) {
                 None | Some(KeywordKind::Literal) => {}
-                Some(KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas) => self.visit(value, depth + 1)?,
+                // A schema or a list of schemas, as under `allOf` or `items`.
+                Some(KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas) => {
+                    self.check_and_strip_patterns(value, depth + 1)?;
+                }
+                // Schemas by name, as under `properties`.
                 Some(KeywordKind::Dependencies | KeywordKind::NamedChildSchemas) => {
                     for member in value.as_object_mut()?.values_mut() {
-                        self.visit(member, depth + 1)?;
+                        self.check_and_strip_patterns(member, depth + 1)?;
                     }
                 }
             }

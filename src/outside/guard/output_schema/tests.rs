@@ -1,5 +1,5 @@
-//! Content is `BothSdksAccept` if neither MCP SDK throws on it, `WrongShape` if it lacks a required field or has a
-//! wrong type, and `SdkMayThrow` if an SDK may throw for another reason.
+//! Content is `BothSdksAccept` if neither MCP's TypeScript SDK nor its Python SDK throws on it, `WrongShape` if it
+//! lacks a required field or has a wrong type, and `SdkMayThrow` if an SDK may throw for another reason.
 
 use std::net::TcpListener;
 
@@ -34,6 +34,7 @@ fn a_missing_field_or_a_wrong_type_is_a_wrong_shape() {
         (json!({ "id": "7", "count": 2.0, "note": "a", "owner": null, "other": 1 }), BothSdksAccept),
         (json!({ "id": "7", "lines": [{ "sku": 1 }], "owner": { "sku": 1 }, "prices": { "a": 1 } }), BothSdksAccept),
         (json!({ "id": "7", "parent": { "id": "6", "parent": null } }), BothSdksAccept),
+        // The Python SDK ignores `nullable`.
         (json!({ "id": "7", "note": null }), SdkMayThrow),
         (Value::Null, WrongShape),
         (json!([]), WrongShape),
@@ -94,6 +95,7 @@ fn an_sdk_may_throw_if_any_other_keyword_is_violated() {
 fn a_value_is_accepted_only_if_both_sdks_accept_it() {
     // Each row has a schema, a value that both SDKs accept, and a value that one of them may reject.
     let rows = json!([
+        // 2100 is no leap year.
         [{ "format": "date-time" }, "2024-02-29T10:00:00+0000", "2100-02-29T10:00:00Z"],
         [{ "format": "email" }, "root@shop.test", "root@localhost"],
         [{ "format": "url" }, "https://shop.test/1", "/1"],
@@ -101,11 +103,14 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         [{ "format": "byte" }, "YWI=", "a-b_"],
         [{ "format": "currency", "maxLength": 3 }, "EUR", "EURO"],
         [{ "anyOf": [{ "format": "date" }, { "format": "time" }] }, "10:00:00Z", "noon"],
+        // Formats do not apply to a number, so 1 fits only the second. Python ignores formats, so a string fits both.
         [{ "oneOf": [{ "type": "string", "format": "date" }, { "format": "time" }] }, 1, "10:00:00Z"],
         [{ "$schema": DRAFT_7, "pattern": r"^(?!\.)(?=.*a)[a-z.]+$" }, "b.a", ".a"],
+        // `\w` matches `é` only in Python.
         [{ "not": { "pattern": r"^\w$" } }, "-", "é"],
         [{ "pattern": "^.{1,255}$" }, "a", ""],
         [{ "maximum": 1_u64 << 53 }, 7, (1_u64 << 53) + 1],
+        // In JavaScript, `{}` inherits a `constructor`, which is no string.
         [{ "properties": { "constructor": { "type": "string" } } }, { "constructor": "" }, {}],
         [{ "$schema": "http://json-schema.org/draft-04/schema#", "type": "integer" }, 1, 1.0],
     ]);
@@ -122,6 +127,7 @@ fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape(
     listener.set_nonblocking(true).unwrap();
     let remote = format!("http://{}/schema.json", listener.local_addr().unwrap());
     for part in [
+        // A lookahead is supported only at the start of a pattern.
         json!({ "pattern": "a(?!b)" }),
         json!({ "pattern": r"\p{L}" }),
         json!({ "pattern": "(x{1000}){1000}" }),
@@ -170,6 +176,8 @@ fn an_sdk_may_throw_on_a_validation_that_would_never_end() {
 #[test]
 fn the_deepest_content_under_the_deepest_schema_fits_the_stack() {
     let list = json!({ "type": "array", "items": { "$ref": "#" } });
+    // 15 levels and the `$ref` reach the rewrite's `DEPTH_MAX`, and 128 is the JSON parser's limit. The innermost
+    // value, 1, is no array, so the verdict shows that the validator got there.
     let schema = (0..15).fold(list, |inner, _| json!({ "allOf": [{}], "oneOf": [inner] }));
     assert_eq!(check(&schema, &nested_lists(128)), WrongShape);
 }

@@ -7,6 +7,8 @@
 //!   the time is up.
 //! - A third answer besides valid and invalid. For example, only some SDKs match `é` with `\w`, so the schema applies
 //!   [`undecidable`] to that string. The string fails, and a flag notes that this failure was a guess.
+//!
+//! Three more formats are conditions that tell such values from the predictable ones.
 
 use std::cell::Cell;
 use std::error::Error;
@@ -24,13 +26,14 @@ pub(super) const SMALL_NUMBERS: &str = "small-numbers";
 /// Fails for a whole number that is written like `1.0`.
 pub(super) const NO_WHOLE_FLOAT: &str = "plain-integer";
 /// Fails for a string that JavaScript may not accept as a regular expression.
-pub(super) const PORTABLE_PATTERN: &str = "portable-pattern";
+pub(super) const PORTABLE_PATTERN_FORMAT: &str = "portable-pattern";
 /// Always fails, and sets [`HAS_UNDECIDABLE_VALUE`].
 const UNDECIDABLE: &str = "doubt";
 
 /// From 2⁵³ on, JavaScript rounds integers, and Python does not.
 pub(super) const LARGE_NUMBER: f64 = 9_007_199_254_740_992.0;
-/// For one pass over the content. A result takes at most three: one for each SDK, and one for fields and types.
+/// For one pass over the content. A result takes at most three: for the TypeScript SDK, for the Python SDK, and for
+/// fields and types.
 const TIME_MAX: Duration = Duration::from_secs(1);
 
 // A format is a plain function pointer, so the state of the current pass has to live here.
@@ -50,7 +53,7 @@ pub(super) fn undecidable_unless(condition: &Value) -> Value {
     json!({ "if": condition, "else": undecidable() })
 }
 
-/// A schema in draft 2020-12 that refers only to itself.
+/// A schema in draft 2020-12 that refers only to itself, and whose size and depth are limited.
 #[derive(PartialEq, Eq)]
 pub(super) struct BoundedSchema {
     pub schema: Value,
@@ -115,7 +118,7 @@ const FORMATS: [Format; 5] = [
     Format { name: UNDECIDABLE, func: note_undecidable },
     Format { name: SMALL_NUMBERS, func: |value| require(!has_large_number(value)) },
     Format { name: NO_WHOLE_FLOAT, func: |value| require(!is_whole_float(value)) },
-    Format { name: PORTABLE_PATTERN, func: |value| require(value.as_str().is_none_or(is_portable_pattern)) },
+    Format { name: PORTABLE_PATTERN_FORMAT, func: |value| require(value.as_str().is_none_or(is_portable_pattern)) },
 ];
 
 type FormatResult = Result<(), Box<dyn Error>>;

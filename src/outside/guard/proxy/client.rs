@@ -43,7 +43,8 @@ impl Proxy<'_> {
             // The guard has asked the user a question through the client, and this is the answer.
             self.on_question_response(&message);
         } else if message.tool().is_some() {
-            // The call may have to wait for the server's list of tools, which says whether it writes.
+            // The call may have to wait for the server's list of tools, which says whether it writes. `None` means that
+            // it waits.
             if let Some(message) = self.hold_until_listed(message, arrived_at) {
                 self.on_tool_call(message, arrived_at);
             }
@@ -70,7 +71,8 @@ impl Proxy<'_> {
     }
 
     fn relay(&mut self, message: Message, kind: Relayed) {
-        self.note_unguarded_sends(&message);
+        // A relayed write may undo guarded calls, whose stored results must then answer no retry.
+        self.note_relayed_write_starts(&message);
         if message.is_request() && self.relayed.len() < RELAYED_MAX {
             self.relayed.insert(message.id().clone(), kind);
         }
@@ -81,13 +83,14 @@ impl Proxy<'_> {
         let name = message.tool().unwrap_or_default();
         if !self.catalog.is_guarded(name, self.options) {
             let only_reads = self.catalog.only_reads(name, self.options);
-            let kind = if only_reads { Relayed::Other } else { Relayed::Write { sent_at: arrived_at } };
+            let kind = if only_reads { Relayed::Other } else { Relayed::IdempotentWrite { sent_at: arrived_at } };
             return self.relay(message, kind);
         }
 
         let tool = self.catalog.get(name).cloned().unwrap_or_default();
         let request = ToolRequest::new(message, tool, self.options, arrived_at);
-        // The request may carry the user's choice in a form that asked whether an earlier call took effect.
+        // The request may carry the user's choice in a form that asked whether an earlier call took effect. `None`
+        // means that recording the choice failed, and that the client has been told.
         let Some(request) = self.apply_attached_choice(request) else { return };
 
         if self.sends.len() >= OPEN_CALLS_MAX {
@@ -102,7 +105,8 @@ impl Proxy<'_> {
         self.submit(Rc::new(request));
     }
 
-    /// Returns whether the cancelled request is guarded or still held back, so that the server never saw its id.
+    /// Cancels a request within the guard. Returns whether that request is guarded or still held back, so that the
+    /// server never saw its id.
     fn cancel_request(&mut self, params: &Value) -> bool {
         let id = &params["requestId"];
         self.relayed.remove(id);

@@ -74,7 +74,8 @@ impl Proxy<'_> {
         }
     }
 
-    /// Takes the response to the guard's own `tools/list`. A late response to an earlier request is ignored.
+    /// Takes the response to the guard's own `tools/list`, whose tools the caller has already added to `catalog`. A
+    /// late response to an earlier request is ignored.
     pub(super) fn continue_discovery(&mut self, response: &Message) {
         if !matches!(&self.discovery, Discovery::Listing { request_id, .. } if request_id == response.id()) {
             return;

@@ -1,8 +1,8 @@
 //! Passes a long message from the server on in pieces, unless the guard needs to read it.
 //!
-//! A result of many megabytes, such as a file's content, should not have to fit in memory. The message's `id` says
-//! which request it answers, and so whether the guard needs it. [`IdScanner`] looks for that ID while the pieces
-//! arrive.
+//! Each message is one line. A result of many megabytes, such as a file's content, should not have to fit in memory.
+//! The message's `id` says which request it answers, and so whether the guard needs it. [`IdScanner`] looks for that ID
+//! while the pieces arrive.
 //!
 //! | The request was | Up to [`MESSAGE_BYTES_MAX`] | Longer |
 //! |---|---|---|
@@ -62,14 +62,15 @@ impl Proxy<'_> {
         if handling == Handling::Stream && !has_line_break {
             self.stream(b"\n");
         }
+        // A missing id becomes `null`, which no valid request has.
         self.end_request_unread(&scanner.id.unwrap_or_default());
     }
 
     /// Stops tracking a request whose response was streamed or discarded. The outcome of a send becomes unknown.
     fn end_request_unread(&mut self, id: &Value) {
-        self.note_unguarded_end(id);
+        self.note_relayed_write_end(id);
         self.relayed.remove(id);
-        self.task_requests.remove(id);
+        self.background_task_requests.remove(id);
         if let Some(send) = self.sends.remove(id) {
             warn(&format!(
                 "cannot record a result of more than {MESSAGE_BYTES_MAX} bytes; if the tool only reads, pass --read-tool"
@@ -97,15 +98,15 @@ impl Proxy<'_> {
         }
 
         let is_task_or_list =
-            self.task_requests.contains_key(id) || matches!(self.relayed.get(id), Some(Relayed::ToolList));
+            self.background_task_requests.contains_key(id) || matches!(self.relayed.get(id), Some(Relayed::ToolList));
         if is_task_or_list && fits { Handling::Collect } else { Handling::Stream }
     }
 
     /// The TypeScript SDK writes the id last. Until it arrives, the message may answer any open request.
     fn choose_handling_without_id(&self, message_bytes: usize) -> Handling {
         let may_be_for_guard = !self.sends.is_empty() || self.discovery.is_listing();
-        let may_be_task_or_list =
-            !self.task_requests.is_empty() || self.relayed.values().any(|request| matches!(request, Relayed::ToolList));
+        let may_be_task_or_list = !self.background_task_requests.is_empty()
+            || self.relayed.values().any(|request| matches!(request, Relayed::ToolList));
         if (may_be_for_guard || may_be_task_or_list) && message_bytes <= MESSAGE_BYTES_MAX {
             return Handling::Collect;
         }

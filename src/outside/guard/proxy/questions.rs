@@ -35,7 +35,7 @@ pub(super) struct Questions {
 
 #[derive(Debug)]
 struct Question {
-    /// The unknown call that the question is about.
+    /// The call whose outcome is unknown.
     subject: SendId,
     asked_at: Timestamp,
     calls: Vec<HeldCall>,
@@ -47,6 +47,7 @@ struct HeldCall {
     request: Rc<ToolRequest>,
     /// The reply if the user does not decide.
     refusal: Answer,
+    /// Goes back to the coordinator after the reply, to record what the client has learned.
     receipt: Receipt,
 }
 
@@ -75,7 +76,8 @@ impl Questions {
 }
 
 impl Proxy<'_> {
-    /// Replies with `answer`, unless an unknown call blocks the request and the user can be asked about that call.
+    /// Replies with `answer`, unless a call with an unknown outcome blocks the request and the user can be asked about
+    /// that call.
     pub(super) fn ask_or_reply(&mut self, request: Rc<ToolRequest>, answer: Answer, receipt: Receipt) {
         if request.was_question_left_open || !self.is_client_open {
             return self.reply(&request, answer, receipt);
@@ -163,7 +165,8 @@ impl Proxy<'_> {
         let recorded = self.record_choice(question.subject, choice);
         for call in question.calls {
             match &recorded {
-                // The call keeps its time of arrival, because the client's timeout has been running since.
+                // The request still holds its first time of arrival, because the client's timeout has been running
+                // since.
                 Ok(()) => self.submit(call.request),
                 Err(failure) => self.reply(&call.request, failure.clone(), call.receipt),
             }

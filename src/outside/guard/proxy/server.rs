@@ -2,7 +2,7 @@
 //!
 //! A *guarded* call is a write that the guard checks for repeats, and a *send* is its message to the server, under an
 //! id that the guard chose. The response to a send goes to the coordinator, which records it and says who gets a reply.
-//! The client's other requests were *relayed* unchanged, and so are their responses.
+//! The client's other requests, including idempotent writes, were *relayed* unchanged, and so are their responses.
 
 use serde_json::Value;
 
@@ -17,7 +17,7 @@ impl Proxy<'_> {
         let message = Message::parse(line);
         // A line may be a batch, in which each response may end a relayed write.
         for response in message.items().filter(|item| item.get("method").is_none()) {
-            self.note_unguarded_end(&response["id"]);
+            self.note_relayed_write_end(&response["id"]);
         }
         if message.is_response() { self.on_response(message) } else { self.on_other_message(message) }
     }
@@ -27,13 +27,14 @@ impl Proxy<'_> {
             warn(&warning);
         }
 
-        // After a relayed "create folder" succeeds, the repeat of a failed "write file" needs no warning.
         // Only success matters here, and `--strict` only changes how errors are read.
         let is_strict = false;
-        if let Some(Relayed::Write { sent_at }) = self.relayed.remove(response.id())
+        if let Some(Relayed::IdempotentWrite { sent_at }) = self.relayed.remove(response.id())
             && classify(&response, Call::default(), is_strict) == Outcome::Success
         {
-            self.coordinator.note_unguarded_success(&mut self.journal, sent_at);
+            // The repeat of a failed "write file" normally gets a warning. After "create folder" succeeds, it needs
+            // none.
+            self.coordinator.note_relayed_success(&mut self.journal, sent_at);
         }
 
         if let Some(send) = self.sends.remove(response.id()) {
@@ -42,7 +43,7 @@ impl Proxy<'_> {
         } else if self.is_guard_id(response.id()) {
             // Besides sends, the guard makes its own `tools/list` requests.
             self.continue_discovery(&response);
-        } else if let Some(request) = self.task_requests.remove(response.id()) {
+        } else if let Some(request) = self.background_task_requests.remove(response.id()) {
             self.on_task_response(request, response);
         } else {
             self.send_to_client(response.text);
@@ -89,7 +90,7 @@ impl Proxy<'_> {
             // A running tool may ask the client something, and return the client's error as its own. That looks like a
             // rejection, although the tool may already have had an effect.
             Outcome::Rejected if may_be_clients_error => Outcome::Failed,
-            // The Python SDK throws on such a result, so the model may see an error.
+            // The Python SDK throws on a result without `resultType`, so the model may see an error.
             Outcome::Success if lacks_result_type => Outcome::DisputedSuccess,
             outcome => outcome,
         };

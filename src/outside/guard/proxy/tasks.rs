@@ -68,14 +68,14 @@ impl Proxy<'_> {
         if method == Method::Cancel {
             self.coordinator.stop_task(&mut self.journal, task.clone());
         }
-        if self.task_requests.len() < OPEN_CALLS_MAX {
-            self.task_requests.insert(request.id().clone(), TaskRequest { task, method, arrived_at });
+        if self.background_task_requests.len() < OPEN_CALLS_MAX {
+            self.background_task_requests.insert(request.id().clone(), TaskRequest { task, method, arrived_at });
         }
     }
 
     /// A client that stops waiting for a task's result may retry the call.
     pub(super) fn cancel_task_request(&mut self, id: &Value) {
-        if let Some(request) = self.task_requests.remove(id) {
+        if let Some(request) = self.background_task_requests.remove(id) {
             self.coordinator.abandon_task(&mut self.journal, request.task, now());
         }
     }
@@ -83,6 +83,8 @@ impl Proxy<'_> {
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
         if request.method == Method::Result {
             let mut end = self.end_from_response(&request.task, &response);
+            // `end_from_response` goes by the kind of error. This also catches a server that says "task not found" in
+            // what looks like the tool's own error.
             if is_about_missing_task(&response, &request.task) {
                 end.outcome = Outcome::Unknown;
             }
@@ -109,6 +111,8 @@ impl Proxy<'_> {
         self.send_to_client(response.text);
     }
 
+    /// Records the task's end and passes the response on. Unlike `send_to_client`, `deliver` then uses the receipt to
+    /// record that the client has seen the result.
     fn deliver_task_end(&mut self, request: TaskRequest, end: TaskEnd, response: Message) {
         let id = response.id().to_string();
         let receipt = self.coordinator.finish_task(&mut self.journal, request.task, end, id, request.arrived_at);
@@ -150,6 +154,7 @@ impl Proxy<'_> {
             rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {status}{cause}"));
         let mut end = self.end_from_response(task, &Message::parse(response.to_string()));
         // A cancelled task counts as stopped by a person, unless its message says more, such as that it timed out.
+        // `HiddenCause` is an error that gives no cause.
         if status == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::HiddenCause) {
             end.outcome = Outcome::Stopped;
         }

@@ -24,8 +24,10 @@ use crate::guard::record::{Timestamp, now};
 use crate::mcp::pipes::{Line, read_line};
 use crate::process::{Process, StartError};
 
-/// The limit on a message that the guard must read.
+/// The limit on a message that the guard must read, such as a request or a guarded call's result.
 pub(super) const MESSAGE_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// The guard stops reading from the client while the server has more than this left to read.
+const UNREAD_BYTES_MAX: usize = MESSAGE_BYTES_MAX;
 /// A longer line from the server arrives in pieces of this size.
 const PIECE_BYTES: usize = 256 * 1024;
 /// How many messages are read ahead.
@@ -44,14 +46,15 @@ pub(super) enum Event {
         arrived_at: Timestamp,
     },
     ServerLine(String),
-    /// The pieces of one line, with its line break.
+    /// The pieces of one line, with its line break. A large result, such as a file's content, can thus pass without
+    /// being held in memory.
     LongServerLine(Receiver<Vec<u8>>),
     Closed(Peer),
 }
 
 /// What becomes of the processes that the server has started, when the guard stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum BackgroundJobs {
+pub(super) enum Descendants {
     /// They outlive a server that exits by itself, as they would without the guard.
     KeepIfServerExits,
     Kill,
@@ -114,7 +117,7 @@ impl Transport {
     }
 
     /// Returns the exit status if the server exits within `grace`. Otherwise kills the server, and returns `None`.
-    pub(super) fn stop(mut self, grace: Duration, jobs: BackgroundJobs) -> Option<u8> {
+    pub(super) fn stop(mut self, grace: Duration, descendants: Descendants) -> Option<u8> {
         self.close_server_input();
         let started = Instant::now();
         while !self.has_server_exited() && started.elapsed() < grace {
@@ -123,7 +126,7 @@ impl Transport {
 
         // Dropping the process kills it and its descendants, unless `leave_running` is called.
         let status = self.process.exit_status();
-        if jobs == BackgroundJobs::KeepIfServerExits && status.is_some() {
+        if descendants == Descendants::KeepIfServerExits && status.is_some() {
             self.process.leave_running();
         } else {
             // The descendants get the rest of the grace period.
@@ -150,7 +153,7 @@ fn read_client(events: &SyncSender<Event>, unread_bytes: &AtomicUsize) -> Result
         if !is_blank {
             events.send(Event::ClientLine { line, arrived_at: now() })?;
         }
-        while unread_bytes.load(Ordering::Relaxed) > MESSAGE_BYTES_MAX {
+        while unread_bytes.load(Ordering::Relaxed) > UNREAD_BYTES_MAX {
             thread::sleep(Duration::from_millis(10));
         }
     }

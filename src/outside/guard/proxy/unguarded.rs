@@ -1,4 +1,5 @@
-//! Tells the journal about writes that the guard passes on unchanged, such as calls to an idempotent tool.
+//! Tells the journal of guarded calls about writes that the guard *relays* unchanged, such as calls to an idempotent
+//! tool.
 //!
 //! Such a write may undo a guarded call. For example, a client calls `add_label`, times out, calls the idempotent
 //! `remove_label`, and then calls `add_label` again. The first result is now out of date, and must not answer the third
@@ -22,26 +23,28 @@ pub(super) struct OpenWrites {
 
 impl Proxy<'_> {
     /// Call this before a message, which may be a batch, goes to the server.
-    pub(super) fn note_unguarded_sends(&mut self, message: &Message) {
+    pub(super) fn note_relayed_write_starts(&mut self, message: &Message) {
         for call in message.items().filter(|item| item["method"] == "tools/call") {
             if call["params"]["name"].as_str().is_some_and(|name| self.catalog.only_reads(name, self.options)) {
                 continue;
             }
-            self.coordinator.note_unguarded_write(&mut self.journal);
-            let ids = &mut self.unguarded_writes.ids;
+            self.coordinator.note_relayed_write(&mut self.journal);
+            let ids = &mut self.relayed_writes.ids;
             if ids.len() == OPEN_WRITES_MAX {
                 ids.pop_front();
             }
-            ids.extend(call.get("id").cloned());
+            if let Some(id) = call.get("id") {
+                ids.push_back(id.clone());
+            }
         }
     }
 
     /// Call this for each response from the server.
-    pub(super) fn note_unguarded_end(&mut self, id: &Value) {
-        let ids = &mut self.unguarded_writes.ids;
+    pub(super) fn note_relayed_write_end(&mut self, id: &Value) {
+        let ids = &mut self.relayed_writes.ids;
         if let Some(index) = ids.iter().rposition(|open| open == id) {
             ids.remove(index);
-            self.coordinator.note_unguarded_write(&mut self.journal);
+            self.coordinator.note_relayed_write(&mut self.journal);
         }
     }
 }

@@ -1,7 +1,8 @@
 //! The guard's sentences for the model, the person and the log. Each says whether the call was sent, why, and what to
 //! do.
 //!
-//! An *obstacle* is an earlier call that keeps the new one from being sent, like call 7 here:
+//! An *obstacle* is an earlier call that keeps the new one from being sent. Its `doubt` says how the two are related,
+//! and how long the new one is blocked. Here, call 7 is an obstacle:
 //!
 //! ```text
 //! This call was not sent, because it is the same as an earlier one.
@@ -130,6 +131,7 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
     let client_saw_result = record.seen_at.is_some();
     let is_unseen_repeat =
         doubt.relation == Relation::SameOperation && !client_saw_result && earlier.state.has_result();
+    // For a call from another directory, `outcome_phrase` has already said that it came from elsewhere.
     if *is_foreign && doubt.relation != Relation::SameOperationElsewhere {
         text.push(' ');
         text.push_str(FOREIGN_NOTE);
@@ -181,7 +183,8 @@ fn outcome_phrase(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -
         State::Stopped => "was stopped, but may have taken effect.",
         // Only `Unknown` occurs, because a call without an effect is no obstacle.
         State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => {
-            // `record.state` is what the journal stored. If the call's guard died, that is still `Running`.
+            // `record.state` is what the journal stored. If the call's guard died, that is still `Running`, while
+            // `earlier.state` is `Unknown`.
             let has_ambiguous_response = record.state == State::Unknown && payload.response.is_some();
             if *is_foreign {
                 "may have taken effect: its outcome is unknown."
