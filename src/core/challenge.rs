@@ -13,8 +13,10 @@
 //! with the internal `ChallengeSpec`, to which the grading methods here forward.
 
 pub(crate) mod built_in;
+mod buttons;
 mod deprecated;
 mod earlier;
+pub(crate) mod exclusion;
 mod file;
 pub(crate) mod game;
 pub(crate) mod judge;

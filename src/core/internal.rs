@@ -26,12 +26,13 @@ pub mod assumption {
 
 pub mod challenge {
     pub use crate::challenge::built_in::HEADINGS;
+    pub use crate::challenge::exclusion::Exclusion;
     pub use crate::challenge::game::deadlines::{Deadline, DeadlineKind, deadlines_at};
     pub use crate::challenge::game::search::GameSearchResult;
     pub use crate::challenge::game::{Game, Move, PlayedMove, Stop};
     pub use crate::challenge::judge::GradedSubmission;
     pub use crate::challenge::monitor::Monitor;
-    pub use crate::challenge::rules::{ChallengeRules, Exclusion, Goal};
+    pub use crate::challenge::rules::{ChallengeRules, Goal};
     pub use crate::challenge::search::Moves;
     pub use crate::challenge::spec::ChallengeSpec;
     pub use crate::challenge::trick::Trick;

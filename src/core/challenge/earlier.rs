@@ -6,7 +6,8 @@
 
 use std::sync::LazyLock;
 
-use super::rules::{ChallengeRules, Exclusion};
+use super::exclusion::Exclusion;
+use super::rules::ChallengeRules;
 use super::spec::ChallengeSpec;
 use super::{Challenge, Kind};
 use crate::lesson::retelling::retell;

@@ -28,6 +28,8 @@ use crate::trace::{Message, MessageId, Trace};
 
 /// The most messages that a player can hold at once.
 const HANDS: usize = 2;
+/// A game pauses each message halfway. Time passes in whole milliseconds, so a faster message has no halfway point.
+pub(super) const LATENCY_MIN: SimDuration = SimDuration::ms(2);
 
 /// One position of a game. A move gives a new one, so undoing is returning to the old.
 #[derive(Clone, Debug)]

@@ -15,7 +15,7 @@ mod claim;
 mod fix;
 
 use super::Kind;
-use super::rules::Exclusion;
+use super::exclusion::Exclusion;
 use super::search::Moves;
 use super::spec::ChallengeSpec;
 use crate::model::kind::words::words;

@@ -2,6 +2,8 @@
 
 use serde::Deserialize;
 
+use super::exclusion::Exclusion;
+use super::rules::ChallengeRules;
 use crate::model::circumstance::{Circumstance, CircumstanceKind};
 use crate::model::{Scenario, SimDuration};
 use crate::search::bounds::FaultKind;
@@ -58,6 +60,7 @@ impl Trick {
     }
 
     /// Whether a player can cause this fault with it. The search that grades a level tries only such faults.
+    /// `Hold` can also delay a response, but that search never tries late responses.
     pub(super) const fn causes(self, fault: FaultKind) -> bool {
         matches!(
             (self, fault),
@@ -65,5 +68,30 @@ impl Trick {
                 | (Self::Hold, FaultKind::RequestLate)
                 | (Self::Copy, FaultKind::Copied)
         )
+    }
+}
+
+impl ChallengeRules {
+    /// Whether the player may use this trick while the run goes on.
+    pub fn offers_trick(&self, trick: Trick) -> bool {
+        if self.lists_tricks() {
+            return self.tricks.contains(&trick);
+        }
+        match trick {
+            // `Hold` stays even if late requests are excluded, because the player may still hold a response.
+            Trick::Lose | Trick::Hold => self.allows_faults(),
+            Trick::Copy => self.allows_faults() && !self.without.contains(&Exclusion::Copies),
+            // Without a list of tricks, the player chooses circumstances before the run starts.
+            Trick::Crash | Trick::SecondWorker | Trick::Reword | Trick::SecondOperation => false,
+        }
+    }
+
+    /// The circumstance that a listed trick adds, with its default time.
+    pub fn circumstance_of(&self, trick: Trick) -> Option<&Circumstance> {
+        if !self.tricks.contains(&trick) {
+            return None;
+        }
+        let kind = trick.circumstance()?;
+        self.circumstances.iter().find(|circumstance| circumstance.kind() == kind)
     }
 }

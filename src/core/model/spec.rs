@@ -22,6 +22,8 @@ mod describe;
 pub(crate) mod file;
 mod key;
 mod parts;
+mod pin;
+mod policy;
 mod presets;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
@@ -30,8 +32,10 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 pub use describe::Setup;
-pub use key::{KeySource, Pin, Policy};
+pub use key::KeySource;
 pub use parts::Parts;
+pub use pin::Pin;
+pub use policy::Policy;
 
 use super::by_name::Preset;
 use super::circumstance::{Circumstance, Rewording};

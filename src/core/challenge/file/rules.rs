@@ -12,7 +12,10 @@
 
 use serde::Deserialize;
 
-use crate::challenge::rules::{ChallengeRules, Exclusion, Goal, LATENCY_MIN, TRICK_BUTTONS_MAX, count_buttons};
+use crate::challenge::buttons::{BUTTONS_MAX, count_buttons};
+use crate::challenge::exclusion::Exclusion;
+use crate::challenge::game::LATENCY_MIN;
+use crate::challenge::rules::{ChallengeRules, Goal};
 use crate::challenge::trick::Trick;
 use crate::challenge::{Challenge, Kind};
 use crate::model::SimDuration;
@@ -168,10 +171,10 @@ impl RulesFile {
             }
         }
         let buttons = count_buttons(&self.tricks);
-        if buttons > TRICK_BUTTONS_MAX {
+        if buttons > BUTTONS_MAX {
             return refuse(
                 "tricks",
-                &format!("found {buttons} tricks, allowed: at most {TRICK_BUTTONS_MAX}, and \"reword\""),
+                &format!("found {buttons} tricks, allowed: at most {BUTTONS_MAX}, and \"reword\""),
             );
         }
 

@@ -11,8 +11,9 @@
 //! | `Release(0)` at 00:36 | The hand is free again. The request needs 1 s more, so its fate is a delay of 37 s. |
 
 use super::slot::{Fate, Slot};
-use super::{Game, HANDS, Move, PlayedMove, Stop};
-use crate::challenge::rules::{Exclusion, LATENCY_MIN};
+use super::{Game, HANDS, LATENCY_MIN, Move, PlayedMove, Stop};
+use crate::challenge::buttons::held_messages_max;
+use crate::challenge::exclusion::Exclusion;
 use crate::challenge::trick::Trick;
 use crate::model::circumstance::Circumstance;
 use crate::model::{AgentId, Time};
@@ -170,7 +171,8 @@ impl Game {
     }
 
     fn free_hand(&self) -> Option<usize> {
-        self.hands[..self.challenge.rules().usable_hands()].iter().position(Option::is_none)
+        let usable_hands = held_messages_max(&self.challenge.rules().tricks);
+        self.hands[..usable_hands].iter().position(Option::is_none)
     }
 
     /// Delivers the message of this stop, or lets the model repeat its call unchanged. The clock does not move.

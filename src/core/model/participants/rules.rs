@@ -1,14 +1,9 @@
-//! The keys and circumstances that the simulator evaluates as it runs, with every set of arguments numbered.
+//! Prepares the *rules* of a run: the keys and circumstances that no field of a `Scenario` can state.
 //!
-//! A call's arguments can change in two ways. Under a *rewording*, the model uses other words after an operation's
-//! first call. A strategy's *drift* changes them from a given attempt on. So an agent has up to four sets of arguments.
-//! For example, with a drift that adds a timestamp:
-//!
-//! | | First call | Later call |
-//! |---|---|---|
-//! | Before the drift | "March invoice" | "Bill for March" |
-//! | After the drift | "March invoice", timestamp | "Bill for March", timestamp |
+//! For example, `key-expires` needs no rule, because it only shortens the retention in the service's contract. But no
+//! field can say `no-responses`, so the simulator checks [`RunRules::loses_responses`] as it runs.
 
+use super::attempt_args::AttemptArgs;
 use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, Parts};
@@ -16,15 +11,17 @@ use crate::model::strategy::Crash;
 use crate::model::task::Args;
 use crate::model::{Scenario, SimDuration, Time};
 
-/// The keys and circumstances of a run that its scenario cannot state, in the form that the simulator reads.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
 pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
-    /// Indexed by [`ArgsId`].
+    /// Every set of arguments that a call can have. An [`ArgsId`] is an index into this list.
     args: Vec<(TaskId, Args)>,
-    /// Whether some agent derives its key by hashing the operation ID and the call. A pinned key is usually that same
-    /// hash, so it must then be made differently, or the service would take the two agents' requests for repeats.
+    /// Whether some agent without a record sends the *intent key*, a hash of the operation ID and the call.
+    ///
+    /// The simulator normally borrows that hash as the value of a pinned key. Suppose that agent 1 pins its key, while
+    /// agent 2 sends the hash for the same invoice. Their keys are unrelated, so the customer pays twice. A borrowed
+    /// value would make the keys equal and hide that duplicate, so in such a run, the simulator pins an unused value.
     pub(crate) is_intent_key_taken: bool,
     /// Every response is lost.
     pub(crate) loses_responses: bool,
@@ -41,37 +38,24 @@ pub(crate) struct RunRules<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
-    /// `agent-restarts` normally sets `strategy.crash`. If that holds a crash at another time, the restart goes here.
+    /// A second crash, from `agent-restarts`, if the agent's strategy already has its own at another time.
     pub(crate) circumstance_crash: Option<&'a Crash>,
-    /// The first attempt to which the strategy's own `drift` applies.
-    drifts_from: Option<u32>,
-    before_drift: Wordings,
-    after_drift: Wordings,
-}
-
-/// The arguments of an operation's first call, and of any later one. They differ only under a rewording.
-#[derive(Clone, Copy, Debug)]
-struct Wordings {
-    first: ArgsId,
-    later: ArgsId,
+    args: AttemptArgs,
 }
 
 impl<'a> RunRules<'a> {
     /// `parts` has the user's keys and circumstances, and `settings` is the scenario with the circumstances applied.
     /// Adds the reworded arguments to `table`.
     pub(super) fn new(parts: &'a Parts, settings: &Scenario, table: &mut IdTable<'_>) -> Self {
-        let specs = table.agents.clone();
-        let agents: Vec<AgentRules<'a>> = specs
+        let agent_specs = table.agents.clone();
+        let agents: Vec<AgentRules<'a>> = agent_specs
             .iter()
             .enumerate()
-            .map(|(index, spec)| AgentRules::new(parts, settings, index, spec, table))
+            .map(|(index, agent)| AgentRules::new(parts, settings, index, agent, table))
             .collect();
-        let is_intent_key_taken = agents
-            .iter()
-            .any(|agent| matches!(agent.key, KeySource::PerIntent | KeySource::HashedWithId | KeySource::AfterFirst));
 
         let mut rules = Self {
-            is_intent_key_taken,
+            is_intent_key_taken: agents.iter().any(|agent| agent.key.computes_intent_key()),
             agents,
             args: table.args.clone(),
             loses_responses: false,
@@ -122,42 +106,26 @@ impl<'a> RunRules<'a> {
 }
 
 impl<'a> AgentRules<'a> {
-    fn new(parts: &'a Parts, settings: &Scenario, index: usize, spec: &AgentSpec<'_>, table: &mut IdTable<'_>) -> Self {
+    fn new(
+        parts: &'a Parts,
+        settings: &Scenario,
+        index: usize,
+        agent: &AgentSpec<'_>,
+        table: &mut IdTable<'_>,
+    ) -> Self {
         let key = parts.key_of(index);
-        let strategy = spec.strategy;
-        let drift = strategy.drift.as_ref();
+        let circumstance_crash =
+            parts.circumstances.iter().find_map(|circumstance| circumstance.second_crash_of(index, settings));
 
-        // `per-intent` alone does not say whether new words change the key, so `RunSpec::check` rejects it under a
-        // rewording. If such a run is simulated anyway, the agent keeps its first arguments.
-        let reworded = match parts.rewording() {
-            Some(rewording) if key.defines_reworded_retry(strategy) => {
-                table.intern_patched(spec.args, rewording.retry())
-            }
-            _ => spec.args,
-        };
-        // The drift is applied last, so that a rewording of the same argument does not cancel it.
-        let reworded_and_drifted = match drift {
-            Some(drift) => table.intern_patched(reworded, &drift.args),
-            None => reworded,
-        };
-
-        Self {
-            key,
-            circumstance_crash: parts
-                .circumstances
-                .iter()
-                .find_map(|circumstance| circumstance.second_crash_of(index, settings)),
-            drifts_from: drift.map(|drift| drift.from_attempt.get()),
-            before_drift: Wordings { first: spec.args, later: reworded },
-            after_drift: Wordings { first: spec.drifted, later: reworded_and_drifted },
-        }
+        // `RunSpec::check` rejects a rewording if it is undefined which key the reworded retry would carry. If such
+        // a run is simulated anyway, this agent ignores the rewording.
+        let rewording = if key.defines_reworded_retry(agent.strategy) { parts.rewording() } else { None };
+        Self { key, circumstance_crash, args: AttemptArgs::new(agent, rewording, table) }
     }
 
     /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent
     /// has called this operation before.
     pub(crate) fn args_for_attempt(self, nth: u32, is_repeat: bool) -> ArgsId {
-        let has_drifted = self.drifts_from.is_some_and(|from| nth >= from);
-        let wordings = if has_drifted { self.after_drift } else { self.before_drift };
-        if is_repeat { wordings.later } else { wordings.first }
+        self.args.get(nth, is_repeat)
     }
 }

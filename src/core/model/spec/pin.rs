@@ -1,0 +1,98 @@
+//! The options of a pinned key: how long the harness may resend it, and which arguments are material.
+
+use std::collections::BTreeSet;
+
+use super::{KeySource, Parts, RunSpec};
+use crate::model::SimDuration;
+use crate::model::strategy::KeyPolicy;
+use crate::model::task::Args;
+use crate::model::wording::{self, Wordings};
+
+/// The options of a pinned key. They and their defaults are those of `once`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Pin {
+    /// How long the harness assumes that the service keeps a key. Zero means that the service takes no keys.
+    pub key_lifetime: SimDuration,
+    /// The names of the arguments that must not change. `None` means all of them.
+    pub material: Option<BTreeSet<String>>,
+}
+
+impl Default for Pin {
+    fn default() -> Self {
+        Self { key_lifetime: Self::KEY_LIFETIME, material: None }
+    }
+}
+
+impl Pin {
+    /// The default [`Pin::key_lifetime`].
+    pub const KEY_LIFETIME: SimDuration = SimDuration::hours(23);
+
+    /// The options that the recipe gives this run: every argument is material, except for the model's own words.
+    /// An amount stays material even if a rewording changes it.
+    ///
+    /// For example, of `customer`, `amountCents` and `description: "March invoice"`, the first two are material.
+    pub fn for_run(parts: &Parts) -> Self {
+        let task = &parts.base_scenario.task;
+        let free_text_name = Wordings::free_text_argument(task);
+        let names = task.args.map().keys().filter(|name| *name != free_text_name && !parts.is_reworded_on_retry(name));
+        let mut material: BTreeSet<String> = names.cloned().collect();
+
+        // Another agent's task may have extra arguments. They are material too, except for either task's free text.
+        for other_task in parts.base_scenario.others.iter().filter_map(|other| other.task.as_ref()) {
+            let extra_names = other_task.args.map().keys().filter(|name| !task.args.map().contains_key(*name));
+            let free_text_names = [free_text_name, Wordings::free_text_argument(other_task)];
+            material.extend(extra_names.filter(|name| !free_text_names.contains(&name.as_str())).cloned());
+        }
+        Self { material: Some(material), ..Self::default() }
+    }
+
+    /// Whether the harness knows that the service takes no keys, and so does not resend after a timeout.
+    pub const fn sends_once(&self) -> bool {
+        self.key_lifetime.is_zero()
+    }
+
+    /// Whether a call with another value for this argument is another write.
+    pub fn is_material(&self, name: &str) -> bool {
+        self.material.as_ref().is_none_or(|names| names.contains(name))
+    }
+
+    /// The first material argument in which two calls differ.
+    pub fn changed_argument<'a>(&self, saved: &'a Args, called: &'a Args) -> Option<&'a str> {
+        let mut names = saved.map().keys().chain(called.map().keys()).map(String::as_str);
+        names.find(|name| self.is_material(name) && saved.map().get(*name) != called.map().get(*name))
+    }
+}
+
+impl RunSpec {
+    /// A copy in which the first agent pins its key as the recipe says, if that key is `per-intent`, hashed or already
+    /// pinned. With any other key, such as `per-attempt`, the copy is unchanged.
+    pub fn with_intent_key_pinned(&self) -> Self {
+        if self.key().to_key_policy() != KeyPolicy::PerIntent {
+            return self.clone();
+        }
+        self.with(Parts::pin_key)
+    }
+}
+
+impl Parts {
+    /// Makes the first agent pin its key as the recipe says.
+    pub fn pin_key(&mut self) {
+        self.set_key(KeySource::Pinned(Pin::for_run(self)));
+    }
+
+    /// Whether a retry gives this argument of the first task other words with the same meaning.
+    fn is_reworded_on_retry(&self, name: &str) -> bool {
+        let task = &self.base_scenario.task;
+
+        // A strategy's `drift` can change any argument in a retry. That is only a rewording if the argument is text,
+        // and does not identify the effect as a customer or a currency does.
+        let is_drifted = self.base_scenario.strategy.drift.as_ref().is_some_and(|drift| drift.args.contains_key(name));
+        if is_drifted && !task.is_material(name) {
+            return true;
+        }
+
+        // The circumstance `model-rewords` can also set any value, so compare the old value with the new one.
+        let Some(rewording) = self.rewording() else { return false };
+        rewording.retry().get(name).is_some_and(|new| wording::is_rewording(name, &task.args.map()[name], new))
+    }
+}
