@@ -120,11 +120,11 @@ impl Transcripts {
 
         let conversation = &mut self.conversations[position];
         // A new conversation starts with some usage, which counts towards this record.
-        let before = if is_new_conversation { Usage::default() } else { conversation.usage };
+        let before = if is_new_conversation { Usage::default() } else { conversation.memory };
         for entry in entries {
             conversation.add(entry, stamp, format, options);
         }
-        let after = conversation.usage;
+        let after = conversation.memory;
         let index_bytes = if uuid.is_some() { LINE_INDEX_BYTES } else { 0 };
         Usage {
             records: after.records - before.records,

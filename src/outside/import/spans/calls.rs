@@ -9,6 +9,7 @@
 //! ```
 
 mod deliveries;
+mod routes;
 mod wrappers;
 
 use std::collections::HashMap;
@@ -113,6 +114,7 @@ pub(super) fn collect(tree: &SpanTree, roles: &[PathRole]) -> Calls {
     builder.add_calls();
     builder.inherit_failures_of_steps();
     builder.inherit_from_wrappers();
+    builder.adjust_routes_in_wrappers();
     builder.add_deliveries();
 
     // A call that lies below a server's span was made while the service handled that delivery.

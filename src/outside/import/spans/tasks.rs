@@ -14,6 +14,7 @@
 //! of equally severe levels at the highest.
 
 mod grouping;
+mod reruns;
 
 use std::collections::{BTreeMap, HashMap};
 

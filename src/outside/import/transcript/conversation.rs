@@ -19,17 +19,26 @@
 //! [`Conversation::add`] passes each entry to `calls` or `results`. At the end, `tasks` groups the writes.
 
 mod calls;
+mod changes;
 mod events;
 mod outcome;
+mod overlaps;
+mod polls;
+mod reads;
 mod repeats;
 mod results;
 mod tasks;
+mod unconfirmed;
+mod undos;
+mod writes;
 
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
 
+use self::changes::Changes;
 use self::events::Events;
+use self::undos::Undos;
 use super::orphans::Orphan;
 use super::{Entry, Stamp};
 use crate::evidence::Fingerprint;
@@ -53,7 +62,7 @@ pub(super) struct Conversation {
     pub container: usize,
     pub has_session_id: bool,
     /// The memory that counts towards the limit of an import. This never decreases.
-    pub usage: Usage,
+    pub memory: Usage,
     step: u64,
     turn: usize,
 
@@ -82,15 +91,8 @@ pub(super) struct Conversation {
     latest_call_by_operation: HashMap<Arc<str>, usize>,
 
     // For deciding whether anything changed between a write and its repeat.
-    /// The steps at which a write, an edit or another change succeeded.
-    change_steps: Vec<u64>,
-    /// The steps at which an unrecognised command started.
-    command_steps: Vec<u64>,
-    /// The steps at which an unrecognised command succeeded, by the server that ran it.
-    command_success_steps: HashMap<Fingerprint, Vec<u64>>,
-    /// How many writes that undo something, such as a refund, have succeeded.
-    undo_count: usize,
-    undo_count_by_operation: HashMap<Arc<str>, usize>,
+    changes: Changes,
+    undos: Undos,
 
     // For telling the user what the import may have missed.
     /// The unrecognised commands that have timed out, and have not run again yet.
@@ -122,7 +124,7 @@ struct Write {
     /// If a script such as `exec "tools.pay(...)"` was running at this write's event, the script's `tool_call_index`.
     parent_script: Option<usize>,
     /// Whether this write was guessed from the source of such a script, and events show what the script really did.
-    is_covered_by_events: bool,
+    is_also_logged_directly: bool,
     /// The value of `--task-field`.
     task_name: Option<Fingerprint>,
     format: Format,
@@ -144,7 +146,7 @@ struct Read {
     /// Its time is a step.
     lookup: Lookup,
     /// A hash of the command, if the read is an unrecognised command that `--read-tool` does not name.
-    command: Option<Fingerprint>,
+    unrecognised_command: Option<Fingerprint>,
     /// A hash of the tool's prefix, such as `mcp__shop` in `mcp__shop__search`.
     server: Fingerprint,
     start_timestamp: Option<u64>,
@@ -168,7 +170,7 @@ impl Conversation {
         Self {
             id: id.into(),
             container,
-            usage: Usage { records: CONVERSATION_WEIGHT, text_bytes: memory::excess_name_bytes([id]) },
+            memory: Usage { records: CONVERSATION_WEIGHT, text_bytes: memory::excess_name_bytes([id]) },
             ..Self::default()
         }
     }
@@ -189,7 +191,7 @@ impl Conversation {
         let Some(message) = excerpt(text) else { return };
         let bytes = message.len() + size_of::<(usize, Box<str>)>();
         let replaced = self.last_messages.insert(self.turn, message);
-        self.usage.text_bytes += bytes.saturating_sub(replaced.map_or(0, |message| message.len()));
+        self.memory.text_bytes += bytes.saturating_sub(replaced.map_or(0, |message| message.len()));
     }
 
     pub(super) fn call_ids(&self) -> impl Iterator<Item = &str> {

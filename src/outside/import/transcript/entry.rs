@@ -7,8 +7,10 @@ use serde_json::Value;
 
 use super::content;
 use crate::evidence::Fingerprint;
+use crate::import::failure;
 use crate::import::failure::command::Output;
 use crate::import::format::Format;
+use crate::import::task::Outcome;
 
 /// A call id of at least this length is taken to be random, and so unique. A counter such as `call_1` is shorter.
 pub(super) const RANDOM_ID_BYTES_MIN: usize = 20;
@@ -73,6 +75,11 @@ impl ToolCall {
 }
 
 impl ToolResult {
+    /// How the call ended, judged by this result alone.
+    pub(super) fn outcome(&self) -> Outcome {
+        failure::of_tool_result(&self.text, self.is_error)
+    }
+
     pub(super) fn as_command_output(&self) -> Output<'_> {
         Output { text: &self.text, is_error: self.is_error, exit_code: self.exit_code, is_whole: true }
     }

@@ -3,20 +3,10 @@
 //! For example, an agent sends `POST /orders`, and the shop sends `POST /charges` while it handles that. The charge is
 //! one level below the order, whose arrival is the charge's `outer_delivery`. The order is the *top task* of both.
 //!
-//! [`history::group`] has the rules for every log format. This file gives it the facts from the span tree:
+//! [`history::group`] does the grouping for every log format. This file gives it the facts from the span tree.
 //!
-//! | Fact | What it decides for two calls on one route |
-//! |---|---|
-//! | `name` | Calls with the same task name are one task. |
-//! | `rerun` | So are unnamed calls with the same value: they are the same step of a job that ran twice. |
-//! | `scope` | A retry is first looked for in the same scope, which is the conversation or else the trace. |
-//! | `origin` | Whether the next call in another trace is taken for a retry, just because it follows a failure. |
-//! | `turn`, `repeat_window` | An equal call after a success is a repeat only in the same turn and within the window. |
-//!
-//! Several nested spans may describe one call. `node.span` is the request's own span, and `node.outermost_span` is its
-//! outermost wrapper, whose parent is the work that made the call.
-
-use std::collections::BTreeMap;
+//! A call's `node.span` is the span of its request. If tool or SDK spans surround that, `node.outermost_span` is the
+//! outermost of them. Otherwise the two are the same.
 
 use super::{Builder, Level};
 use crate::evidence::Fingerprint;
@@ -24,10 +14,7 @@ use crate::evidence::history::{self, LoggedCall, Origin};
 use crate::import::access::Access;
 use crate::import::format::Format;
 use crate::import::input::time::SECOND_NS;
-use crate::import::spans::calls::{CallNode, NodeIndex};
-use crate::import::spans::request::Protocol;
-use crate::import::spans::span::Span;
-use crate::import::spans::tree::SpanIndex;
+use crate::import::spans::calls::CallNode;
 
 /// How long after a success an equal request in a HAR file is a repeat. The file may span a whole browser session.
 const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
@@ -37,8 +24,9 @@ impl Builder<'_> {
     /// Finds each call's task (`memberships`) and top task. The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.grouping_facts(node)).collect();
-        if let Some(above) = above {
-            self.mark_reruns(&level.nodes, &mut calls, above);
+        match above {
+            Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, above),
+            None => self.mark_redelivered_messages(&level.nodes, &mut calls),
         }
         level.memberships = history::group(&calls);
 
@@ -58,25 +46,18 @@ impl Builder<'_> {
         let conversation = self.surroundings.conversation(node.span);
         let own_facts = node.call.grouping_facts(node.route);
 
-        // If the log has only the consumer of a message, a redelivery has the same parent span or message id. It
-        // therefore gets the same `rerun` value, which marks calls as repeats of each other.
-        let is_consumer =
-            !node.call.is_logged_by_client && request.is_some_and(|request| request.protocol == Protocol::Message);
-        let has_parent_id = !span.is_root();
-        let has_message_id = request.is_some_and(|request| request.message_id.is_some());
-        let can_recognise_redelivery = is_consumer && (has_parent_id || has_message_id);
-
         LoggedCall {
             route_without_ids: request.and_then(|request| request.route_without_ids),
             host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
             client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service)),
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service)),
             name: node.task_name.or_else(|| self.task_name(node)),
-            rerun: can_recognise_redelivery.then(|| span.job_id()),
+            rerun: None,
+            // A retry is first looked for in the same scope.
             scope: conversation.unwrap_or(trace),
             turn: self.turn(node, trace),
             repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
-            origin: if conversation.is_some() { Origin::Contained } else { self.origin(node) },
+            origin: self.origin(node, conversation),
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
             ended_at: node.tool_failed_at.map_or(own_facts.ended_at, |failed_at| failed_at.min(own_facts.ended_at)),
             succeeded: own_facts.succeeded && node.tool_failed_at.is_none(),
@@ -101,51 +82,29 @@ impl Builder<'_> {
         self.surroundings.task_name(node.span).or_else(|| self.surroundings.task_name(node.server_span?))
     }
 
-    /// What made the call. This decides whether its retry may be in another trace. `Contained` means that it may not.
-    fn origin(&self, node: &CallNode) -> Origin {
+    /// What made the call. After a failure, this decides whether the next such call in another trace is taken for its
+    /// retry. The rules are heuristics.
+    fn origin(&self, node: &CallNode, conversation: Option<Fingerprint>) -> Origin {
         let span = &self.tree.spans[node.outermost_span];
-        if node.outer_delivery.is_some() || span.format == Format::Har {
+        // A conversation or a browser's HAR file contains its own retries. So does the shop's work on one order: a
+        // charge in another trace is probably for another order.
+        if conversation.is_some() || span.format == Format::Har || node.outer_delivery.is_some() {
             return Origin::Contained;
         }
         if !node.call.is_logged_by_client {
             return Origin::Unknown;
         }
+
         match self.tree.parent(node.outermost_span).map(|parent| &self.tree.spans[parent]) {
+            // A failed job, such as `nightly-billing`, is expected to run again in a new trace. But after a server or
+            // consumer fails, its next span may be for anyone's request, so that failure predicts no retry.
             Some(job) => {
                 Origin::Job { name: job.name, has_failed: job.failure.is_some() && !job.kind.is_server_or_consumer() }
             }
+            // The call starts its own trace, so its retry would start another.
             None if span.is_root() => Origin::Root,
+            // The parent is missing from the log.
             None => Origin::Unknown,
-        }
-    }
-
-    /// Gives equal `rerun` values to the calls that a service repeats because it handles one task twice.
-    ///
-    /// For example, a shop sends two equal `POST /charges` for each `POST /orders`. If the order is retried, the third
-    /// charge repeats the first, and the fourth repeats the second. Calls are paired as "1 of 2" and "2 of 2", so if
-    /// the retried order sends only one charge, this rule pairs it with neither.
-    fn mark_reruns(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>], above: &Level) {
-        // The calls by the server or consumer span that made them, and by their route and payload.
-        let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
-        for (node_index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
-            let payload = call.arguments.and_then(|arguments| arguments.payload).map(|payload| payload.essential);
-            let handler = self.handlers.above(node.outermost_span);
-            groups.entry((handler, Fingerprint::of((call.route, payload)))).or_default().push(node_index);
-        }
-
-        for ((handler, route_and_payload), equal_calls) in groups {
-            // Different consumers may each process a message once, so their calls do not repeat each other.
-            let consumer_job = handler
-                .map(|handler| &self.tree.spans[handler])
-                .filter(|handler| handler.request().is_some_and(|request| request.protocol == Protocol::Message))
-                .map(Span::job_id);
-            for (nth, &node_index) in equal_calls.iter().enumerate() {
-                // Orders share a `part` only if they are certainly one task. A reworded order may be a second purchase,
-                // so this rule must not make its charges repeats.
-                let outer_part = nodes[node_index].outer_delivery.map(|outer| above.memberships[outer.node].part);
-                let rerun = (outer_part, consumer_job, route_and_payload, nth, equal_calls.len());
-                calls[node_index].rerun = Some(Fingerprint::of(rerun));
-            }
         }
     }
 }

@@ -71,7 +71,7 @@ impl Conversation {
 
         let script = self.writes[guessed_writes.start].tool_call_index;
         for write in &mut self.writes[guessed_writes.clone()] {
-            write.is_covered_by_events = true;
+            write.is_also_logged_directly = true;
         }
         for write in &mut self.writes[logged_writes.clone()] {
             write.parent_script = Some(script);

@@ -1,30 +1,22 @@
-//! Groups the writes of a finished conversation into tasks. A *tool call* is one use of a tool by the agent. It can
-//! contain several *writes*, such as the two requests in case 2 below.
+//! Groups the writes of a finished conversation into tasks: a write and its retries.
 //!
-//! Each *finding*, such as a possible duplicate, must be reported once, although it can appear several times:
-//!
-//! 1. A resumed session copies earlier calls. The longest conversation that has a call *owns* it, and reports it.
-//! 2. Running `curl -d a=1 URL; curl -d b=2 URL` twice gives two tasks from the same two tool calls. One is enough.
-//! 3. The script `exec "tools.pay(...)"` can give one payment twice: as a *guess* from its source, and as an *event*
-//!    that the harness logged. The guess is reported only if it has a finding and the script's events have none.
+//! A resumed session copies earlier tool calls, so one call may be in several conversations. The longest of those
+//! *owns* the call, so that it is counted and reported only once.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 
 use serde_json::Map;
 
-use super::{Conversation, Read, Write};
+use super::overlaps::{self, Candidate};
+use super::{Conversation, Write, repeats};
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
 use crate::evidence::history::{self, LoggedCall, Membership};
 use crate::import::access::Access;
 use crate::import::count::{self, Coverage};
-use crate::import::finding::FindingKind;
 use crate::import::task::{End, Lookup, Outcome, Task, split_into_tasks};
 use crate::import::transcript::copies::{ConversationId, Owners};
-
-/// How many reads between the calls of a task are kept.
-const LOOKUPS_MAX: usize = 100;
 
 impl Conversation {
     /// Passes each task to `emit`, unless it is a copy of another conversation's. Returns the number of its own tool
@@ -36,11 +28,11 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        self.revise_outcomes(&mut writes);
+        repeats::revise_outcomes(&mut writes, &self.changes);
         let memberships = assign_to_tasks(&writes);
         let mut writes_by_task = split_into_tasks(writes, &memberships, |write| &mut write.call);
 
-        // Case 1: drop a task if one other conversation owns all of it. If the owners differ, this may be the only
+        // Drop a task if one other conversation owns all of it. If the owners differ, this may be the only
         // conversation that shows the calls together, as when a resumed session retries a copied call.
         let other_owner = |write: &Write| owners.other_owner(self.call_identities[write.tool_call_index], id);
         writes_by_task.retain(|writes| {
@@ -49,51 +41,18 @@ impl Conversation {
             !is_copy
         });
 
-        // The import's summary counts a tool call once, however many writes it has.
+        // The import's summary counts a tool call once, even if it is a shell line with several writes.
         let mut counted_tool_calls = HashSet::new();
         for write in writes_by_task.iter_mut().flatten() {
             let counts_here = other_owner(write).is_none() && counted_tool_calls.insert(write.tool_call_index);
             write.call.is_counted_elsewhere = !counts_here;
         }
 
-        self.emit_distinct_tasks(writes_by_task, id, emit);
+        let candidates =
+            writes_by_task.into_iter().map(|writes| Candidate::new(writes, |writes| self.build_task(writes, id)));
+        overlaps::emit_distinct(candidates, emit);
+
         self.call_identities.iter().filter(|identity| owners.other_owner(**identity, id).is_none()).count()
-    }
-
-    fn emit_distinct_tasks(&self, writes_by_task: Vec<Vec<Write>>, id: ConversationId, emit: &mut dyn FnMut(Task)) {
-        let mut seen_tasks = HashSet::new();
-        let mut guessed_findings = Vec::new();
-        let mut scripts_with_event_finding = HashSet::new();
-        for writes in writes_by_task {
-            let tool_calls: Vec<usize> = writes.iter().map(|write| write.tool_call_index).collect();
-            // A script is identified by the index of the tool call that ran it.
-            let scripts_of_events: Vec<usize> = writes.iter().filter_map(|write| write.parent_script).collect();
-            let is_guess_with_events = writes.iter().all(|write| write.is_covered_by_events);
-            let task = self.build_task(writes, id);
-            let has_finding = FindingKind::of(&task).is_some();
-            if has_finding {
-                scripts_with_event_finding.extend(scripts_of_events);
-            }
-
-            // Case 2: of the tasks from the same tool calls, keep the first with a finding and the first without one.
-            let is_first = seen_tasks.insert((tool_calls.clone(), has_finding));
-            if !is_first {
-                continue;
-            }
-            if !is_guess_with_events {
-                emit(task);
-            } else if has_finding {
-                guessed_findings.push((tool_calls, task));
-            }
-        }
-
-        // Case 3 can be decided only now that all events are known. A guess's tool calls are the scripts themselves.
-        for (scripts, task) in guessed_findings {
-            let is_reported_by_events = scripts.iter().any(|script| scripts_with_event_finding.contains(script));
-            if !is_reported_by_events {
-                emit(task);
-            }
-        }
     }
 
     fn build_task(&self, mut writes: Vec<Write>, id: ConversationId) -> Task {
@@ -128,38 +87,34 @@ impl Conversation {
         count::count_effects_unless_read(&mut task, Coverage::default());
         task
     }
-
-    /// The reads by which the agent may have checked whether `first` took effect, before it sent `last`.
-    fn reads_between(&self, first: &Write, last: &Write) -> Vec<&Read> {
-        let first_end = first.call.ended_at().unwrap_or(first.call.sent_at);
-        let start = self.reads.partition_point(|read| read.lookup.at < first_end);
-        self.reads[start..].iter().take(LOOKUPS_MAX).take_while(|read| read.lookup.at < last.call.sent_at).collect()
-    }
 }
 
 fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     let empty_arguments = Arguments::from_payload(Map::new());
     let mut calls = Vec::with_capacity(writes.len());
     for write in writes {
-        // A repeat after a success joins the same task only if both calls have the same `turn`. So "charge, charge" is
-        // one task with a duplicate. A message from the user starts a new turn, and so does an undo, as in "charge,
-        // refund, charge". Agents repeat tools that create nothing on purpose, so those get `None`, which never joins.
-        let turn = if write.access == Access::Create {
-            Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
-        } else {
-            None
-        };
-        let route = Fingerprint::of(&write.operation);
-        let mut call = LoggedCall { name: write.task_name, turn, ..write.call.grouping_facts(route) };
+        let facts = write.call.grouping_facts(Fingerprint::of(&write.operation));
+        let mut call = LoggedCall { name: write.task_name, turn: repeat_scope(write), ..facts };
 
-        // Missing arguments count as unknown, so any later call could be the retry. But if the tool's error is worded
-        // like a refusal (`Declined`), the call's arguments were really empty.
+        // The model calls `pay()`, and the tool declines with "amount is required". Missing arguments normally count as
+        // not logged, so any later `pay` would pass for a retry. After a refusal, assume that there really were none.
         if write.call.outcome() == Some(Outcome::Declined) {
             call.arguments.get_or_insert(&empty_arguments);
         }
         calls.push(call);
     }
     history::group(&calls)
+}
+
+/// An equal call after a success, as in "charge, charge", is a duplicate only if both calls have the same scope.
+/// `None` if such a call is always a new task.
+fn repeat_scope(write: &Write) -> Option<Fingerprint> {
+    // Agents repeat tools that create nothing on purpose.
+    if write.access != Access::Create {
+        return None;
+    }
+    // A second charge may be intended once the user has spoken (a new `turn`), or after an undo such as a refund.
+    Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
 }
 
 /// Whether the timestamps give each call a duration and keep the calls in order.

@@ -1,0 +1,76 @@
+//! Looks for the client of an *orphan*: a server's span for a write, whose parent is missing from the log.
+//!
+//! The client may have abandoned the request, and so never exported its span. This file tests two harmless
+//! explanations: the client's spans are not in the log at all, or the missing span is only a proxy's.
+
+use std::collections::{HashMap, HashSet};
+
+use super::route;
+use crate::evidence::Fingerprint;
+use crate::import::spans::calls::CallNode;
+use crate::import::spans::request::Request;
+use crate::import::spans::span::Span;
+use crate::import::spans::tree::SpanTree;
+
+pub(super) struct Clients<'a> {
+    traces_with_client: HashSet<&'a str>,
+    /// The trace and route (service and endpoint) of each server span whose parent is in the log.
+    routes_with_client: HashSet<(&'a str, Fingerprint)>,
+    /// How many successful calls have no server span, by trace and last path segment.
+    unpaired_successes: HashMap<(&'a str, &'a str), usize>,
+}
+
+impl<'a> Clients<'a> {
+    pub(super) fn new(tree: &'a SpanTree, nodes: &[CallNode], orphans: &[(&'a Span, &Request)]) -> Self {
+        let mut routes_with_client = HashSet::new();
+        for server in nodes.iter().filter_map(|node| node.server_span) {
+            let span = &tree.spans[server];
+            if let Some(request) = span.request()
+                && tree.parent(server).is_some()
+            {
+                routes_with_client.insert((&*span.trace, route(span, request)));
+            }
+        }
+
+        let mut unpaired_successes = HashMap::new();
+        for node in nodes.iter().filter(|node| node.server_span.is_none() && node.call.succeeded()) {
+            let span = &tree.spans[node.span];
+            if let Some(request) = span.request() {
+                *unpaired_successes.entry((&*span.trace, last_path_segment(request))).or_default() += 1;
+            }
+        }
+        Self { traces_with_client: traces_with_client(tree, orphans), routes_with_client, unpaired_successes }
+    }
+
+    /// Whether the orphan's client seems to export its spans. Either sign is enough: the trace starts at a client, or
+    /// another request to the same endpoint in that trace has its parent.
+    pub(super) fn exports_spans(&self, orphan: &'a Span, request: &Request) -> bool {
+        self.traces_with_client.contains(&*orphan.trace)
+            || self.routes_with_client.contains(&(&*orphan.trace, route(orphan, request)))
+    }
+
+    /// Pairs the orphan with a successful call that has no server span, and returns whether one was left.
+    ///
+    /// In agent -> proxy -> shop, a missing proxy span leaves the agent's success without a server span, and the shop's
+    /// span without a parent. The two are one call, which the agent did not abandon.
+    pub(super) fn claim_unpaired_success(&mut self, orphan: &'a Span, request: &'a Request) -> bool {
+        let unclaimed = self.unpaired_successes.entry((&orphan.trace, last_path_segment(request))).or_default();
+        let has_call = *unclaimed > 0;
+        *unclaimed = unclaimed.saturating_sub(1);
+        has_call
+    }
+}
+
+/// The traces that start at a client. A topmost span is taken for a client's if it is a true root, which names no
+/// parent, or if its service received none of that trace's orphans.
+fn traces_with_client<'a>(tree: &'a SpanTree, orphans: &[(&'a Span, &Request)]) -> HashSet<&'a str> {
+    let servers: HashSet<_> = orphans.iter().map(|(span, _)| (&span.trace, &span.service)).collect();
+    let outermost = tree.spans.iter().enumerate().filter(|(index, _)| tree.parent(*index).is_none());
+    let clients = outermost.filter(|(_, span)| span.is_root() || !servers.contains(&(&span.trace, &span.service)));
+    clients.map(|(_, span)| &*span.trace).collect()
+}
+
+/// The part of a path that is expected to survive a proxy, which may rewrite `/api/charges` to `/charges`.
+fn last_path_segment(request: &Request) -> &str {
+    request.target.rsplit('/').next().unwrap_or_default()
+}

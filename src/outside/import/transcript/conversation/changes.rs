@@ -1,0 +1,50 @@
+//! Remembers what an agent changed between a write and its repeat.
+//!
+//! In "deploy fails, edit a file, deploy succeeds", the edit explains why the same call ended differently. Without such
+//! a change, the first result is suspect.
+//!
+//! A *step* is a position in the conversation. An *unrecognised command* is a shell line or a piece of code in which
+//! the import found no write, such as `gh auth login`. It may still have changed something.
+
+use std::collections::HashMap;
+
+use super::Write;
+use crate::evidence::Fingerprint;
+use crate::import::access;
+
+/// Each list holds steps in ascending order.
+#[derive(Debug, Default)]
+pub(super) struct Changes {
+    /// When a write or an edit succeeded.
+    pub successes: Vec<u64>,
+    /// When an unrecognised command started.
+    pub command_starts: Vec<u64>,
+    /// When an unrecognised command succeeded, by the server of its tool, such as `browser` for `browser_evaluate`.
+    pub command_successes: HashMap<Fingerprint, Vec<u64>>,
+}
+
+impl Changes {
+    /// Whether the log shows a successful change between the two calls.
+    pub(super) fn has_change_between(&self, write: &Write, repeat: &Write) -> bool {
+        // Code that `browser_evaluate` runs can change the page on which `browser_click` works. So for an ordinary
+        // tool, a command on the same server counts as a change too.
+        let server = Fingerprint::of(access::server_name(&write.operation));
+        let follows_command_on_server = !write.is_command()
+            && self.command_successes.get(&server).is_some_and(|steps| has_step_between(steps, write, repeat));
+        follows_command_on_server || has_step_between(&self.successes, write, repeat)
+    }
+
+    /// A wider test than `has_change_between`. `gh auth login` can make a second `gh issue create` succeed, so if the
+    /// write is itself a command, any unrecognised command counts too, however it ended.
+    pub(super) fn may_have_change_between(&self, write: &Write, repeat: &Write) -> bool {
+        let follows_command = write.is_command() && has_step_between(&self.command_starts, write, repeat);
+        follows_command || self.has_change_between(write, repeat)
+    }
+}
+
+/// Whether any of the sorted `steps` is after the end of `write` and before the start of `repeat`.
+fn has_step_between(steps: &[u64], write: &Write, repeat: &Write) -> bool {
+    let ended_at = write.call.ended_at().unwrap_or(write.call.sent_at);
+    let first_after_write = steps.partition_point(|step| *step <= ended_at);
+    steps.get(first_after_write).is_some_and(|step| *step < repeat.call.sent_at)
+}

@@ -1,0 +1,47 @@
+//! Follows a command that writes, and is still running when its tool call returns.
+//!
+//! The call's result then names a *handle*, such as `bash_1`, and gives the command's writes a provisional outcome. A
+//! *poll* is a later call that asks about that handle, such as `BashOutput {"bash_id": "bash_1"}`. Its result may
+//! replace the provisional outcome. Each range here holds the indices of one command's writes.
+
+use std::ops::Range;
+
+use retryscope_core::model::json::unquoted_text;
+use serde_json::{Map, Value};
+
+use super::Conversation;
+use crate::import::transcript::{Stamp, ToolResult};
+
+/// The arguments with which an agent polls a running command.
+const HANDLE_FIELDS: [&str; 5] = ["session_id", "cell_id", "bash_id", "shell_id", "task_id"];
+
+impl Conversation {
+    pub(super) fn remember_if_still_running(&mut self, writes: Range<usize>, result: &ToolResult) {
+        if let Some(handle) = result.as_command_output().running_handle() {
+            self.running_commands.insert(handle.to_owned(), writes);
+        }
+    }
+
+    /// The writes of the running command that a tool's input names.
+    pub(super) fn polled_writes(&self, input: &Map<String, Value>) -> Option<Range<usize>> {
+        // An input with a command starts something new, even if it names a running session.
+        if self.running_commands.is_empty() || input.contains_key("command") || input.contains_key("cmd") {
+            return None;
+        }
+        HANDLE_FIELDS.iter().find_map(|name| self.running_commands.get(&unquoted_text(input.get(*name)?))).cloned()
+    }
+
+    pub(super) fn end_poll(&mut self, writes: Range<usize>, result: &ToolResult, stamp: Stamp) {
+        let has_exited = result.exit_code.is_some();
+        // If the agent has already repeated the command, it did so without knowing this result. The provisional outcome
+        // then stays, because that is what the agent acted on.
+        if has_exited && !self.was_operation_called_again(writes.start) {
+            self.end_writes(writes, result, stamp);
+        }
+    }
+
+    fn was_operation_called_again(&self, index: usize) -> bool {
+        let write = &self.writes[index];
+        self.latest_call_by_operation[&write.operation] > write.tool_call_index
+    }
+}

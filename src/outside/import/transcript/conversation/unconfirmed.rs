@@ -1,0 +1,88 @@
+//! Decides whether a write that reported no error really confirmed its work, given that the agent repeated it with
+//! success.
+//!
+//! For example, `create_ticket` returns `{}`, so the agent calls it again and gets `{"id": 7}`. The agent evidently did
+//! not take `{}` for a success, so the first call becomes `Unconfirmed`, and the second is its retry.
+//!
+//! The rules are heuristics. They look at each result's [`Receipt`]:
+//!
+//! | Receipt | Example | Can be doubted |
+//! |---|---|---|
+//! | `Confirmed` | `Done`, or `{"id": 7}` | No |
+//! | `Content` | A long text, such as a web page | No |
+//! | `Running` | `{"status": "pending"}` | Yes |
+//! | `Empty` | `{}` | Yes |
+//! | `Unclear` | Any other short message | Yes |
+
+use serde_json::Value;
+
+use super::Write;
+use super::changes::Changes;
+use crate::import::access::{self, Access};
+use crate::import::failure::Receipt;
+use crate::import::task::Outcome;
+
+/// The outcome that replaces the success of `first`. `None` if it remains a success.
+pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<Outcome> {
+    if object_ids_show_effects(first, repeat) {
+        return None;
+    }
+    // An agent repeats a tool such as `deployment_status` to watch its result change, and not as a retry.
+    if access::reports_status(&first.operation) {
+        return None;
+    }
+
+    // A command may succeed silently, but a tool such as `create_ticket` is expected to say what it created.
+    let should_name_object = first.access == Access::Create && !first.is_command();
+    match first.receipt {
+        // The agent stopped waiting for the work, as after a timeout.
+        Receipt::Running if is_same_turn(first, repeat) => Some(Outcome::TimedOut),
+        Receipt::Empty if should_name_object && is_same_turn(first, repeat) => Some(Outcome::Unconfirmed),
+        Receipt::Empty | Receipt::Unclear(_) if success_looks_different(first, repeat, changes) => {
+            Some(Outcome::Unconfirmed)
+        }
+        _ => None,
+    }
+}
+
+/// A turn ends when the user speaks. A repeat in a later turn may be something that the user asked for.
+const fn is_same_turn(first: &Write, repeat: &Write) -> bool {
+    first.turn == repeat.turn
+}
+
+/// Whether the ids in the two results leave no doubt: they name one object, or two objects that the calls created.
+fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
+    let (Some(response), Some(repeat_response)) = (&first.call.response, &repeat.call.response) else { return false };
+    response.same_object(repeat_response).is_some_and(|is_same| is_same || first.access == Access::Create)
+}
+
+/// Whether the repeat shows that a real success looks different from the empty or unclear result of `first`.
+fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> bool {
+    // After a change such as an edit, a different result proves nothing.
+    if changes.may_have_change_between(first, repeat) {
+        return false;
+    }
+    if repeat.receipt == Receipt::Confirmed {
+        return true;
+    }
+
+    // Neither result is a confirmation. That leaves a weaker sign: within one turn, two results differ that ought to be
+    // alike. Two `Unclear` receipts are equal only if their wording is.
+    is_same_turn(first, repeat) && first.receipt != repeat.receipt && should_have_same_result(first, repeat)
+}
+
+fn should_have_same_result(first: &Write, repeat: &Write) -> bool {
+    if first.is_command() {
+        // `curl -d a=1 URL` and `curl -d a=1 URL | tail -1` make the same write, but print different text. So a message
+        // is compared only if the whole lines are equal. An empty output is always compared.
+        first.receipt == Receipt::Empty || command_line(first) == command_line(repeat)
+    } else {
+        // `send_email` should answer alike each time, whereas `browser_click` describes whichever page it leads to.
+        access::is_named_write(&first.operation)
+    }
+}
+
+fn command_line(write: &Write) -> Option<Value> {
+    let mut input = write.call.arguments.as_ref()?.to_map();
+    input.remove("command").or_else(|| input.remove("cmd"))
+}
