@@ -1,4 +1,6 @@
-//! The command line: `subcommand` lists the commands, and each has a module with its options.
+//! The command line: `subcommand` lists the commands, and each larger one has a module with its options.
+//!
+//! The small ones share `commands`. `progress` draws a progress bar, and `challenge_progress` saves solved levels.
 
 pub mod advise;
 pub mod challenge;
@@ -21,6 +23,7 @@ pub mod output;
 mod output_file;
 pub mod pages;
 mod parse;
+mod presets;
 mod probe;
 mod program;
 pub mod progress;
@@ -31,6 +34,7 @@ pub mod room;
 pub mod screen;
 mod starter;
 mod subcommand;
+mod summary;
 mod terminal;
 pub mod values;
 

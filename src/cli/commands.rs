@@ -1,6 +1,5 @@
 //! The non-interactive commands: each reads its input, simulates, and passes the result to [`report`].
 
-use std::fmt::Display;
 use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
@@ -8,24 +7,17 @@ use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::json::{self, quote};
 use retryscope_core::model::task::Name;
-use retryscope_core::model::{Scenario, Strategy, Text, gallery, key};
-use retryscope_core::sim::key_reuse_under;
-use retryscope_core::trace::Trace;
-use retryscope_outside::internal::{
-    CheckOptions, Length, check_advice, check_file, summary_json, write_check_json, write_run_json,
-};
+use retryscope_core::model::{Scenario, gallery, key};
+use retryscope_outside::internal::{CheckOptions, Length, check_advice, check_file, write_check_json, write_run_json};
 use serde_json::{Map, Value};
 
 use super::input;
 pub use super::lesson::check as lesson_check;
 use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, print_advice, warn, with_lf, written};
-use super::progress;
 use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which};
+use super::{progress, summary};
 use crate::report;
 use crate::report::check::CheckResult;
-
-/// The longest summary in JSON. That of all presets under all faults is below 1 MiB.
-const SUMMARY_BYTES_MAX: usize = 64 << 20;
 
 /// The lines that `check` reserves above its advice: two for the verdict, and a blank one.
 const CHECK_VERDICT_LINES: usize = 3;
@@ -33,78 +25,7 @@ const CHECK_VERDICT_LINES: usize = 3;
 /// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
 /// `given` are added, and its other settings apply to all runs.
 pub fn summary(sets: &SetOptions, given: Scenario, format: SummaryFormat) -> Result<String, Failure> {
-    summary_of_spec(sets, &RunSpec::from_scenario(given), format)
-}
-
-/// Like [`summary`], for a `RunSpec`: a `Scenario`, plus any circumstances and any pinned or hashed key.
-pub(super) fn summary_of_spec(sets: &SetOptions, given: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
-    let runs = summary_runs(sets, given)?;
-    for run in &runs {
-        // Warn if the simulation ended before a delayed request arrived that could change the result.
-        if let Some(late) = caveat::late_request(run) {
-            warn(&format!("{}: {}", run.title(), late.sentences().join(" ")));
-        }
-    }
-
-    // The summary also says what the service does if a key is reused with another amount.
-    let key_reuse = key_reuse_under(&given.settings().contract);
-    Ok(match format {
-        SummaryFormat::Text => report::summary::text(&runs, &key_reuse),
-        SummaryFormat::Json => summary_json(&runs, &key_reuse, SUMMARY_BYTES_MAX).ok_or_else(|| {
-            format!(
-                "--format json: the summary is larger than the limit of {} MiB, because each charge repeats the task's \
-                 arguments; shorten them, lower maxAttempts, or select fewer --faults",
-                SUMMARY_BYTES_MAX >> 20
-            )
-        })?,
-        SummaryFormat::Markdown => report::markdown::summary(&runs, &key_reuse),
-    })
-}
-
-/// The runs of a summary, row by row. Each fault has a row, and each strategy a column.
-fn summary_runs(sets: &SetOptions, given: &RunSpec) -> Result<Vec<Trace>, String> {
-    let columns = summary_columns(sets, given);
-    let mut faults = sets.faults();
-    if !faults.contains(&given.base_scenario().fault) {
-        faults.push(given.base_scenario().fault.clone());
-    }
-
-    let mut runs = Vec::new();
-    for fault in &faults {
-        for column in &columns {
-            let spec = column.with_fault(fault.clone());
-            let failed =
-                |error: &dyn Display| format!("{} under {}: {error}", spec.base_scenario().strategy.name, fault.name);
-            // A circumstance that is valid with the file's own strategy may be invalid with this column's.
-            if !spec.circumstances().is_empty() {
-                spec.check().map_err(|errors| failed(&errors))?;
-            }
-            runs.push(spec.simulate().map_err(|error| failed(&error))?);
-        }
-    }
-    Ok(runs)
-}
-
-/// One run for each column of a summary: `given` with each selected strategy, and then with its own strategy if that
-/// was not selected.
-fn summary_columns(sets: &SetOptions, given: &RunSpec) -> Vec<RunSpec> {
-    // The file's name, description and expectations only apply to its own run.
-    let base = given.with(|parts| {
-        parts.base_scenario.name = Text::new("");
-        parts.base_scenario.about = None;
-        parts.base_scenario.expect = None;
-    });
-
-    // Both methods replace the strategy. `with_summary_strategy` also turns the older preset `pinned-intent-key` into
-    // `pinned-key`, which saves its key in a record. A circumstance such as a reworded retry needs that record.
-    let column = |strategy: &Strategy| {
-        if base.is_scenario_only() { base.with_preset(strategy) } else { base.with_summary_strategy(strategy) }
-    };
-    let mut columns: Vec<RunSpec> = sets.strategies().iter().map(column).collect();
-    if !columns.iter().any(|column| column.policy() == base.policy()) {
-        columns.push(base);
-    }
-    columns
+    summary::render(sets, &RunSpec::from_scenario(given), format)
 }
 
 /// `run`: prints one run and its warnings.

@@ -23,7 +23,8 @@ use retryscope_outside::internal::{Length, explore_text};
 use super::interrupt::INTERRUPTED;
 use super::output::{EXIT_BAD_INPUT, EXIT_FAILED, EXIT_OK, Failure, print, warn};
 use super::output_file::OutputFile;
-use super::values::{CiFormat, preset_parser, spec_from_presets, strategy_parser};
+use super::presets::{preset_parser, spec_from_presets, strategy_parser};
+use super::values::CiFormat;
 use super::{input, interrupt, progress};
 use crate::report;
 

@@ -14,8 +14,9 @@ use retryscope_outside::internal::{odds_json, odds_policy, odds_text};
 
 use super::interrupt::INTERRUPTED;
 use super::output::{EXIT_OK, Failure, print};
+use super::presets::{preset_parser, spec_from_presets, strategy_parser};
 use super::progress::Progress;
-use super::values::{Format, preset_parser, spec_from_presets, strategy_parser};
+use super::values::Format;
 use super::{input, interrupt, progress};
 use crate::report;
 use crate::report::odds::Row;

@@ -25,7 +25,7 @@ use super::input::Kind;
 use super::output::{EXIT_OK, Failure, print};
 use super::terminal::{appearance, on_a_terminal, run_tui, run_walkthrough, runtime_with_saving};
 use super::values::{Format, LookOptions, SetOptions, SummaryFormat, Which};
-use super::{commands, input, room};
+use super::{commands, input, room, summary};
 use crate::tui::app::App;
 use crate::tui::grid::Sets;
 use crate::tui::keys::Action;
@@ -136,13 +136,13 @@ fn print_without_terminal(
         return commands::run(&args.which, Format::Text);
     }
     let base = match selected_spec {
-        None => args.sets.base_run(None)?,
+        None => summary::default_base(&args.sets, None),
         Some(spec) if file.is_some() => spec,
         // `selected_spec` was made for the screen, where `--strategy pinned-intent-key` becomes `pinned-key`. The
         // printed summary uses the strategy as it was typed.
         Some(_) => args.which.spec_from_presets()?,
     };
-    print(&commands::summary_of_spec(&args.sets, &base, SummaryFormat::Text)?)?;
+    print(&summary::render(&args.sets, &base, SummaryFormat::Text)?)?;
     Ok(EXIT_OK)
 }
 

@@ -8,10 +8,11 @@ use retryscope_core::model::{Contract, Scenario};
 
 use super::input;
 use super::output::{EXIT_OK, Failure, print, with_lf};
-use super::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, preset_parser};
+use super::presets::preset_parser;
+use super::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{
     advise, challenge, commands, examples, explore, export, guard, import, lab, lesson, odds, pages, probe, quiz,
-    screen, starter,
+    screen, starter, summary,
 };
 
 #[derive(Debug, Subcommand)]
@@ -165,9 +166,9 @@ impl Command {
             Self::Summary { sets, file, contract, scenario, format } => {
                 let base = match file.or(scenario) {
                     Some(file) => input::read_spec(&file)?,
-                    None => sets.base_run(contract)?,
+                    None => summary::default_base(&sets, contract),
                 };
-                printed(commands::summary_of_spec(&sets, &base, format)?)
+                printed(summary::render(&sets, &base, format)?)
             }
             Self::Run { which, format } => commands::run(&which, format),
             Self::Check { files, strict, details, format } => {

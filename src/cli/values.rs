@@ -2,14 +2,9 @@
 //!
 //! [`Which`] selects one run, from a file or from presets. [`SetOptions`] selects the strategies and faults of a
 //! summary, and [`LookOptions`] the theme. A *preset* is a built-in strategy, fault or contract, such as `lost-ack`.
-//!
-//! The released types `Strategy` and `Scenario` cannot hold a pinned or hashed key, but `Policy` and `RunSpec` can. So
-//! `--strategy hashed-key` finds the `Policy` of that name, and stores only its `Strategy`. When the run is built,
-//! [`RunSpec::of_presets`] recognises the preset and restores its key.
 
 use std::path::{Path, PathBuf};
 
-use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use retryscope_core::internal::spec::{Policy, RunSpec};
 use retryscope_core::model::by_name::Preset;
@@ -17,6 +12,7 @@ use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::trace::Trace;
 
 use super::input::{self, Kind};
+use super::presets::{distinct_presets, preset_or_all_parser, preset_parser, spec_from_presets, strategy_parser};
 use crate::tui::theme::Theme;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -111,15 +107,15 @@ impl Which {
         }
     }
 
-    /// Like `run`, but `--strategy pinned-intent-key` becomes `pinned-key`, which saves its key in a record. That makes
-    /// the run match the fourth column of the summary screen.
+    /// Like `run`, for showing on screen.
+    ///
+    /// The summary screen shows `pinned-key` in place of the older `pinned-intent-key`. A run of
+    /// `--strategy pinned-intent-key` would differ from its own cell there, so it is upgraded in the same way.
     pub(super) fn trace_for_screen(&self) -> Result<Trace, String> {
         if self.file().is_some() {
             return self.run();
         }
-        let spec = self.spec_from_presets()?;
-        let chosen_strategy = &spec.base_scenario().strategy;
-        spec.with_summary_strategy(chosen_strategy).simulate().map_err(|error| error.to_string())
+        upgrade_pinned_intent_key(&self.spec_from_presets()?).simulate().map_err(|error| error.to_string())
     }
 
     /// The run that `--strategy`, `--fault` and `--contract` select.
@@ -128,17 +124,9 @@ impl Which {
     }
 }
 
-/// Builds a run from presets. The defaults are verify-then-retry and late-commit.
-pub(super) fn spec_from_presets(
-    strategy: Option<Strategy>,
-    fault: Option<Fault>,
-    contract: Option<&Contract>,
-) -> Result<RunSpec, String> {
-    let strategy = strategy.or_else(|| Strategy::preset("verify-then-retry")).expect("a preset");
-    let fault = fault.or_else(|| Fault::preset("late-commit")).expect("a preset");
-    let scenario = Scenario { contract: contract.cloned().unwrap_or_default(), ..Scenario::new(strategy, fault) };
-    scenario.check().map_err(|errors| errors.to_string())?;
-    Ok(RunSpec::of_presets(scenario))
+/// Replaces the strategy `pinned-intent-key` with `pinned-key`. Any other preset stays as it is.
+fn upgrade_pinned_intent_key(spec: &RunSpec) -> RunSpec {
+    spec.with_summary_strategy(&spec.base_scenario().strategy)
 }
 
 impl SetOptions {
@@ -147,8 +135,9 @@ impl SetOptions {
         if self.strategies.is_empty() {
             return Strategy::presets().to_vec();
         }
-        // As in earlier releases, `all` leaves out `pinned-key` and `hashed-key`, which only `Policy` lists.
-        let policies: Vec<Policy> = distinct_presets(&self.strategies, &Strategy::names());
+        // For compatibility, `all` leaves out the newer `pinned-key` and `hashed-key`. They can be selected by name.
+        let names_in_all = Strategy::names();
+        let policies: Vec<Policy> = distinct_presets(&self.strategies, &names_in_all);
         policies.into_iter().map(|policy| policy.strategy).collect()
     }
 
@@ -157,56 +146,18 @@ impl SetOptions {
         if self.faults.is_empty() { Fault::presets().to_vec() } else { distinct_presets(&self.faults, &Fault::names()) }
     }
 
-    /// The run whose settings all cells of a summary share, if there is no file.
-    ///
-    /// If the base has a pinned or hashed key, the summary turns its column `pinned-intent-key` into `pinned-key`. So
-    /// a run with neither key is preferred. For `--strategies hashed-key,pinned-intent-key`, the base
-    /// has the second strategy, and both columns stay as they were typed.
-    pub(super) fn base_run(&self, contract: Option<Contract>) -> Result<RunSpec, String> {
-        let first_run = RunSpec::of_presets(self.around(contract, None)?);
-        let strategies = self.strategies();
-        let first_scenario_only =
-            strategies.iter().map(|strategy| first_run.with_preset(strategy)).find(RunSpec::is_scenario_only);
-        Ok(first_scenario_only.unwrap_or(first_run))
+    /// The scenario around which a summary is built: the one in `file`, or else that of its first cell.
+    pub fn around(&self, contract: Option<Contract>, file: Option<&Path>) -> Result<Scenario, String> {
+        match file {
+            Some(file) => input::scenario(file),
+            None => Ok(self.first_scenario(contract)),
+        }
     }
 
-    /// The base scenario of a summary: the one in `file`, or else the first strategy and fault under `contract`.
-    pub fn around(&self, contract: Option<Contract>, file: Option<&Path>) -> Result<Scenario, String> {
-        if let Some(file) = file {
-            return input::scenario(file);
-        }
+    /// The first selected strategy under the first selected fault.
+    pub(super) fn first_scenario(&self, contract: Option<Contract>) -> Scenario {
         let strategy = self.strategies().swap_remove(0);
         let fault = self.faults().swap_remove(0);
-        Ok(Scenario { contract: contract.unwrap_or_default(), ..Scenario::new(strategy, fault) })
+        Scenario { contract: contract.unwrap_or_default(), ..Scenario::new(strategy, fault) }
     }
-}
-
-const ALL: &str = "all";
-
-pub(super) fn preset_or_all_parser<T: Preset>() -> PossibleValuesParser {
-    PossibleValuesParser::new(T::names().into_iter().chain([ALL]))
-}
-
-/// Resolves preset names in order, without duplicates. The name `all` stands for `all_names`.
-fn distinct_presets<T: Preset>(names: &[String], all_names: &[&str]) -> Vec<T> {
-    let mut presets = Vec::new();
-    for name in names {
-        let expanded = if name == ALL { all_names } else { &[name.as_str()] };
-        for preset in expanded.iter().copied().filter_map(T::named) {
-            if !presets.contains(&preset) {
-                presets.push(preset);
-            }
-        }
-    }
-    presets
-}
-
-/// A parser for the names of all strategies, including `pinned-key` and `hashed-key`.
-pub(super) fn strategy_parser() -> impl TypedValueParser<Value = Strategy> {
-    preset_parser::<Policy>().map(|policy| policy.strategy)
-}
-
-/// A parser for preset names.
-pub(super) fn preset_parser<T: Preset + Clone + Send + Sync>() -> impl TypedValueParser<Value = T> {
-    PossibleValuesParser::new(T::names()).map(|name| T::named(&name).expect("only names get here"))
 }

@@ -9,7 +9,8 @@ use retryscope_core::model::Contract;
 
 use crate::cli::advise::{AdviseArgs, answers_help, run};
 use crate::cli::output::Failure;
-use crate::cli::values::{LookOptions, SummaryFormat, preset_parser};
+use crate::cli::presets::preset_parser;
+use crate::cli::values::{LookOptions, SummaryFormat};
 
 #[derive(Debug, Args)]
 #[deprecated = "run the program, or call `cli::main`"]

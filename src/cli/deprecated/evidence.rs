@@ -16,7 +16,8 @@ pub use crate::cli::explore::FaultSelector;
 use crate::cli::explore::{self, ExploreArgs, outcomes_help};
 use crate::cli::odds::{self, OddsArgs};
 use crate::cli::output::Failure;
-use crate::cli::values::{CiFormat, Format, preset_parser, strategy_parser};
+use crate::cli::presets::{preset_parser, strategy_parser};
+use crate::cli::values::{CiFormat, Format};
 
 #[derive(Debug, Args)]
 #[deprecated = "run the program, or call `cli::main`"]

@@ -11,8 +11,9 @@ use retryscope_core::model::{Contract, Time};
 use super::{advise, challenge, evidence, export, import, quiz};
 use crate::cli::input::Kind;
 use crate::cli::output::Failure;
+use crate::cli::presets::preset_parser;
 use crate::cli::screen::{WalkthroughArgs, walkthrough};
-use crate::cli::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, preset_parser};
+use crate::cli::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which};
 use crate::cli::{help, lab, parse, room};
 
 /// The walkthrough options, or one of the subcommands in [`Command`].

@@ -21,7 +21,8 @@ use retryscope_outside::internal::lab::{CommandOptions, ContractChoice, breaks_r
 
 use super::mcp::McpOptions;
 use crate::cli::input;
-use crate::cli::values::{LookOptions, preset_parser};
+use crate::cli::presets::preset_parser;
+use crate::cli::values::LookOptions;
 use crate::lab::engine::{LossMode, Setup};
 use crate::lab::options::Options;
 use crate::lab::session::SessionOptions;

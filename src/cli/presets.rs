@@ -1,0 +1,51 @@
+//! Parses the names of *presets*: the built-in strategies, faults and contracts, such as `lost-ack`.
+
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::model::by_name::Preset;
+use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
+
+const ALL: &str = "all";
+
+pub(super) fn preset_parser<T: Preset + Clone + Send + Sync>() -> impl TypedValueParser<Value = T> {
+    PossibleValuesParser::new(T::names()).map(|name| T::named(&name).expect("only names get here"))
+}
+
+/// Accepts every strategy, including `pinned-key` and `hashed-key`.
+///
+/// Those two are presets only of `Policy`, which is a `Strategy` plus its kind of key. The released options hold a
+/// `Strategy`, so the kind of key is dropped here. [`RunSpec::of_presets`] later recognises the preset and restores it.
+pub(super) fn strategy_parser() -> impl TypedValueParser<Value = Strategy> {
+    preset_parser::<Policy>().map(|policy| policy.strategy)
+}
+
+pub(super) fn preset_or_all_parser<T: Preset>() -> PossibleValuesParser {
+    PossibleValuesParser::new(T::names().into_iter().chain([ALL]))
+}
+
+/// Resolves preset names in order, without duplicates. The name `all` stands for `all_names`.
+pub(super) fn distinct_presets<T: Preset>(names: &[String], all_names: &[&str]) -> Vec<T> {
+    let mut presets = Vec::new();
+    for name in names {
+        let expanded = if name == ALL { all_names } else { &[name.as_str()] };
+        for preset in expanded.iter().copied().filter_map(T::named) {
+            if !presets.contains(&preset) {
+                presets.push(preset);
+            }
+        }
+    }
+    presets
+}
+
+/// Builds a run from presets. The defaults are verify-then-retry and late-commit.
+pub(super) fn spec_from_presets(
+    strategy: Option<Strategy>,
+    fault: Option<Fault>,
+    contract: Option<&Contract>,
+) -> Result<RunSpec, String> {
+    let strategy = strategy.or_else(|| Strategy::preset("verify-then-retry")).expect("a preset");
+    let fault = fault.or_else(|| Fault::preset("late-commit")).expect("a preset");
+    let scenario = Scenario { contract: contract.cloned().unwrap_or_default(), ..Scenario::new(strategy, fault) };
+    scenario.check().map_err(|errors| errors.to_string())?;
+    Ok(RunSpec::of_presets(scenario))
+}
