@@ -25,25 +25,26 @@ use crate::widgets::lines::{self, LineBuilder, columns_in, skip_rows, write_para
 
 /// Sentences that are longer than this are hard to read, however wide the terminal is.
 const COLUMNS_MAX: u16 = 120;
+const BULLET: &str = "- ";
 
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, advising: &AdviceState, input: &ViewInput<'_>) {
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &AdviceState, input: &ViewInput<'_>) {
     let appearance = input.appearance;
-    let title = match advising.page() {
-        Page::Questions => format!("Advice  question {} of {}", advising.cursor + 1, advising.questions.len()),
+    let title = match state.page() {
+        Page::Questions => format!("Advice  question {} of {}", state.cursor + 1, state.questions.len()),
         Page::Advice => "Advice".to_owned(),
         Page::Details => "Advice  details".to_owned(),
         Page::Recipe => "Advice  the recipe".to_owned(),
     };
-    let service = format!("service: {}", wording::service(&advising.scenario().contract));
+    let service = format!("service: {}", wording::service(&state.scenario().contract));
     let body = chrome::draw_title_and_footer(frame, area, input, &title, &service);
 
     let width = body.width.min(COLUMNS_MAX);
     let body = Rect { x: body.x + (body.width - width) / 2, width, ..body };
-    match advising.page() {
-        Page::Questions => questions::draw(frame, body, input, advising),
-        Page::Advice => draw_when_ready(frame, body, input, advising, verdict::draw),
-        Page::Details => draw_when_ready(frame, body, input, advising, details::draw),
-        Page::Recipe => recipe::draw(frame, body, appearance, advising),
+    match state.page() {
+        Page::Questions => questions::draw(frame, body, input, state),
+        Page::Advice => draw_when_ready(frame, body, input, state, verdict::draw),
+        Page::Details => draw_when_ready(frame, body, input, state, details::draw),
+        Page::Recipe => recipe::draw(frame, body, appearance, state),
     }
 }
 
@@ -52,13 +53,13 @@ fn draw_when_ready(
     frame: &mut Frame<'_>,
     area: Rect,
     input: &ViewInput<'_>,
-    advising: &AdviceState,
+    state: &AdviceState,
     draw_page: fn(&mut Frame<'_>, Rect, &ViewInput<'_>, &AdviceState, &SpecAdvice),
 ) {
-    if let Some(results) = advising.completed_advice() {
-        return draw_page(frame, area, input, advising, &advising.spec_advice_from(results));
+    if let Some(advice) = state.completed_spec_advice() {
+        return draw_page(frame, area, input, state, &advice);
     }
-    let status = search_status(input.appearance, advising, columns_in(area));
+    let status = search_status(input.appearance, state, columns_in(area));
     input.announce_lines(Topic::Prompt, &status);
     write_paragraph(frame, skip_rows(area, 1), &status);
 }
@@ -68,8 +69,8 @@ fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> 
     match sentence {
         FixLine::Heading(heading) => lines::wrapped(appearance, StyleRole::Text, &format!("{heading}:"), columns),
         FixLine::Step(step) => lines::wrap_beside_heading(
-            LineBuilder::new(appearance).text(StyleRole::Key, "- "),
-            2,
+            LineBuilder::new(appearance).text(StyleRole::Key, BULLET),
+            BULLET.len(),
             StyleRole::Title,
             step,
             columns,
@@ -87,16 +88,18 @@ fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: 
 }
 
 /// Why there is no result to show: the search is still running, or it would take too long.
-fn search_status(appearance: Appearance, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
-    let search = advising.search();
-    if !search.is_running() && !search.is_due() {
+fn search_status(appearance: Appearance, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
+    let search = state.search();
+    // A search that would take too long ends without a result.
+    let has_ended = !search.is_running() && !search.is_due();
+    if has_ended {
         return lines::wrapped(appearance, StyleRole::Late, &format!("Not checked: {TOO_LONG}."), columns);
     }
-    let pending_save = if advising.saves { ", then saving" } else { "" };
-    let state = match advising.simulated_runs() {
+    let pending_save = if state.is_save_requested() { ", then saving" } else { "" };
+    let progress = match state.simulated_runs() {
         0 => "waiting to start".to_owned(),
         runs => format!("{} so far", counted(runs, "run")),
     };
-    let text = format!("Simulating faults{pending_save}: {state}{}", search.dots());
+    let text = format!("Simulating faults{pending_save}: {progress}{}", search.dots());
     lines::wrapped(appearance, StyleRole::Text, &text, columns)
 }

@@ -1,24 +1,24 @@
 //! Actions in the list of challenges and in an open challenge.
 //!
-//! A challenge to break an agent, or to diagnose a run (`Kind::Read`), opens as a *game*, which is graded after each
-//! move. A challenge to fix an agent (`Kind::Mend`) opens as *fix-it*, a short list of settings. Tab replaces either
-//! view with the *field editor*.
+//! An open challenge passes most actions to the view that is on screen:
 //!
-//! The player can also *submit* a fix, or the claim that no moves can win a game. A background search grades those.
-//! Another finds a game's *par*: the fewest *tricks*, such as losing a message, that win it. A grade has a `score` only
-//! if the challenge is solved.
+//! | `Kind` | The player has to | View | Graded |
+//! |---|---|---|---|
+//! | `Break` | Make an agent go wrong | [`game`] | After each move |
+//! | `Read` | Diagnose a result by reproducing it | [`game`] | After each move |
+//! | `Mend` | Fix an agent | [`fix_it`], a short list of settings | On [`submission`] |
+//!
+//! Tab switches between that view and the field [`editor`], in which the player changes the run's fields directly.
 
-use retryscope_core::challenge::{Grade, Kind};
-use retryscope_core::internal::challenge::GradedSubmission;
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::strategy::Verify;
-use retryscope_core::search::safety::Failure;
+mod fix_it;
+mod submission;
 
-use super::settings::Setting;
+use retryscope_core::challenge::Kind;
+pub(crate) use submission::{Graded, apply_finished_search};
+
 use super::state::Challenges;
-use super::state::grading::Finished;
 use crate::keys::step::StepDirection;
-use crate::keys::{Action, Context, Direction};
+use crate::keys::{Action, Context};
 use crate::runs::task::Spawner;
 use crate::screens::editor::actions as editor;
 use crate::screens::editor::state::Edit;
@@ -33,7 +33,7 @@ pub(crate) fn act_in_list(challenges: &mut Challenges, action: Action) -> Reply 
     Reply::handled_if(action.move_selection(&mut challenges.choice, count))
 }
 
-/// Applies an action to the open challenge. `edit` holds the run of a fix, or that of the field editor.
+/// Applies an action to the open challenge. `edit` holds the run that the fix-it view and the field editor change.
 pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: &Spawner) -> Reply {
     match action {
         Action::Tab(StepDirection::Forward) => switch_view(challenges, edit),
@@ -41,14 +41,14 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
             challenges.next_hint();
             Reply::Handled
         }
-        Action::Check => submit(challenges, edit, spawner),
+        Action::Check => submission::submit(challenges, edit, spawner),
         // A game handles `PageForward` itself.
         Action::PageForward if challenges.game().is_none() => Reply::Go(Target::NextChallenge),
         _ => {
             if challenges.game().is_some() {
                 act_in_game(challenges, action)
             } else if challenges.shows_fix_it() {
-                act_in_fix_it(challenges, edit, action, spawner)
+                fix_it::act(challenges, edit, action, spawner)
             } else {
                 editor::act(edit, action)
             }
@@ -56,7 +56,7 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
     }
 }
 
-/// The context of the next key press in the open challenge.
+/// Selects the key bindings of the open challenge.
 pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
     if let Some(state) = challenges.game() {
         game::context(state)
@@ -72,15 +72,12 @@ pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
 /// The reason if an action is unavailable in the game on screen.
 pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'static str> {
     let state = challenges.game()?;
+    let level = challenges.chosen_spec();
     match action {
-        // A *level* allows only the tricks that it lists, so it has no field editor.
-        Action::Tab(_) if challenges.chosen_spec().rules().lists_tricks() => {
-            Some("This level is played with its buttons.")
-        }
-        Action::Check if challenges.selected_challenge().kind == Kind::Read => {
-            Some("A diagnosis always has a solution.")
-        }
-        Action::Hint if challenges.selected_challenge().hints.is_empty() => Some("This challenge has no hints."),
+        // In the field editor, the player could inject faults that are not among the listed tricks.
+        Action::Tab(_) if level.rules().lists_tricks() => Some("This level is played with its buttons."),
+        Action::Check if level.challenge().kind == Kind::Read => Some("A diagnosis always has a solution."),
+        Action::Hint if level.challenge().hints.is_empty() => Some("This challenge has no hints."),
         _ => game::refusal(state, action),
     }
 }
@@ -117,108 +114,4 @@ fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
         edit.replace_spec(played_run);
     }
     Reply::Edited
-}
-
-fn act_in_fix_it(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: &Spawner) -> Reply {
-    match action {
-        // Removing the grade closes the banner of the win, so that the player can change the settings again.
-        Action::Start | Action::Move(_) if challenges.shows_solved_fix() => {
-            challenges.clear_feedback();
-            Reply::Handled
-        }
-        Action::Open => submit(challenges, edit, spawner),
-        _ => act_on_settings(challenges, edit, action),
-    }
-}
-
-fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> Reply {
-    let rows = Setting::offered_by(challenges.chosen_spec()).len();
-    // A click on a value also selects its row.
-    if let Action::Value { row, .. } | Action::NextValue(row) = action {
-        challenges.fix_it_row = row.min(rows - 1);
-    }
-
-    let setting = challenges.fix_it_setting();
-    let challenge = challenges.chosen_spec();
-    let changed = match action {
-        Action::Move(direction @ (Direction::Left | Direction::Right)) => {
-            setting.step(challenge, edit.spec(), direction.way())
-        }
-        Action::Value { index, .. } => setting.choose(challenge, edit.spec(), index),
-        Action::NextValue(_) => setting.cycle(challenge, edit.spec()),
-        _ => {
-            let has_moved = action.move_selection(&mut challenges.fix_it_row, rows);
-            return if has_moved { Reply::Handled } else { editor::act(edit, action) };
-        }
-    };
-    changed.map_or(Reply::Handled, |changed| change_setting(edit, changed))
-}
-
-/// Takes over the run with the changed setting or, if that run is invalid, shows the reason.
-fn change_setting(edit: &mut Edit, changed: RunSpec) -> Reply {
-    let Err(errors) = changed.check() else {
-        edit.replace_spec(changed);
-        return Reply::Edited;
-    };
-    edit.refused = Some(if changed.base_scenario().strategy.verify == Verify::ByKey {
-        "A lookup by key needs a key, and a service that supports it.".to_owned()
-    } else {
-        errors.without_lines().to_string()
-    });
-    Reply::Handled
-}
-
-fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner) -> Reply {
-    // In a game, the player claims that no moves can win, so the run is submitted without their moves.
-    let run = if challenges.game().is_some() { challenges.chosen_spec().start() } else { edit.spec().clone() };
-    challenges.submit(run, spawner);
-    Reply::Handled
-}
-
-/// The grade from a background search, and the run that the app should show with it.
-pub(crate) struct Graded {
-    pub(crate) grade: Grade,
-    /// Whether the editor now holds the run that breaks the submitted fix.
-    pub(crate) editor_has_counterexample: bool,
-    /// A run in which the fix fails for a reason other than the challenge's moves, such as a crash. The app shows this
-    /// run without copying it to the editor.
-    pub(crate) failure: Option<Failure>,
-}
-
-/// Applies the result of a background search, for the par or for the grade of a submission. `None` if the search was
-/// for the par, and there is no won game to grade against it.
-pub(crate) fn apply_finished_search(
-    challenges: &mut Challenges,
-    edit: &mut Edit,
-    finished: Finished,
-) -> Option<Graded> {
-    match finished {
-        // The player may have won before the par was known, so grade that game again.
-        Finished::Par => {
-            let winning_grade = challenges.grade_of_game().filter(|grade| grade.score.is_some())?;
-            Some(Graded { grade: winning_grade, editor_has_counterexample: false, failure: None })
-        }
-        Finished::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),
-    }
-}
-
-fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: GradedSubmission) -> Graded {
-    let GradedSubmission { grade, counterexample, failure } = submission;
-    let is_solved = grade.score.is_some();
-    if let Some(moves) = &counterexample {
-        let failing_run = challenges.chosen_spec().under(edit.spec(), moves);
-        edit.replace_without_undo(failing_run);
-    }
-
-    // In a game, the submission was the claim that no moves can win.
-    if is_solved && let Some(state) = challenges.game_mut() {
-        state.accept_claim();
-    }
-    // Only the fix-it view has the banner for a win, so switch to it if the fix came from the field editor.
-    if is_solved && challenges.selected_challenge().kind == Kind::Mend && !challenges.shows_fix_it() {
-        // Discard any text that the player was still typing into a field.
-        edit.typed = None;
-        challenges.toggle_field_editor();
-    }
-    Graded { grade, editor_has_counterexample: counterexample.is_some(), failure }
 }

@@ -1,4 +1,4 @@
-//! Compatibility with the released API of [`AdviceState`], the state of the Advice screen.
+//! Compatibility with the released API of [`AdviceState`], the state of the Advice screen's questionnaire.
 //!
 //! The public types `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key. The app therefore
 //! uses `RunSpec` and `SpecAdvice`, and the public methods here convert. For example, `open` returns the result of
@@ -21,9 +21,9 @@ impl AdviceState {
         &self.scenario
     }
 
-    /// The advice for the checklist. Applying a fix only previews it, so the checklist still lists it as work to do.
+    /// The advice to save as a checklist. If its fix has been applied to the answers, this is the advice from before.
     pub fn advice_to_save(&self) -> Option<&Advice> {
-        self.previewed_advice.as_ref().map(SpecAdvice::results).or_else(|| self.completed_advice())
+        self.advice_before_fix.as_ref().map(SpecAdvice::results).or_else(|| self.completed_advice())
     }
 
     /// Whether this questionnaire belongs to `run`, whatever its fault.
@@ -55,6 +55,10 @@ impl AdviceState {
 
     pub(super) const fn mark_fix_requested(&mut self) {
         self.mended = true;
+    }
+
+    pub(crate) const fn is_save_requested(&self) -> bool {
+        self.saves
     }
 
     pub(super) const fn is_save_requested_mut(&mut self) -> &mut bool {

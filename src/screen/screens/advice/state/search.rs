@@ -2,10 +2,11 @@
 //!
 //! The search runs in two stages. For example, with a client that retries without a key:
 //!
-//! 1. After each changed answer, it finds the *verdict*: a lost response causes a duplicate.
-//! 2. When the user asks for the advice, it restarts from that verdict and finds a *fix*, such as sending a key.
+//! 1. After each changed answer, it judges the client: a lost response causes a duplicate.
+//! 2. When the user asks for the advice, it restarts from that judgement and finds a *fix*, such as sending a key.
 //!
 //! An `Advice` holds the results. A `SpecAdvice` joins them to the run that the answers describe, `self.answered`.
+//! The search delivers an `Assessment`, which is an `Advice` with an example run to draw.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -28,9 +29,9 @@ impl AdviceState {
         let answered = self.answered.clone();
 
         // In stage 2, the result of stage 1 may be here. It is still valid, because changing an answer discards it.
-        // The screen keeps showing that result, and the worker reuses its verdict.
+        // The screen keeps showing that result, and the worker reuses its judgement.
         let shown_meanwhile = self.search_mut().latest.take();
-        let earlier_verdict = shown_meanwhile.as_ref().map(|assessment| self.spec_advice_from(&assessment.advice));
+        let earlier_judgement = shown_meanwhile.as_ref().map(|assessment| self.spec_advice_from(&assessment.advice));
 
         self.search_mut().start_with(spawner, shown_meanwhile, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
@@ -38,9 +39,9 @@ impl AdviceState {
                 return;
             }
             let stop = &publisher.stop;
-            let verdict =
-                earlier_verdict.unwrap_or_else(|| SpecAdvice::judge_with_progress(&answered, stop, &progress));
-            let advice = if needs_fix { verdict.with_fix(stop, &progress) } else { verdict };
+            let judgement =
+                earlier_judgement.unwrap_or_else(|| SpecAdvice::judge_with_progress(&answered, stop, &progress));
+            let advice = if needs_fix { judgement.with_fix(stop, &progress) } else { judgement };
             let assessment = Assessment::of(advice);
             if !publisher.is_stopped() {
                 let done_and_total = (1, 1);
@@ -57,6 +58,11 @@ impl AdviceState {
     /// Joins results of the background search to the answers that they are about.
     pub(crate) fn spec_advice_from(&self, results: &Advice) -> SpecAdvice {
         SpecAdvice::new(self.answered.clone(), results.clone())
+    }
+
+    /// [`Self::completed_advice`], joined to the answers.
+    pub(crate) fn completed_spec_advice(&self) -> Option<SpecAdvice> {
+        self.completed_advice().map(|results| self.spec_advice_from(results))
     }
 
     /// The advice including its fix, once the search has ended.

@@ -15,7 +15,7 @@ impl AdviceState {
         self.typed_retention.as_deref()
     }
 
-    /// Opens the question on key retention, to type any time as its answer.
+    /// Opens the question on key retention, to type a duration as its answer.
     pub(crate) fn start_typing(&mut self) {
         self.show_questions();
         match self.retention_question_index() {
@@ -48,7 +48,7 @@ impl AdviceState {
         self.refused = None;
     }
 
-    /// Takes the typed time as the answer. Invalid text stays for correction.
+    /// Takes the typed duration as the answer. Invalid text stays for correction.
     pub(crate) fn apply_typed(&mut self) {
         let answer = self.typed_retention().and_then(|typed| retention_answer(typed).ok());
         match answer.and_then(|answer| answered_spec(&self.answered, &[&answer]).ok()) {

@@ -28,15 +28,9 @@ use crate::widgets::lines::{columns_in, write_paragraph};
 /// The title bar and the footer.
 const FRAME_ROWS: u16 = 2;
 
-pub(super) fn draw(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    input: &ViewInput<'_>,
-    advising: &AdviceState,
-    advice: &SpecAdvice,
-) {
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState, advice: &SpecAdvice) {
     let sentences = sentences(advice);
-    let shown = visible_sentences(advising, &sentences, area);
+    let shown = visible_sentences(state, &sentences, area);
     let control = input.control_name("Enter", "next page");
     let prompt = if shown.end < sentences.len() {
         format!("{control} shows more.")
@@ -54,13 +48,13 @@ pub(super) fn draw(
 }
 
 /// The index of the first sentence that does not fit on the current screen. `None` if no more details follow.
-pub(in crate::screens::advice) fn first_sentence_of_next_screen(advising: &AdviceState, screen: Size) -> Option<usize> {
-    if advising.page() != Page::Details {
+pub(in crate::screens::advice) fn first_sentence_of_next_screen(state: &AdviceState, screen: Size) -> Option<usize> {
+    if state.page() != Page::Details {
         return None;
     }
-    let sentences = sentences(&advising.spec_advice_from(advising.completed_advice()?));
+    let sentences = sentences(&state.completed_spec_advice()?);
     let body = Rect::new(0, 0, screen.width.min(COLUMNS_MAX), screen.height.saturating_sub(FRAME_ROWS));
-    let end = visible_sentences(advising, &sentences, body).end;
+    let end = visible_sentences(state, &sentences, body).end;
     (end < sentences.len()).then_some(end)
 }
 
@@ -76,8 +70,8 @@ fn sentences(advice: &SpecAdvice) -> Vec<FixLine> {
 }
 
 /// The sentences that fit above the last row of the current screen. There is at least one.
-fn visible_sentences(advising: &AdviceState, sentences: &[FixLine], body: Rect) -> Range<usize> {
-    let start = advising.details_screen_starts.last().copied().unwrap_or(0).min(sentences.len());
+fn visible_sentences(state: &AdviceState, sentences: &[FixLine], body: Rect) -> Range<usize> {
+    let start = state.first_visible_detail().min(sentences.len());
     let mut height = 0;
     for index in start..sentences.len() {
         height += sentence_rows(Appearance::default(), sentences, index, body).len();

@@ -36,22 +36,22 @@ const GAP_ROWS: usize = 1;
 /// The space between a question's label and its answer.
 const GAP_COLUMNS: usize = 2;
 
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
     let appearance = input.appearance;
     let columns = columns_in(area);
-    let questions = &advising.questions;
-    let question_text = in_words_of_task(advising, &advising.question().ask);
-    let current_choices = choice_lines(input, advising.question(), advising, columns);
-    let verdict = verdict(input, advising, columns);
-    let choice_heights = questions.iter().map(|question| choice_lines(input, question, advising, columns).len());
+    let questions = &state.questions;
+    let question_text = in_words_of_task(state, &state.question().ask);
+    let current_choices = choice_lines(input, state.question(), state, columns);
+    let verdict = verdict(input, state, columns);
+    let choice_heights = questions.iter().map(|question| choice_lines(input, question, state, columns).len());
     let choice_rows_max = choice_heights.max().unwrap_or(0);
 
     let rows_with_full_list = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
     let below_question = chrome::headline(frame, area, appearance, &question_text, rows_with_full_list);
     write_paragraph(frame, below_question, &current_choices);
     if input.is_seat() {
-        add_answer_targets(below_question, input, advising);
-        let answer = answer_text_in(advising.question(), advising.spec());
+        add_answer_targets(below_question, input, state);
+        let answer = answer_text_in(state.question(), state.spec());
         input.announce(Topic::Goal, &question_text);
         input.announce(Topic::Prompt, &format!("Your answer: {answer}."));
         input.announce_lines(Topic::Result, &verdict);
@@ -66,31 +66,31 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
     let free_rows = usize::from(below_choices.height).saturating_sub(GAP_ROWS + verdict.len());
     let list_rows = free_rows.clamp(LIST_ROWS_MIN, questions.len());
     let list_area = Rect { height: capped_u16(list_rows).min(below_choices.height), ..below_choices };
-    draw_answers(frame, list_area, input, advising);
+    draw_answers(frame, list_area, input, state);
 
     let below_list = skip_rows(below_choices, list_rows);
     let gap = if verdict.len() < below_list.height.into() { GAP_ROWS } else { 0 };
     let verdict_area = skip_rows(below_list, gap);
-    if advising.knows_client() {
+    if state.knows_client() {
         // The example is a failing run or, for a safe client, a lost response that it survives.
-        let example = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
+        let example = state.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
         preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, example);
     } else {
         // The user has not described their client yet. A failing run would imply "not safe", so show no fault.
-        let faultless_run = faultless(advising.spec()).simulate().ok();
+        let faultless_run = faultless(state.spec()).simulate().ok();
         preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, faultless_run.as_ref());
     }
 }
 
-fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
-    let questions = &advising.questions;
+fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
+    let questions = &state.questions;
     let label_width = questions.iter().map(|question| width(&question.label)).max().unwrap_or(0);
-    let rows = list::draw(frame, area, input.appearance, (advising.cursor, questions.len()), |index, columns| {
+    let rows = list::draw(frame, area, input.appearance, (state.cursor, questions.len()), |index, columns| {
         let question = &questions[index];
         LineBuilder::new(input.appearance)
             .text(StyleRole::Dim, question.label.to_string())
             .pad_to(label_width + GAP_COLUMNS)
-            .truncated_text(StyleRole::Text, &answer_text_in(question, advising.spec()), columns)
+            .truncated_text(StyleRole::Text, &answer_text_in(question, state.spec()), columns)
     });
     for (row, index) in rows {
         input.add_target(row, Action::Nth(index));
@@ -98,42 +98,37 @@ fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advisi
 }
 
 /// Adapts a text about a charge to the effect of the user's task, such as an email.
-fn in_words_of_task(advising: &AdviceState, text: &str) -> String {
-    advising.scenario().task.effect().substitute_nouns(text)
+fn in_words_of_task(state: &AdviceState, text: &str) -> String {
+    state.scenario().task.effect().substitute_nouns(text)
 }
 
 /// Makes the choices at the top of `area` clickable, except for the extra one that takes a typed time.
-fn add_answer_targets(area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
-    let question = advising.question();
+fn add_answer_targets(area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
+    let question = state.question();
     let columns = columns_in(area);
-    let places = lines::flow_places(&choices(input, question, advising, columns), columns);
+    let places = lines::flow_places(&choices(input, question, state, columns), columns);
     let start = lines::indented(area);
     for (index, place) in places.into_iter().take(question.answers.len()).enumerate() {
         let place = Rect { x: start.x + place.x, y: start.y + place.y, ..place }.intersection(area);
-        input.add_target(place, Action::Value { row: advising.cursor, index });
+        input.add_target(place, Action::Value { row: state.cursor, index });
     }
 }
 
-fn choice_lines(
-    input: &ViewInput<'_>,
-    question: &Question,
-    advising: &AdviceState,
-    columns: usize,
-) -> Vec<Line<'static>> {
-    lines::flow(input.appearance, choices(input, question, advising, columns), columns)
+fn choice_lines(input: &ViewInput<'_>, question: &Question, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
+    lines::flow(input.appearance, choices(input, question, state, columns), columns)
 }
 
 /// One radio button for each answer to a question.
-fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, columns: usize) -> Vec<LineBuilder> {
-    let current = answer_text_in(question, advising.spec());
+fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, columns: usize) -> Vec<LineBuilder> {
+    let current = answer_text_in(question, state.spec());
     let checked =
         |text: &str| LineBuilder::new(input.appearance).truncated_text(StyleRole::Key, &format!("(x) {text}"), columns);
     let unchecked = |text: &str| {
         LineBuilder::new(input.appearance).truncated_text(StyleRole::Text, &format!("( ) {text}"), columns)
     };
-    let typed = if question.id == RETENTION { advising.typed_retention() } else { None };
+    let typed = if question.id == RETENTION { state.typed_retention() } else { None };
 
-    let texts = question.answers.iter().map(|answer| in_words_of_task(advising, &answer.say));
+    let texts = question.answers.iter().map(|answer| in_words_of_task(state, &answer.say));
     let mut choices: Vec<_> =
         texts.map(|text| if text == current && typed.is_none() { checked(&text) } else { unchecked(&text) }).collect();
     if question.id != RETENTION {
@@ -142,7 +137,7 @@ fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, c
 
     // The question on key retention has one more choice, for a typed time. Tab starts the typing. A seat does not
     // mention Tab, because a phone has no such key.
-    let has_unlisted_time = answer_index_in(question, advising.spec()).is_none();
+    let has_unlisted_time = answer_index_in(question, state.spec()).is_none();
     if let Some(typed) = typed {
         choices.push(checked(&format!("a time such as 5m: {typed}_")));
     } else if has_unlisted_time {
@@ -155,35 +150,35 @@ fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, c
 }
 
 /// The verdict with its example or its limits, unless an answer was refused or is still missing.
-fn verdict(input: &ViewInput<'_>, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
+fn verdict(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let appearance = input.appearance;
     let wrapped = |role, text: &str| lines::wrapped(appearance, role, text, columns);
-    if let Some(problem) = &advising.refused {
+    if let Some(problem) = &state.refused {
         return wrapped(StyleRole::Late, problem);
     }
-    if advising.asks_for_retention() {
+    if state.asks_for_retention() {
         let control = input.control_name("Enter", "next question");
         return wrapped(
             StyleRole::Late,
             &format!("A key only protects you until it expires. Choose an answer, then press {control}."),
         );
     }
-    if !advising.knows_client() {
+    if !state.knows_client() {
         return wrapped(
             StyleRole::Text,
             "These are defaults. A verdict appears when you answer the questions about your client.",
         );
     }
-    let Some(assessment) = &advising.search().latest else {
-        return super::search_status(appearance, advising, columns);
+    let Some(assessment) = &state.search().latest else {
+        return super::search_status(appearance, state, columns);
     };
 
     // Only the first two lines are shown: the headline, and then an example or the meaning of "safe".
-    let verdict_lines = advising.spec_advice_from(&assessment.advice).verdict_lines();
+    let verdict_lines = state.spec_advice_from(&assessment.advice).verdict_lines();
     let headline_role = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
     let lines = [headline_role, StyleRole::Text].into_iter().zip(verdict_lines);
     let mut text: Vec<_> = lines.flat_map(|(role, line)| wrapped(role, &line)).collect();
-    if advising.is_preview() {
+    if state.answers_include_fix() {
         let saving = if input.is_seat() { "" } else { " Ctrl-S saves its steps." };
         text.extend(wrapped(StyleRole::Text, &format!("These answers include the fix.{saving}")));
     }

@@ -24,14 +24,13 @@ const NEXT_STEP_ROWS: usize = 2;
 /// The listing spreads out over all the rows that it gets, so its spare rows are limited.
 const SPARE_ROWS_MAX: u16 = 4;
 
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, state: &AdviceState) {
     // If resending is not yet safe with the user's service, the headline says so: "Send once for now. …".
-    let condition =
-        advising.completed_advice().and_then(|results| advising.spec_advice_from(results).recipe_condition());
+    let condition = state.completed_spec_advice().and_then(|advice| advice.recipe_condition());
     let headline = condition.unwrap_or(RECIPE_HEADLINE);
 
-    let (outline, steps) = outline(area.width);
-    let listing = Listing::new(appearance, &outline, &steps, area.width);
+    let (code, steps) = wrapped_outline(area.width);
+    let listing = Listing::new(appearance, &code, &steps, area.width);
     let rows_needed = usize::from(listing.boxed_rows()) + NEXT_STEP_ROWS;
     let below_headline = chrome::headline(frame, area, appearance, headline, rows_needed);
     draw_listing(frame, below_headline, appearance, &listing);
@@ -39,10 +38,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ad
 
 /// The code of the lesson's recipe page, and its numbered steps. On a phone, long lines wrap, so the line number of
 /// each step moves down by the rows that were added above it.
-fn outline(columns: u16) -> (CodeView, Vec<Step>) {
-    let listing = recipe::outline();
-    let mut code = CodeView::from_lesson_listing(listing);
-    let mut steps = steps(&Code::Own(listing.clone())).to_vec();
+fn wrapped_outline(columns: u16) -> (CodeView, Vec<Step>) {
+    let source = recipe::outline();
+    let mut code = CodeView::from_lesson_listing(source);
+    let mut steps = steps(&Code::Own(source.clone())).to_vec();
     if columns >= PHONE_BELOW {
         return (code, steps);
     }

@@ -39,13 +39,7 @@ const PICTURE_ROWS_MAX: u16 = 22;
 /// With at least this many spare rows, the picture gets a blank row above and below it.
 const SPARE_ROWS_FOR_GAPS: usize = 5;
 
-pub(super) fn draw(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    input: &ViewInput<'_>,
-    advising: &AdviceState,
-    advice: &SpecAdvice,
-) {
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState, advice: &SpecAdvice) {
     let appearance = input.appearance;
     let columns = columns_in(area);
     let is_phone = area.width < PHONE_BELOW;
@@ -74,7 +68,7 @@ pub(super) fn draw(
     let above_prompt = draw_prompt(frame, below_reasons, appearance, &prompt);
 
     let [picture, steps_area] = picture_and_steps_areas(above_prompt, steps.len());
-    let run = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
+    let run = state.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
     if let Some(run) = run
         && picture.height >= PICTURE_ROWS_MIN
     {

@@ -1,0 +1,65 @@
+//! The *fix* on the Advice screen: the changes that make the user's client safe, such as sending a key.
+//!
+//! Finding a fix is slow, so the background search does it only on request. The user can then save the fix as a
+//! checklist, or preview it by applying it to their answers.
+
+use retryscope_core::internal::advise::SpecAdvice;
+use retryscope_core::internal::circumstance::CircumstanceKind;
+
+use super::{AdviceState, Page};
+
+impl AdviceState {
+    pub fn request_fix(&mut self) {
+        // Asking for a fix confirms the prefilled answers about the client.
+        self.knows_client = true;
+        if self.page == Page::Questions {
+            self.page = Page::Advice;
+        }
+        // Only the first request restarts the search, which then looks for a fix too.
+        if !self.is_fix_requested() {
+            self.mark_fix_requested();
+            self.search_mut().mark_for_restart();
+        }
+    }
+
+    /// Applies the recommended policy to the answers.
+    pub fn apply_fix(&mut self) {
+        let Some(advice) = self.spec_advice_to_save().filter(|advice| !advice.results().is_safe()) else { return };
+        let answers_have_rewording = self.answered.rewording().is_some();
+        // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
+        // in the contract. They are not the user's answers, so take them out again.
+        self.set_answers(&advice.recommended().with(|parts| {
+            parts.base_scenario.contract.clone_from(&self.answered.base_scenario().contract);
+            if !answers_have_rewording {
+                parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
+            }
+        }));
+        self.advice_before_fix = Some(advice);
+    }
+
+    pub(crate) const fn answers_include_fix(&self) -> bool {
+        self.advice_before_fix.is_some()
+    }
+
+    /// The advice for the checklist, once the search has found it.
+    ///
+    /// After [`Self::apply_fix`], the answers describe a client that needs no changes. The user's real client still
+    /// needs them, so the checklist uses the advice from before.
+    pub(crate) fn spec_advice_to_save(&self) -> Option<SpecAdvice> {
+        self.advice_before_fix.clone().or_else(|| self.completed_spec_advice())
+    }
+
+    /// Requests that the checklist be saved as soon as it is ready.
+    pub(crate) fn request_save(&mut self) {
+        if !self.answers_include_fix() {
+            self.request_fix();
+        }
+        *self.is_save_requested_mut() = true;
+    }
+
+    /// Returns `true` once, when a requested save is ready.
+    pub fn take_save(&mut self) -> bool {
+        let is_ready = self.advice_before_fix.is_some() || self.completed_advice().is_some();
+        is_ready && std::mem::take(self.is_save_requested_mut())
+    }
+}

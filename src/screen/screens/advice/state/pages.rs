@@ -1,0 +1,102 @@
+//! Moves through the Advice screen. Enter leads through each question, then through the pages Advice, Details and
+//! Recipe, and then back to the first question.
+//!
+//! The user can also skip to the advice, which leaves the remaining answers as they were prefilled. One of those may be
+//! that the service keeps keys forever. That is rarely true, and could make an unsafe client look safe. So in that
+//! case, the question on key retention is asked first.
+
+use retryscope_core::internal::advise::RETENTION;
+use retryscope_core::model::contract::Retention;
+
+use super::{AdviceState, Page};
+
+/// Whether the user has answered the question on key retention.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RetentionAnswer {
+    Assumed,
+    /// The user asked for the advice, and was sent to this question first. The advice follows once it is answered.
+    Awaited,
+    Given,
+}
+
+impl AdviceState {
+    /// Whether the advice is waiting for the answer to the current question, on key retention.
+    pub(crate) fn asks_for_retention(&self) -> bool {
+        self.retention == RetentionAnswer::Awaited && self.question().id == RETENTION
+    }
+
+    /// Accepts the current answer, and moves to the next question or page.
+    pub(crate) fn advance(&mut self) {
+        match self.page {
+            Page::Questions if self.asks_for_retention() || self.cursor + 1 >= self.questions.len() => {
+                self.show_advice();
+            }
+            Page::Questions => {
+                self.accept_answer();
+                self.cursor += 1;
+            }
+            Page::Advice => {
+                self.page = Page::Details;
+                self.details_starts.clear();
+            }
+            Page::Details => self.page = Page::Recipe,
+            Page::Recipe => {
+                self.page = Page::Questions;
+                self.cursor = 0;
+            }
+        }
+    }
+
+    pub(crate) fn show_questions(&mut self) {
+        self.page = Page::Questions;
+        self.refused = None;
+    }
+
+    /// The index of the sentence at the top of the Details page.
+    pub(crate) fn first_visible_detail(&self) -> usize {
+        self.details_starts.last().copied().unwrap_or(0)
+    }
+
+    pub(crate) fn show_details_from(&mut self, sentence_index: usize) {
+        self.details_starts.push(sentence_index);
+    }
+
+    /// Returns to the previous screenful of the details, or else to the previous page.
+    pub(crate) fn go_back(&mut self) {
+        if self.page == Page::Details && !self.details_starts.is_empty() {
+            self.details_starts.pop();
+            return;
+        }
+        self.page = match self.page {
+            Page::Questions | Page::Advice => Page::Questions,
+            Page::Details => Page::Advice,
+            Page::Recipe => Page::Details,
+        };
+    }
+
+    /// Shows the advice, or first the question on key retention if the advice would rely on an assumed answer.
+    pub(crate) fn show_advice(&mut self) {
+        self.accept_answer();
+        let contract = &self.answered.settings().contract;
+        let keeps_keys_forever = contract.stores_keys() && contract.retention == Retention::Forever;
+        let needs_confirmation = keeps_keys_forever && self.retention != RetentionAnswer::Given;
+        if needs_confirmation && let Some(index) = self.retention_question_index() {
+            self.cursor = index;
+            self.retention = RetentionAnswer::Awaited;
+        } else {
+            self.request_fix();
+        }
+    }
+
+    pub(super) fn retention_question_index(&self) -> Option<usize> {
+        self.questions.iter().position(|question| question.id == RETENTION)
+    }
+
+    fn accept_answer(&mut self) {
+        self.refused = None;
+        self.knows_client |= self.asks_about_client();
+        if self.question().id == RETENTION {
+            self.retention = RetentionAnswer::Given;
+        }
+    }
+}

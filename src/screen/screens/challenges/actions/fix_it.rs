@@ -1,0 +1,66 @@
+//! Actions in the fix-it view, in which the player fixes an agent by changing a short list of settings.
+//!
+//! Up and Down select a setting, Left and Right change its value, and Enter (`Open`) submits the fix. `edit` holds the
+//! run with the player's settings.
+
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::strategy::Verify;
+
+use super::submission::submit;
+use crate::keys::{Action, Direction};
+use crate::runs::task::Spawner;
+use crate::screens::challenges::settings::Setting;
+use crate::screens::challenges::state::Challenges;
+use crate::screens::editor::actions as editor;
+use crate::screens::editor::state::Edit;
+use crate::screens::reply::Reply;
+
+pub(super) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: &Spawner) -> Reply {
+    match action {
+        // After a win, Home (`Start`) or an arrow closes the banner, so that the player can change the settings again.
+        Action::Start | Action::Move(_) if challenges.shows_solved_fix() => {
+            challenges.clear_feedback();
+            Reply::Handled
+        }
+        Action::Open => submit(challenges, edit, spawner),
+        _ => act_on_settings(challenges, edit, action),
+    }
+}
+
+fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> Reply {
+    let rows = Setting::offered_by(challenges.chosen_spec()).len();
+    // A click on a value also selects its row.
+    if let Action::Value { row, .. } | Action::NextValue(row) = action {
+        challenges.fix_it_row = row.min(rows - 1);
+    }
+
+    let setting = challenges.fix_it_setting();
+    let challenge = challenges.chosen_spec();
+    let changed = match action {
+        Action::Move(direction @ (Direction::Left | Direction::Right)) => {
+            setting.step(challenge, edit.spec(), direction.way())
+        }
+        Action::Value { index, .. } => setting.choose(challenge, edit.spec(), index),
+        Action::NextValue(_) => setting.cycle(challenge, edit.spec()),
+        _ => {
+            let has_moved = action.move_selection(&mut challenges.fix_it_row, rows);
+            // The editor handles the remaining actions, such as undo.
+            return if has_moved { Reply::Handled } else { editor::act(edit, action) };
+        }
+    };
+    changed.map_or(Reply::Handled, |changed| change_setting(edit, changed))
+}
+
+/// Takes over the run with the changed setting or, if that run is invalid, shows the reason.
+fn change_setting(edit: &mut Edit, changed: RunSpec) -> Reply {
+    let Err(errors) = changed.check() else {
+        edit.replace_spec(changed);
+        return Reply::Edited;
+    };
+    edit.refused = Some(if changed.base_scenario().strategy.verify == Verify::ByKey {
+        "A lookup by key needs a key, and a service that supports it.".to_owned()
+    } else {
+        errors.without_lines().to_string()
+    });
+    Reply::Handled
+}

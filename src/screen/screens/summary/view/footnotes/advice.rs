@@ -1,0 +1,78 @@
+//! The advice below the summary's table. For the 16 standard runs, it compares two keys and closes the talk:
+//!
+//! ```text
+//!  Reworded retry: hashed key 2 CHARGES, pinned key ✓ 1 charge
+//!  Pin the key. Without keys, send once, and ask a person after a timeout.
+//! ```
+
+use ratatui::text::Line;
+use retryscope_core::internal::recipe;
+use retryscope_core::model::strategy::KeyPolicy;
+
+use crate::lesson::input::PageInput;
+use crate::runs::grid::{Cell, Grid};
+use crate::screens::summary::view::heading::has_duplicate;
+use crate::screens::summary::view::{HEIGHT_FOR_BLANK_ROWS, rewording};
+use crate::theme::StyleRole;
+use crate::widgets::lines::{best_fit, wrapped};
+use crate::widgets::text_block::{Priority, TextBlock, prose};
+
+/// The last words of the talk, longest first.
+const CLOSING: [&str; 4] = [
+    "Pin the key. If the API does not honour keys, send once, and ask a person after a timeout.",
+    "Pin the key. Without keys, send once, and ask a person after a timeout.",
+    "Pin the key. If the API takes no keys, send once.",
+    "Pin the key. Without keys, send once.",
+];
+
+/// Recommends the pinned key, unless the table shows that a key is not enough with this service.
+pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
+    let appearance = input.view.appearance;
+    if !is_key_enough(input.view.grid) {
+        let warning = "With this service, a key alone does not prevent every duplicate.";
+        text.add(Priority::High, wrapped(appearance, StyleRole::Late, warning, columns));
+    } else if let Some(hashed_versus_pinned) = rewording::line(input, columns) {
+        // The usual case, as in the example at the top of this file.
+        text.add(Priority::Required, [hashed_versus_pinned]);
+        text.add_space();
+        let closing = best_fit(appearance, &CLOSING, columns);
+        text.add(Priority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
+        add_next_step(text, input, columns, screen_rows);
+    } else {
+        // Without that comparison, as in a table whose runs have a circumstance, state the recipe itself.
+        let mut lines = wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns);
+        lines.extend(prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
+        let priority = if input.open_lesson().is_some() { Priority::Required } else { Priority::High };
+        text.add(priority, lines);
+    }
+}
+
+/// Names the command that writes the recipe's code.
+fn add_next_step(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
+    let priority = match input.open_lesson() {
+        // The lesson's recipe page has named the command already.
+        Some(lesson) if lesson.has_recipe() => return,
+        // A tall window keeps blank rows around the table. This line must not take them, so it has the lowest priority.
+        None if screen_rows >= HEIGHT_FOR_BLANK_ROWS => Priority::Spacing,
+        _ => Priority::Required,
+    };
+    text.add(priority, prose(input.view.appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
+}
+
+/// Whether an idempotency key prevents duplicates with this service, as far as the table shows.
+fn is_key_enough(grid: &Grid) -> bool {
+    if !grid.scenario(grid.chosen).contract.stores_keys() {
+        return false;
+    }
+
+    // A duplicate counts against the service only if the strategy reuses its key. `PerIntent` covers all such
+    // strategies, including the pinned and the hashed key.
+    let mut with_fixed_key =
+        (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();
+    let is_untested = with_fixed_key.peek().is_none();
+    is_untested || with_fixed_key.any(|strategy| never_duplicates(grid, strategy))
+}
+
+fn never_duplicates(grid: &Grid, strategy: usize) -> bool {
+    (0..grid.faults.len()).all(|fault| !has_duplicate(grid, Cell { strategy, fault }))
+}

@@ -1,0 +1,58 @@
+//! Describes the service below the summary's table, after the user has switched to another one.
+
+use ratatui::text::Line;
+use retryscope_core::sim::details::{key_reuse, sources};
+
+use crate::explain::wording;
+use crate::lesson::input::PageInput;
+use crate::theme::StyleRole;
+use crate::widgets::lines::{styled, truncate, wrap_to_rows, wrapped};
+use crate::widgets::text_block::{Priority, TextBlock};
+
+const CONTRACT_NAME_MAX: usize = 40;
+const HEIGHT_FOR_LONG_DESCRIPTION: u16 = 30;
+
+pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
+    let description_rows = if screen_rows >= HEIGHT_FOR_LONG_DESCRIPTION { 8 } else { 4 };
+    text.add(Priority::Required, description(input, columns, description_rows));
+
+    if !input.view.is_lesson_page() {
+        let scenario = &input.view.grid.base;
+        let key_reuse_sentence = scenario.task.effect().substitute_nouns(&key_reuse(&scenario.contract));
+        text.add(Priority::Required, wrapped(input.view.appearance, StyleRole::Dim, &key_reuse_sentence, columns));
+    }
+}
+
+/// The service's guarantees, and their source.
+fn description(input: &PageInput<'_>, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let appearance = input.view.appearance;
+    let grid = input.view.grid;
+    let contract = &grid.base.contract;
+    let guarantees = format!(
+        "Service {} of {}: {}. {}",
+        grid.contract_index() + 1,
+        grid.contracts().len(),
+        truncate(appearance, &wording::service(contract), CONTRACT_NAME_MAX),
+        grid.base.task.effect().substitute_nouns(&contract.brief()),
+    );
+
+    let (source, assumptions) = sources(contract);
+    let source_lines: Vec<_> = [source, assumptions]
+        .iter()
+        .flatten()
+        .flat_map(|text| wrapped(appearance, StyleRole::Dim, text, columns))
+        .collect();
+
+    // The guarantees leave at least one row for the source. If the source needs more, that row says where to find it.
+    let guarantee_rows = if source_lines.is_empty() { rows } else { rows - 1 };
+    let mut lines: Vec<_> =
+        styled(appearance, StyleRole::Text, wrap_to_rows(appearance, &guarantees, columns, guarantee_rows)).collect();
+    if lines.len() + source_lines.len() <= rows {
+        lines.extend(source_lines);
+    } else {
+        let button_or_key = if input.view.is_seat() { "Details" } else { "d" };
+        let pointer = format!("{button_or_key} shows the source and the assumptions.");
+        lines.extend(wrapped(appearance, StyleRole::Dim, &pointer, columns));
+    }
+    lines
+}
