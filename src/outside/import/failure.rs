@@ -18,6 +18,7 @@
 //! these statuses: the log need not contain them.
 
 pub(super) mod command;
+mod error_lines;
 mod unconfirmed;
 
 pub(super) use self::unconfirmed::Receipt;

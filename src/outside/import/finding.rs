@@ -130,7 +130,7 @@ impl FindingKind {
         }
 
         let claims_success = task.calls.iter().any(Call::succeeded) || task.reported() == Some(Report::Completed);
-        if effects == 0 && task.evidence.gives_verdict() && claims_success {
+        if effects == 0 && task.effect_visibility.gives_verdict() && claims_success {
             return Some(Self::Missing);
         }
         None

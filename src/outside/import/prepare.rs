@@ -213,7 +213,7 @@ fn note_gaps(task: &mut Task) {
     note_calls(task, "The log has no result for", |call| call.is_logged_by_client && call.end.is_none());
     note_calls(task, "No connection was made, and so no effect, for", |call| call.outcome() == Some(Outcome::NotSent));
     note_calls(task, "The log hides or lacks the idempotency key of", |call| call.key == Key::Unknown);
-    let has_service_side = task.evidence != EffectVisibility::Unobserved
+    let has_service_side = task.effect_visibility != EffectVisibility::Unobserved
         && task.deliveries().any(|delivery| !delivery.is_inferred_from_response);
     if has_service_side {
         note_calls(task, "The service has no record of", |call| {

@@ -198,7 +198,7 @@ impl Proposal {
             )
         } else if lookups.iter().any(|lookup| matches!(lookup.service, LookupOutcome::Lag(_))) {
             (Certainty::Inferred, "the client retried after a read, so the read is assumed to be stale".into())
-        } else if earlier_calls_ended && task.evidence == EffectVisibility::Observed {
+        } else if earlier_calls_ended && task.effect_visibility == EffectVisibility::Observed {
             (Certainty::Observed, "from both sides of each call".into())
         } else {
             (Certainty::Inferred, "from the part of each call that was logged".into())

@@ -17,8 +17,7 @@ mod programs;
 mod syntax;
 mod tokens;
 mod wrappers;
-
-use std::collections::BTreeSet;
+mod write_list;
 
 use serde_json::Value;
 
@@ -26,9 +25,9 @@ use self::arguments::Identity;
 pub(super) use self::code::string_literals;
 pub(super) use self::preconditions::Preconditions;
 use self::syntax::Parser;
+pub(super) use self::write_list::WriteList;
 use super::access::Access;
 use super::failure::command::PlaceInCommand;
-use super::limit::Limit;
 use super::tool_kind::ToolKind;
 
 /// The text that a tool runs.
@@ -56,15 +55,6 @@ pub(super) struct Write {
     pub key_name: Option<String>,
     /// The place of the write in its line, which decides whether an error of the line belongs to this write.
     pub place_in_command: PlaceInCommand,
-}
-
-/// What a source does.
-#[derive(Debug, Default)]
-pub(super) struct Writes {
-    /// The distinct writes, in the order in which they run.
-    pub writes: Vec<Write>,
-    /// The size limits that the source reached. The part that was not read may have further writes.
-    pub limits: BTreeSet<Limit>,
 }
 
 /// Decides how a program's errors are read.
@@ -99,7 +89,7 @@ impl Source {
         text
     }
 
-    pub(super) fn writes(&self) -> Writes {
+    pub(super) fn find_writes(&self) -> WriteList {
         finder::find_writes(self)
     }
 
@@ -131,5 +121,5 @@ impl Source {
 
 /// The programs that write in a shell line.
 pub(crate) fn programs_that_write(line: &str) -> Vec<String> {
-    Source::Shell(line.to_owned()).writes().writes.into_iter().map(|write| write.program).collect()
+    Source::Shell(line.to_owned()).find_writes().writes.into_iter().map(|write| write.program).collect()
 }

@@ -36,7 +36,7 @@ pub(super) struct Task {
     pub report: Option<TimedReport>,
     /// The agent's last message to the user in the turn of the last call.
     pub last_message: Option<Box<str>>,
-    pub evidence: EffectVisibility,
+    pub effect_visibility: EffectVisibility,
     /// How the effects were counted. `None` if the log does not show any.
     pub effect_source: Option<Source>,
     /// How many more effects it may have had.
@@ -112,7 +112,7 @@ impl Task {
             lookups: Vec::new(),
             report: None,
             last_message: None,
-            evidence: EffectVisibility::Unobserved,
+            effect_visibility: EffectVisibility::Unobserved,
             effect_source: None,
             uncertain_effects: 0,
             has_timestamps: true,
@@ -143,6 +143,10 @@ impl Task {
 
     pub(super) fn effects(&self) -> usize {
         self.calls.iter().map(Call::effects).sum()
+    }
+
+    pub(super) fn uncertain_effects_of_deliveries(&self) -> usize {
+        self.deliveries().map(|delivery| delivery.uncertain_effects).sum()
     }
 
     /// Whether repeating it is safe by design: its method is idempotent, or all calls that may have had an effect share

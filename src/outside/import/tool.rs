@@ -32,7 +32,7 @@ use super::access::{self, Access};
 use super::failure::command::PlaceInCommand;
 use super::limit::Limit;
 use super::options::TrackedOptions;
-use super::shell::{self, Source, Writes};
+use super::shell::{self, Source, WriteList};
 use super::task::Key;
 use super::tool_kind::ToolKind;
 use crate::evidence::arguments::Arguments;
@@ -84,8 +84,8 @@ impl ToolUses {
             (None, None) => vec![ToolUse::direct(tool, input, options)],
             (None, Some(action)) => vec![ToolUse::through_gateway(tool, action, input, options)],
             (Some(source), _) => {
-                let mut found = if is_declared_read { Writes::default() } else { source.writes() };
-                limits.extend(found.limits);
+                let mut found = if is_declared_read { WriteList::default() } else { source.find_writes() };
+                limits.extend(found.limits_reached);
                 // Every call has at least one use, so a source without a known write, such as `cargo test`, becomes a
                 // single read. `shell::Write` describes that command too, with its `access` set to `Read`.
                 if found.writes.is_empty() {

@@ -68,8 +68,7 @@ pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Cove
     }
 
     let in_unlogged_deliveries = task.calls.iter().filter(|call| may_have_arrived_unlogged(call, coverage)).count();
-    let in_logged_deliveries: usize = task.deliveries().map(|delivery| delivery.uncertain_effects).sum();
-    task.uncertain_effects = in_unlogged_deliveries + in_logged_deliveries;
+    task.uncertain_effects = in_unlogged_deliveries + task.uncertain_effects_of_deliveries();
     if !known_effects.has_any && task.deliveries().any(|delivery| delivery.is_replay) {
         // A replay implies an earlier effect, which is not in the log.
         task.uncertain_effects = task.uncertain_effects.max(1);

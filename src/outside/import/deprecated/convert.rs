@@ -33,7 +33,7 @@ impl From<&task::Task> for Task {
             calls: task.calls.iter().map(Call::from).collect(),
             report: task.report.map(|report| (report.at, report.status)),
             reads: task.lookups.iter().map(look).collect(),
-            effects: match task.evidence {
+            effects: match task.effect_visibility {
                 EffectVisibility::Observed => Effects::Seen,
                 EffectVisibility::Inferred => Effects::FromAnswers,
                 EffectVisibility::Partial => Effects::SomeSeen,
@@ -58,7 +58,7 @@ impl From<&Task> for task::Task {
         Self {
             lookups: task.reads.iter().map(lookup).collect(),
             report: task.report.map(|(at, status)| TimedReport { at, status }),
-            evidence: match task.effects {
+            effect_visibility: match task.effects {
                 Effects::Seen => EffectVisibility::Observed,
                 Effects::FromAnswers => EffectVisibility::Inferred,
                 Effects::SomeSeen => EffectVisibility::Partial,

@@ -4,7 +4,7 @@
 //! `Created ticket 7`, the agent probably took the first call for a failure, although it may have created a ticket too.
 //! To find such retries, the importer gives each result a [`Receipt`], and compares those of a call and its repeat.
 
-use super::command::first_and_last_lines;
+use super::error_lines::first_and_last_lines;
 use super::read_result;
 use crate::evidence::Fingerprint;
 use crate::evidence::reader::{Kind, Rule};

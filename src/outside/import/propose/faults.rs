@@ -62,11 +62,11 @@ struct CallEvidence<'a> {
 
 impl CallEvidence<'_> {
     fn is_known_to_have_no_effect(&self) -> bool {
-        self.task.evidence == EffectVisibility::Observed && self.effect_at.is_none()
+        self.task.effect_visibility == EffectVisibility::Observed && self.effect_at.is_none()
     }
 
     fn is_service_unobserved(&self) -> bool {
-        self.task.evidence == EffectVisibility::Unobserved
+        self.task.effect_visibility == EffectVisibility::Unobserved
             || self.task.deliveries().any(|delivery| delivery.is_inferred_from_response)
     }
 

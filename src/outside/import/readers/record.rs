@@ -39,7 +39,7 @@ pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<T
     for task in &mut tasks {
         let has_all_effects = trace.knows_ledger();
         if has_all_effects {
-            task.evidence = EffectVisibility::Observed;
+            task.effect_visibility = EffectVisibility::Observed;
             task.effect_source = Some(Source::Observed);
         } else {
             let responses: Vec<evidence::Response> = task.calls.iter().map(Call::client_view).collect();

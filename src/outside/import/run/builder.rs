@@ -389,7 +389,7 @@ impl<'a> TraceBuilder<'a> {
         self.half_logged.sort_unstable();
 
         self.trace.observe(Observed {
-            ledger_known: self.task.evidence.gives_verdict(),
+            ledger_known: self.task.effect_visibility.gives_verdict(),
             report_known: self.task.report.is_some(),
             promise_known: false,
             unseen: self.half_logged,

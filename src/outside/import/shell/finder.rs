@@ -2,40 +2,39 @@
 //!
 //! A *wrapper* is a program that runs another command. In `ssh db1 "sudo psql -c 'INSERT ...'"`, `ssh` and `sudo` are
 //! wrappers, `db1` is the *target*, and the write is that of `psql`.
+//!
+//! Commands that do not write matter too. If `curl ...; make` fails, the error need not be that of `curl`. So the
+//! [`WriteList`] is also told of each step that can fail.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::rc::Rc;
 
-use serde_json::{Map, Value, json};
-
-use super::arguments::Identity;
 use super::budget::Budget;
 use super::preconditions::{self, Preconditions};
 use super::programs::{self, ProgramWrite};
 use super::syntax::{Command, Input, Parser};
 use super::wrappers::{self, Inner, Wrapped};
-use super::{Source, Write, Writes, code};
+use super::{Source, WriteList, code};
 use crate::evidence::words;
 use crate::import::failure::command::PlaceInCommand;
-use crate::import::limit::{Limit, SHELL_DEPTH_MAX, WRITES_MAX};
+use crate::import::limit::{Limit, SHELL_DEPTH_MAX};
 
-/// Commands that do not fail, so that an error after them is still that of the command before.
+/// Commands that are assumed not to fail, so that an error after them is still that of the command before.
 const INFALLIBLE: &str = "echo printf cat head tail tee true sleep date done fi esac";
 
-pub(super) fn find_writes(source: &Source) -> Writes {
+pub(super) fn find_writes(source: &Source) -> WriteList {
     let mut finder = Finder {
         parser: Parser::new(source.text()),
         budget: Budget::for_source(source.text()),
-        writes: Vec::new(),
-        limits: BTreeSet::new(),
+        list: WriteList::default(),
         written_files: HashMap::new(),
     };
     match source {
         Source::Shell(line) => finder.search_line(line, None, &Scope::default()),
         Source::Code(code) => finder.search_code(&code::without_patches(code), "code", &Scope::default()),
     }
-    finder.limits.append(&mut finder.parser.limits);
-    Writes { writes: finder.writes, limits: finder.limits }
+    finder.list.limits_reached.append(&mut finder.parser.limits);
+    finder.list
 }
 
 /// Where a command runs.
@@ -47,6 +46,7 @@ struct Scope {
     depth: usize,
     /// Whether the command runs in the background, and the shell does not wait for it.
     is_detached: bool,
+    /// What must happen before the command can run, such as entering `app` in `cd app && curl ...`.
     preconditions: Preconditions,
 }
 
@@ -65,8 +65,7 @@ struct Finder {
     parser: Parser,
     /// Limits the bytes of lines and code that are read, because a line may run the same text many times.
     budget: Budget,
-    writes: Vec<Write>,
-    limits: BTreeSet<Limit>,
+    list: WriteList,
     /// The files that the line has written, by name.
     written_files: HashMap<String, Rc<str>>,
 }
@@ -82,8 +81,8 @@ impl Finder {
         let waits = commands.iter().any(|command| command.words[0] == "wait");
         let preconditions = preconditions::of_commands(&commands);
         for (mut command, in_this_line) in commands.into_iter().zip(preconditions) {
-            // In `echo ready && curl ...`, an output without "ready" shows that curl did not run. Inside a wrapper, the
-            // output may be redirected, so only the preconditions of the outermost line count.
+            // Preconditions are checked against the output, which a wrapper may redirect. So an inner command only
+            // inherits those of the outermost line.
             let preconditions = if scope.depth == 0 { in_this_line } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);
@@ -101,7 +100,7 @@ impl Finder {
         }
 
         if scope.depth > SHELL_DEPTH_MAX {
-            self.limits.insert(Limit::ShellDepth);
+            self.list.limits_reached.insert(Limit::ShellDepth);
             return;
         }
         // The target counts against the budget, because it is copied for each write and each inner command.
@@ -109,12 +108,9 @@ impl Finder {
             return;
         }
 
-        self.note_fallible_step();
+        self.list.note_fallible_step();
         if programs::base_name(program) == "curl" {
-            // A curl error in the output may now belong to this request, and not to an earlier write.
-            for write in &mut self.writes {
-                write.place_in_command.is_followed_by_request = true;
-            }
+            self.list.note_curl();
         }
 
         if let Some(Wrapped { target, inner }) = wrappers::wrapped_command(&command) {
@@ -126,7 +122,8 @@ impl Finder {
         } else if let Some(file) = programs::script_file(&command)
             && let Some(script) = self.written_files.remove(file)
         {
-            // The line runs a script that it wrote earlier, as in `cat > a.sh <<EOF ...; sh a.sh`.
+            // The line runs a script that it wrote earlier, as in `cat > a.sh <<EOF ...; sh a.sh`. Removing the file
+            // means that it is searched only once, even if it runs itself.
             let is_shell_script = script.starts_with("#!/bin/") || file.ends_with("sh");
             if is_shell_script {
                 self.search_line(&script, None, &scope.nested());
@@ -138,7 +135,7 @@ impl Finder {
             match wrappers::client_in_arguments(&command) {
                 Ok(Some(inner)) => self.search_inner(inner, command.input, &scope.nested()),
                 Ok(None) => {}
-                Err(limit) => _ = self.limits.insert(limit),
+                Err(limit) => _ = self.list.limits_reached.insert(limit),
             }
         }
     }
@@ -147,7 +144,7 @@ impl Finder {
     fn try_spend_on(&mut self, text: &str) -> bool {
         let is_affordable = self.budget.try_spend(text.len());
         if !is_affordable {
-            self.limits.insert(Limit::Growth);
+            self.list.limits_reached.insert(Limit::Growth);
         }
         is_affordable
     }
@@ -172,51 +169,18 @@ impl Finder {
             self.search_line(&line, None, &scope.nested());
         }
         // The code goes on after a command, and may fail there.
-        self.note_fallible_step();
+        self.list.note_fallible_step();
         if let Some(write) = code::direct_write(code, &literals, interpreter) {
             self.add_write(write, scope);
         }
     }
 
-    /// Notes that something that can fail runs after the writes so far. The line's error may then not be theirs.
-    fn note_fallible_step(&mut self) {
-        for write in &mut self.writes {
-            write.place_in_command.is_last = false;
-        }
-    }
-
     fn add_write(&mut self, write: ProgramWrite, scope: &Scope) {
-        let ProgramWrite { program, kind, tool_kind, subcommand, access, identity } = write;
-        let Identity { fields, key, key_name } = identity;
-        let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
-        let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
-
-        // For example, `{"$ db1 issue create": {"title": "a"}}`. The target and subcommand form a field's name, so a
-        // retry must have the same ones. As values, they would make two unrelated commands look partly equal.
-        let identity = Value::Object(Map::from_iter([(format!("$ {} {subcommand}", scope.target), json!(fields))]));
-
-        let same_write = self.writes.iter_mut().find(|write| write.program == program && write.identity == identity);
-        if let Some(write) = same_write {
-            // The line has the same write twice. If the first did not run, the second still may have.
-            write.place_in_command.preconditions = Preconditions::default();
-        } else if self.writes.len() < WRITES_MAX {
-            let place_in_command = PlaceInCommand {
-                is_detached: scope.is_detached,
-                preconditions: scope.preconditions.clone(),
-                ..PlaceInCommand::new(kind)
-            };
-            self.writes.push(Write {
-                program,
-                operation,
-                tool_kind,
-                access,
-                identity,
-                key,
-                key_name,
-                place_in_command,
-            });
-        } else {
-            self.limits.insert(Limit::Writes);
-        }
+        let place = PlaceInCommand {
+            is_detached: scope.is_detached,
+            preconditions: scope.preconditions.clone(),
+            ..PlaceInCommand::new(write.kind)
+        };
+        self.list.add(write, &scope.target, place);
     }
 }

@@ -1,6 +1,6 @@
-//! Reads what a shell tool's result says about the whole line: whether it timed out, was killed or is still running.
+//! Reads from a shell tool's result whether the whole command line timed out, was killed or is still running.
 //!
-//! The *harness* is the agent's program, which runs the line and may put a header before its output:
+//! The *harness* is the agent's program, which runs the command line and may put a header before its output:
 //!
 //! ```text
 //! Process running with session ID 42     the header
@@ -8,8 +8,8 @@
 //! Uploading...                           the printed text
 //! ```
 
-use super::request_failure_in;
 use crate::evidence::words;
+use crate::import::failure::error_lines::request_failure_in;
 use crate::import::task::Outcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.
@@ -50,9 +50,9 @@ impl<'a> Output<'a> {
         printed
     }
 
-    /// A line that ends with `; echo exit=$?` always succeeds. If it prints `exit=7`, this makes it fail with that
-    /// code.
-    pub(super) fn with_echoed_failure(self) -> Self {
+    /// A command line that ends with `; echo exit=$?` always succeeds. If it prints `exit=7`, this makes it fail
+    /// with that code.
+    pub(super) fn with_echoed_exit_code(self) -> Self {
         if self.is_error {
             return self;
         }
@@ -70,7 +70,7 @@ impl<'a> Output<'a> {
         if words::list_contains("exit exitcode exitstatus rc", &label) { code.parse().ok() } else { None }
     }
 
-    /// Whether the harness or `timeout(1)` stopped the line.
+    /// Whether the harness or `timeout(1)` stopped the command line.
     pub(super) fn has_timed_out(self) -> bool {
         let (header, _) = self.header_and_printed();
         // Gemini CLI's header starts with the command, which may contain any words, such as "timeout".

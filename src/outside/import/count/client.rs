@@ -1,0 +1,64 @@
+//! Counts a task's effects if the log has only the client's side.
+//!
+//! Two successes need not be two effects, because the service may have *replayed* its first response. They prove a
+//! duplicate only if they name different objects, such as the charges `ch_1` and `ch_2`.
+
+use crate::evidence::{self, Outcome, Source};
+use crate::import::access::Access;
+use crate::import::task::{Call, Delivery, Task};
+
+/// With how many earlier objects a response is compared. This keeps the time linear.
+const COMPARED_OBJECTS_MAX: usize = 32;
+
+pub(super) fn count_from_client(task: &mut Task) {
+    let responses: Vec<evidence::Response> = task.calls.iter().map(Call::client_view).collect();
+    let effect_bounds = evidence::estimate(&responses);
+    let successes: Vec<&evidence::Response> =
+        responses.iter().filter(|response| response.outcome == Outcome::Success).collect();
+    // A success that names the same object as the success before it is a replay.
+    let replays = successes.windows(2).filter(|pair| pair[0].same_object(pair[1]) == Some(true)).count();
+    task.uncertain_effects = effect_bounds.max as usize - replays;
+
+    // Effects are recorded only if the responses prove a duplicate. Otherwise all of them stay uncertain.
+    if effect_bounds.min >= 2 && task.access != Access::Idempotent {
+        add_effect_per_object(task, &responses);
+    }
+}
+
+/// Gives an effect to each call whose response names a new object. Effects are stored in a `Delivery`, which is
+/// the call's arrival at the service. The log has none, so one is made up.
+fn add_effect_per_object(task: &mut Task, responses: &[evidence::Response]) {
+    let mut distinct: Vec<&evidence::Response> = Vec::new();
+    for (call, response) in task.calls.iter_mut().zip(responses) {
+        let is_new = distinct
+            .iter()
+            .rev()
+            .take(COMPARED_OBJECTS_MAX)
+            .all(|earlier| response.same_object(earlier) == Some(false));
+        if response.outcome == Outcome::Success && names_object(response) && is_new {
+            distinct.push(response);
+            let at = call.ended_at().unwrap_or(call.sent_at);
+            let status = call.status();
+            call.deliveries.push(Delivery {
+                arrived_at: at,
+                responded_at: Some(at),
+                status,
+                effect_times: vec![at],
+                is_inferred_from_response: true,
+                ..Delivery::default()
+            });
+        }
+    }
+
+    task.uncertain_effects = task.uncertain_effects.saturating_sub(distinct.len());
+    task.effect_source = Some(Source::Inferred);
+    task.note(format!(
+        "The same request succeeded {} times, with different ids. Each effect is shown at the time of its response.",
+        distinct.len()
+    ));
+}
+
+/// `same_object` gives `None` unless both sides name an object, so the response is compared with itself.
+fn names_object(response: &evidence::Response) -> bool {
+    response.same_object(response).is_some()
+}

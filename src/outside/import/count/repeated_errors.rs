@@ -1,0 +1,40 @@
+//! Finds the errors that may hide an effect, from the other calls of their task.
+//!
+//! An ordinary error message counts as no effect, because a client usually corrects its call and goes on. If the client
+//! sends the same call again instead, the error may have come after the work was done.
+
+use std::collections::{HashMap, HashSet};
+
+use crate::evidence::Fingerprint;
+use crate::import::task::{Call, Outcome};
+
+/// Changes the outcome of such calls to `AmbiguousError`. Transcripts have their own version of this rule.
+pub(in crate::import) fn suspect_repeated_errors(calls: &mut [Call]) {
+    // A client may make up a new ID for each attempt. The request is still the same.
+    let request_of = |call: &Call| call.payload_ignoring_caller_ids().map(|payload| payload.stable);
+    // Calls without logged arguments share the entry `None`, and so count as the same request.
+    let mut times_sent: HashMap<Option<Fingerprint>, usize> = HashMap::new();
+    for call in &*calls {
+        *times_sent.entry(request_of(call)).or_default() += 1;
+    }
+
+    // Going backwards, this holds the payloads that succeeded after the current call.
+    let mut accepted_later = HashSet::new();
+    for call in calls.iter_mut().rev() {
+        let payload = call.stable_payload();
+        let is_repeated = times_sent[&request_of(call)] > 1;
+        let Some(end) = &mut call.end else { continue };
+        let is_suspect = match end.outcome {
+            // After an error such as "something went wrong", the client repeated the call instead of correcting it.
+            Outcome::Failed => is_repeated,
+            // An error such as "template not found" blames the arguments, yet the same arguments later succeeded.
+            Outcome::Declined => payload.is_some() && accepted_later.contains(&payload),
+            _ => false,
+        };
+        if is_suspect {
+            end.outcome = Outcome::AmbiguousError;
+        } else if end.outcome.is_success() {
+            accepted_later.insert(payload);
+        }
+    }
+}

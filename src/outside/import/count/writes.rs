@@ -1,0 +1,99 @@
+//! Decides which of the writes in a service's log are really effects.
+//!
+//! A *delivery* is one arrival of a call at the service. So far, its writes have been taken for effects. But a service
+//! that recognises a repeat, and only *replays* its first response, may still write to an audit log or a table of keys.
+//! Counting that would report a false duplicate. So the deliveries of a task are compared:
+//!
+//! | First delivery | Second delivery | The second has |
+//! |---|---|---|
+//! | Inserts a row | Inserts a row | An effect |
+//! | Inserts a row | Overwrites a row | No effect |
+//! | Inserts three rows | Inserts one row | An uncertain effect |
+//! | Overwrites a row | Overwrites a row | An uncertain effect, or none if the request is idempotent |
+
+use crate::evidence::Source;
+use crate::import::access::Access;
+use crate::import::task::{Delivery, Task};
+use crate::import::write_kind::WriteKind;
+
+/// Revises the effects of each delivery. The task's total of uncertain effects is summed in a later step.
+pub(super) fn review_writes(task: &mut Task) {
+    // An insert is the strongest sign of an effect, followed by an increment, an overwrite and no write at all.
+    let strongest_write = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
+    for delivery in task.deliveries_mut() {
+        if delivery.write_kind < strongest_write || replay_mark_overrules_effects(delivery) {
+            delivery.effect_times.clear();
+            delivery.uncertain_effects = 0;
+            delivery.write_count = 0;
+        }
+    }
+
+    // A repeated `PUT` is meant to overwrite the same row, so its extra writes are no reason for doubt.
+    let only_overwrites = strongest_write == Some(WriteKind::Overwrite);
+    let removal =
+        if only_overwrites && task.access == Access::Idempotent { Removal::AsReplay } else { Removal::AsUncertain };
+
+    let uncertain_before = task.uncertain_effects_of_deliveries();
+    remove_effects_of_smaller_writes(task, removal);
+    if only_overwrites {
+        // An overwrite may store the same values again, so only the first counts as a change.
+        remove_effects_after_first(task, removal);
+    }
+    if task.uncertain_effects_of_deliveries() > uncertain_before {
+        task.note(
+            "A repeated request wrote less than another, or only overwrote rows, so it may have had no effect. Pass \
+             --effect to name the write that counts.",
+        );
+    }
+}
+
+/// A mark such as `Idempotent-Replayed: true` overrules effects that were guessed from database writes or responses.
+/// It does not overrule a span that the user named with `--effect`, or the work of a message consumer.
+fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
+    if !delivery.is_replay || delivery.has_user_named_effects || delivery.consumer.is_some() {
+        return false;
+    }
+    delivery.write_kind.is_some() || delivery.source == Some(Source::Inferred)
+}
+
+/// If an effect took three inserts in one delivery, another delivery's single insert may be only an audit entry.
+fn remove_effects_of_smaller_writes(task: &mut Task, removal: Removal) {
+    let with_one_effect = task.deliveries().filter(|delivery| delivery.effect_times.len() == 1);
+    let Some(writes_per_effect) = with_one_effect.map(|delivery| delivery.write_count).max() else { return };
+    for delivery in deliveries_with_effects(task) {
+        if (1..writes_per_effect).contains(&delivery.write_count) {
+            truncate_effects(delivery, 0, removal);
+        }
+    }
+}
+
+fn remove_effects_after_first(task: &mut Task, removal: Removal) {
+    let mut deliveries = deliveries_with_effects(task);
+    if let Some(first) = deliveries.next() {
+        truncate_effects(first, 1, removal);
+    }
+    for later in deliveries {
+        truncate_effects(later, 0, removal);
+    }
+}
+
+fn deliveries_with_effects(task: &mut Task) -> impl Iterator<Item = &mut Delivery> {
+    task.deliveries_mut().filter(|delivery| !delivery.effect_times.is_empty())
+}
+
+/// How to account for the effects that are removed from a delivery.
+#[derive(Clone, Copy)]
+enum Removal {
+    /// They may still have happened.
+    AsUncertain,
+    /// They changed nothing, so a delivery that has no effect left is a replay.
+    AsReplay,
+}
+
+fn truncate_effects(delivery: &mut Delivery, kept_count: usize, removal: Removal) {
+    match removal {
+        Removal::AsUncertain => delivery.uncertain_effects += delivery.effect_times.len() - kept_count,
+        Removal::AsReplay => delivery.is_replay |= kept_count == 0,
+    }
+    delivery.effect_times.truncate(kept_count);
+}

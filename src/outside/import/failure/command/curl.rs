@@ -1,0 +1,68 @@
+//! Reads how a request by curl failed, from curl's exit code or from the HTTP status that it printed.
+//!
+//! For example, `curl: (28) Operation timed out` has the exit code 28. With `-s`, curl prints no such message, so the
+//! shell's exit code may be the only sign. An outcome is *ambiguous* if the request may still have taken effect.
+
+use super::{Output, PlaceInCommand};
+use crate::import::failure::error_lines::{ambiguous_request_failure_in, request_failure_in};
+use crate::import::task::Outcome;
+
+/// How curl starts an error message. Its exit code follows.
+const CURL_ERROR_PREFIX: &str = "curl: (";
+const CURL_COULD_NOT_CONNECT: i64 = 7;
+const CURL_HTTP_ERROR: i64 = 22;
+const CURL_TIMED_OUT: i64 = 28;
+
+/// `None` if curl reports no failure. `prints_status` says whether it ran with `-w '%{http_code}'`.
+pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status: bool) -> Option<Outcome> {
+    let printed = output.printed();
+    let failure = match curl_exit_code(place, output) {
+        Some(CURL_TIMED_OUT) => request_failure_in(printed).unwrap_or(Outcome::TimedOut),
+        // A bad option or URL, no address, no connection, an unreadable file, or a failed TLS handshake. That
+        // request was not sent, but the text may also report another that was.
+        Some(2 | 3 | 5..=7 | 26 | 35 | 60) => ambiguous_request_failure_in(printed).unwrap_or(Outcome::NotSent),
+        Some(CURL_HTTP_ERROR) => request_failure_in(printed)?,
+        // A partial or empty response, or a failure while sending or receiving.
+        Some(18 | 52 | 55 | 56 | 92) => Outcome::Reset,
+        // Without `-w`, a final number may be no status, as in "Timed out on order 404". It can then raise a doubt,
+        // but cannot rule out an effect.
+        _ => failure_in_trailing_status(printed).filter(|failure| prints_status || failure.is_ambiguous())?,
+    };
+    if failure.is_ambiguous() {
+        return Some(failure);
+    }
+
+    // In `curl A; curl B`, a refusal may be B's, and so cannot rule out an effect of A. Likewise, if a JSON response
+    // precedes the error, curl may have run in a loop and succeeded the first time.
+    let may_be_from_later_request = place.is_followed_by_curl || has_json_before_curl_error(printed);
+    Some(if may_be_from_later_request { Outcome::AmbiguousError } else { failure })
+}
+
+/// The exit code of curl itself, which need not be that of the whole command line.
+fn curl_exit_code(place: &PlaceInCommand, output: Output<'_>) -> Option<i64> {
+    let printed = output.printed();
+    let in_message =
+        printed.split_once(CURL_ERROR_PREFIX).and_then(|(_, message)| message.split(')').next()?.parse().ok());
+    if in_message.is_some() {
+        return in_message;
+    }
+    // With `-sv`, only the verbose log shows that no connection was made.
+    if printed.contains("* Failed to connect to ") && !printed.contains("* Connected to ") {
+        return Some(CURL_COULD_NOT_CONNECT);
+    }
+    if place.is_last_fallible_step { output.exit_code } else { None }
+}
+
+/// Reads the status that `curl -w '%{http_code}'` prints last, as in `503`, `status=503` or `{"error":1}503`.
+fn failure_in_trailing_status(printed: &str) -> Option<Outcome> {
+    let last_word = printed.split_whitespace().next_back()?;
+    match last_word.rsplit([':', '=', '}']).next()? {
+        // No response arrived.
+        "000" => Some(Outcome::AmbiguousError),
+        status => status.parse().ok().filter(|status| (400..=599).contains(status)).map(Outcome::Status),
+    }
+}
+
+fn has_json_before_curl_error(printed: &str) -> bool {
+    printed.split_once(CURL_ERROR_PREFIX).is_some_and(|(before, _)| before.contains('}'))
+}

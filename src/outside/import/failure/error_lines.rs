@@ -1,0 +1,52 @@
+//! Searches the output of a shell for error messages, one line at a time.
+//!
+//! [`read_error`] matches a line against the known error messages. It returns the [`Rule`] that matched, such as
+//! `Timeout`, and that rule's broader [`Kind`]. [`read_result`] does the same, but takes unknown text for a success.
+
+use super::{read_error, read_result, to_outcome};
+use crate::evidence::reader::{Kind, Rule};
+use crate::import::task::Outcome;
+
+const LINES_AT_EACH_END: usize = 12;
+
+/// The transport failure or HTTP error that a text reports.
+pub(super) fn request_failure_in(text: &str) -> Option<Outcome> {
+    let failures = first_and_last_lines(text).map(read_error).filter(|error| {
+        // The program passes on ("relays") that its request made no connection, or got a 4xx status.
+        let is_refusal = matches!(error.rule, Rule::RelayedNotSent | Rule::RelayedStatus(_));
+        error.kind == Kind::AmbiguousError || is_refusal
+    });
+    // If one line reports a timeout and another a 404, choosing the 404 would hide a possible effect. `Rule` sorts
+    // ambiguous errors after refusals, so the maximum is the timeout.
+    failures.max_by_key(|error| error.rule).map(to_outcome)
+}
+
+/// Like [`request_failure_in`], but only a failure that may have followed an effect.
+pub(super) fn ambiguous_request_failure_in(text: &str) -> Option<Outcome> {
+    request_failure_in(text).filter(|outcome| outcome.is_ambiguous())
+}
+
+/// Whether a failed command printed an ordinary line first. If there is only one line, that is the error.
+pub(super) fn has_output_before_error(printed: &str) -> bool {
+    let mut lines = printed.lines().filter(|line| !line.trim().is_empty() && !line.starts_with("Exit code"));
+    let Some(first) = lines.next() else { return false };
+
+    // Python and Node.js may start an error with its place in the source.
+    let is_source_location = first.trim_start().starts_with("File \"") || first.starts_with("node:");
+    let starts_with_error = is_source_location
+        || read_result(first).kind.is_error()
+        || first.to_lowercase().contains("usage")
+        || says_program_did_not_start(first);
+    !starts_with_error && lines.next().is_some()
+}
+
+pub(super) fn says_program_did_not_start(text: &str) -> bool {
+    first_and_last_lines(text).any(|line| read_error(line).rule == Rule::NotStarted)
+}
+
+/// The lines in which to look for a failure. Several programs share the output, so any line near an end may have one.
+pub(super) fn first_and_last_lines(text: &str) -> impl Iterator<Item = &str> {
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let head: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();
+    head.into_iter().chain(lines.rev().take(LINES_AT_EACH_END))
+}
