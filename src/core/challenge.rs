@@ -1,4 +1,4 @@
-//! Challenges: exercises that the simulator and the search grade, so their files need no solution.
+//! Challenges: exercises that the simulator and the search grade.
 //!
 //! | kind | given | goal |
 //! |---|---|---|
@@ -188,13 +188,13 @@ impl Challenge {
         u32::try_from(self.to_spec().best_moves()?.plan.len()).ok()
     }
 
-    /// Searches every plan to grade a fixed policy, or the claim that nothing breaks a strategy.
+    /// Searches every plan to grade the player's fix, or the claim that nothing breaks a strategy.
     pub fn judge_all(&self, scenario: &Scenario) -> Grade {
         self.to_spec().judge_fix_or_claim(&RunSpec::from_scenario(scenario.clone())).grade
     }
 
-    /// The par of a `mend` challenge: the best score among the usual variants of its strategy. `None` if none of them
-    /// is correct.
+    /// The par of a `mend` challenge: the best score among variants of its strategy with other keys, lookups and
+    /// numbers of attempts. `None` if none of them is correct.
     pub fn par(&self) -> Option<Score> {
         self.to_spec().best_fix_score()
     }

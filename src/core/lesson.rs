@@ -5,7 +5,7 @@
 //!
 //! `docs/reference/lessons.md` has an example, and every field.
 //!
-//! [`Talk::from_json`] validates a file and resolves it to a [`Lesson`], which lists the [`ResolvedBeat`]s, and the
+//! [`Talk::from_json`] validates a file. A [`Talk`] is a [`Lesson`], which lists the [`ResolvedBeat`]s, plus the
 //! [`Staging`] of each page. [`warnings`] gives style advice, such as text that exceeds the [`limits`]; a warning never
 //! stops a lesson from opening. [`full_text`] writes the built-in lesson about any task.
 
@@ -122,7 +122,7 @@ pub struct ResolvedBeat {
     /// The title of its chapter.
     pub title: Text,
     /// The run. It is only an approximation if the file has `whatIf` or the key `pinned` or `hashed`, which this type
-    /// cannot hold.
+    /// cannot hold. The beat's staging has the exact run.
     pub scenario: Scenario,
     pub screen: View,
     /// The time up to which the page plays the run.

@@ -108,7 +108,8 @@ impl Question {
         } else if kind == CircumstanceKind::KeyExpiry
             && let Some(retry_after) = time_to_retry(run)
         {
-            // The key must expire before the retry arrives. With a retry after 31 s and a 30 s timeout, it lasts 20 s.
+            // The key must expire before the retry arrives, so it lasts two thirds of the shorter time. With a retry
+            // after 31 s and a 30 s timeout, it lasts 20 s.
             let key_lifetime = retry_after.min(scenario.strategy.timeout).scaled(2, 3);
             Circumstance::KeyExpiry(key_lifetime)
         } else {
@@ -131,8 +132,8 @@ fn settles_question(circumstance: &Circumstance, run: &Trace) -> bool {
     }
 }
 
-/// Whether an agent crashes in this run. An agent that starts over because a later step of its turn has failed is also
-/// logged as `HarnessCrashed`, but does not count.
+/// Whether an agent crashes in this run. An agent that starts over because a step after its tool call has failed
+/// (`turn-repeats`) is also logged as `HarnessCrashed`, but does not count.
 pub fn has_restart(run: &Trace) -> bool {
     let is_crash = |event: &Event| {
         matches!(event.what, EventKind::HarnessCrashed { .. }) && !steps::repeats_turn(run, event.agent, event.at)
@@ -142,8 +143,8 @@ pub fn has_restart(run: &Trace) -> bool {
 
 fn change_to_lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
     let fault = Fault::preset("lost-request").expect("a preset");
-    let (lost, _) = fault.of_call(1);
-    let (first_request, _) = scenario.fault.of_call(1);
+    let (lost, _response) = fault.of_call(1);
+    let (first_request, _response) = scenario.fault.of_call(1);
     if first_request == lost { Err(Obstacle::AlreadySo) } else { Ok(RunChange::Fault(fault)) }
 }
 

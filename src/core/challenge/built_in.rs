@@ -8,6 +8,7 @@ use crate::model::Task;
 use crate::model::gallery::files;
 use crate::model::spec::{KeySource, RunSpec};
 
+/// The name and the JSON text of each file.
 const FILES: [(&str, &str); 14] = files! { "challenges":
     "01-naive-retry" "02-lookup" "03-hashed-key" "04-fix-a-rewording" "05-short-memory"
     "06-fix-a-pinned-key" "07-one-attempt" "08-fix-without-keys" "09-person" "10-hidden-retries"
@@ -35,12 +36,12 @@ fn read_built_in(text: &str, task: &Task) -> ChallengeSpec {
 }
 
 /// Replaces the task in the JSON and parses it again, because the parser derives the reworded retry from the task.
-fn read_with_task(text: &str, original: &RunSpec, task: &Task) -> Option<ChallengeSpec> {
+fn read_with_task(text: &str, original_run: &RunSpec, task: &Task) -> Option<ChallengeSpec> {
     let mut file: Value = serde_json::from_str(text).ok()?;
     file["scenario"]["task"] = json!(task);
-    if let KeySource::Pinned(_) = original.key() {
+    if let KeySource::Pinned(_) = original_run.key() {
         // The material arguments must be those of the new task. Pinning the key again chooses them.
-        let pinned = original.with(|parts| parts.base_scenario.task = task.clone()).with_intent_key_pinned();
+        let pinned = original_run.with(|parts| parts.base_scenario.task = task.clone()).with_intent_key_pinned();
         file["scenario"]["strategy"]["material"] = json!(pinned.key().pin()?.material);
     }
 

@@ -52,7 +52,7 @@ impl ChallengeSpec {
             _ => {}
         }
 
-        // In these files, the player's fix must also survive a reworded retry.
+        // In each of the 17 that asks for a fix, that fix must also survive a reworded retry.
         if challenge.kind == Kind::Mend {
             spec = spec.with(|parts| parts.add(rewording));
             // The old key `per-intent` does not say whether a reworded retry keeps the key. Treat it as pinned.
@@ -73,6 +73,7 @@ fn shipped_file_name(challenge: &Challenge) -> Option<&'static str> {
 
 /// Whether the two are equal apart from their task, instructions and hints.
 fn is_copy_of(challenge: &Challenge, shipped: &Challenge) -> bool {
+    // A shortcut, which saves copying and retelling most files.
     if shipped.scenario.strategy != challenge.scenario.strategy {
         return false;
     }

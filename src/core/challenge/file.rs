@@ -1,8 +1,8 @@
 //! Reads a challenge file, such as `assets/challenges/01-naive-retry.json`, into a [`ChallengeSpec`].
 //!
 //! A file's `rules` can offer circumstances, such as a restart, as moves for the player. In a challenge of the kind
-//! `read`, the player has to find the faults and moves that produced a run, so its `scenario` is the solution. That
-//! solution must have something to find, and no more faults than the player may inject.
+//! `read`, the player has to find the faults and circumstances that produced a run, so its `scenario` is the solution.
+//! That solution must have something to find, and no more faults than the player may inject.
 
 mod rules;
 
@@ -99,7 +99,7 @@ impl ChallengeFile {
 /// The older strategy `pinned-intent-key` gets a record only once a run needs one, as after a rewording. In the middle
 /// of a game, that would change the events that the player has already seen.
 fn with_record_if_needed_by(spec: &RunSpec, offered: &[Circumstance]) -> RunSpec {
-    // `RunSpec::with` rebuilds the spec, which adds a record that is needed. Restoring the circumstances keeps it.
+    // Adding the offered circumstances creates the record. Removing them again leaves the record in place.
     let with_record = spec.with(|parts| parts.circumstances.extend(offered.iter().cloned()));
     with_record.with(|parts| parts.circumstances = spec.circumstances().to_vec())
 }

@@ -4,8 +4,9 @@
 //! *trick* is a move that a healthy system would not make. A player holds a message in one of two *hands*.
 //!
 //! There is no second simulator. The moves so far become a [`RunSpec`], the simulator's input. Its run is simulated to
-//! the end and shown up to the stop. For example, "hold request 1" at 00:01 delays that request beyond the end of the
-//! run. "Release it" at 00:36 changes the delay to 37 s. No move changes an event before its stop.
+//! the end and shown up to the stop. For example, request 1 is sent at 00:00 with a latency of 2 s. Holding it at 00:01
+//! delays it beyond the end of the run. If released at 00:36, it needs 1 s more, so the delay becomes 37 s. No move
+//! changes an event before its stop.
 
 pub(crate) mod deadlines;
 mod moves;
@@ -57,7 +58,8 @@ pub struct Game {
 /// The reason why the clock has stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// Before the run, the player switches the file's circumstances on or off. The file decides when they happen.
+    /// Before the run, the player switches the offered circumstances on or off. The challenge's file decides when they
+    /// happen.
     Opening,
     /// This message is halfway.
     Message(MessageId),
@@ -77,7 +79,7 @@ pub enum Move {
     Trick(Trick),
     /// Releases the message in the hand with this index.
     Release(usize),
-    /// Switches the file's circumstance with this index on or off.
+    /// Switches the offered circumstance with this index on or off.
     Switch(usize),
 }
 
@@ -116,7 +118,7 @@ impl Game {
             stop: Stop::Opening,
         };
 
-        // A *level* lists its tricks, and the player adds circumstances through those instead of through switches.
+        // If a challenge lists its tricks, the player adds circumstances through those instead of through switches.
         let has_switches = !rules.lists_tricks() && !rules.circumstances.is_empty();
         if !has_switches {
             game.advance_to_next_choice()?;
@@ -174,15 +176,15 @@ impl Game {
         (0..HANDS).filter_map(|hand| self.held_in(hand))
     }
 
-    /// The moves as a scenario. In an unfinished game, the held messages are released now.
+    /// The spec that replays the moves. In an unfinished game, the held messages are released now.
     pub fn scenario(&self) -> RunSpec {
         let mut released = self.clone();
         released.release_all();
         released.spec_with_moves()
     }
 
-    /// The run from which the screen generates its listing of the agent's code. In a level, this run has every
-    /// circumstance that a trick can add, so the listing stays true whatever the player does.
+    /// The run from which the screen generates its listing of the agent's code. If the challenge lists its tricks, this
+    /// run has every circumstance that a trick can add, so the listing stays true whatever the player does.
     pub fn run_for_code_listing(&self) -> RunSpec {
         if !self.challenge.rules().lists_tricks() {
             return self.trace.spec().clone();

@@ -112,11 +112,13 @@ impl ChallengeSpec {
         if let Some(excess) = self.describe_exceeded_limit(plan.len(), moves) {
             return Some(Grade::unsolved(format!("{feedback} {excess}")));
         }
+        // With `"without": ["copies"]`, a copied request is no solution. With `bestWithout`, it only lowers the mark.
         if self.rules.without.iter().any(|exclusion| exclusion.occurs_in(plan)) {
             let excluded = Exclusion::describe(&self.rules.without);
             return Some(Grade::unsolved(format!("That works too. Now do it without {excluded}.")));
         }
 
+        // The released `Score` counts only faults, while the par also counts circumstances.
         let score = Score::with_cost(plan.len());
         if self.rules.best_without.iter().any(|exclusion| exclusion.occurs_in(plan)) {
             let excluded = Exclusion::describe(&self.rules.best_without);
@@ -150,8 +152,8 @@ impl ChallengeSpec {
 
     /// Says that a run has more faults or more moves than the challenge allows, if it does.
     fn describe_exceeded_limit(&self, faults: usize, moves: usize) -> Option<String> {
-        let (used, limit, noun) = if faults > self.challenge.faults.get() as usize {
-            (faults, self.challenge.faults.get(), "fault")
+        let (used, limit, noun) = if faults > self.fault_limit() as usize {
+            (faults, self.fault_limit(), "fault")
         } else if moves > self.rules.move_limit as usize {
             (moves, self.rules.move_limit, "move")
         } else {
@@ -160,7 +162,8 @@ impl ChallengeSpec {
         Some(format!("But you used {}, and the limit is {limit}.", counted(used, noun)))
     }
 
-    /// A number of moves in words. If the rules offer no circumstance, every move is a fault.
+    /// A number of moves in words: "2 tricks" if the challenge lists its tricks, "2 faults" if it offers only faults,
+    /// and otherwise "2 moves".
     pub fn counted_moves(&self, moves: usize) -> String {
         if self.rules.lists_tricks() {
             return counted(moves, "trick");
@@ -185,9 +188,9 @@ impl ChallengeSpec {
         }
     }
 
-    /// Searches all moves to grade a fixed policy, or the claim that nothing breaks a strategy.
+    /// Searches all moves to grade the player's fix, or the claim that nothing breaks a strategy.
     pub fn judge_fix_or_claim(&self, spec: &RunSpec) -> GradedSubmission {
-        // A run that already meets the goal needs no search.
+        // `spec` includes the player's faults so far. If those already win, grade that run instead of a claim.
         if let Ok(trace) = spec.simulate()
             && let Some(grade) = self.judge_run(&trace)
             && grade.score.is_some()

@@ -54,7 +54,8 @@ pub(super) struct MoveSearch {
 }
 
 impl ChallengeSpec {
-    /// The bounds of the search that grades a policy or a claim, before any circumstance is chosen.
+    /// The bounds of the search that grades a fix, or the claim that nothing breaks a policy, before any circumstance
+    /// is chosen.
     pub fn search_bounds(&self) -> Bounds {
         self.bounds_for(&self.start(), &[])
     }
@@ -115,7 +116,8 @@ impl ChallengeSpec {
     pub(super) fn score(&self, policy: &RunSpec) -> Score {
         // `Delays::Critical` tries one delay for every instant at which something happens. A policy with one more timer
         // would thus get more runs, and so more escalations. One fixed delay gives all policies the same cases.
-        let delays = if self.rules.offers_circumstances_or_lifetimes() {
+        let uses_newer_rules = self.rules.offers_circumstances_or_lifetimes();
+        let delays = if uses_newer_rules {
             let three_timeouts = self.spec.base_scenario().strategy.timeout.scaled(3, 1);
             Delays::Listed(vec![three_timeouts])
         } else {
@@ -139,12 +141,12 @@ impl ChallengeSpec {
     /// The usual variants of the challenge's strategy. A pinned key comes with each lifetime that the rules offer.
     pub(super) fn standard_policies(&self) -> Vec<RunSpec> {
         let start = self.start();
-        // `candidates` gives the older key `per-intent`, and `with_intent_key_pinned` turns that into a pinned key.
         let has_circumstance_or_newer_key = !start.is_scenario_only();
         let needs_record = has_circumstance_or_newer_key || self.rules.offers_circumstances_or_lifetimes();
         let mut policies = Vec::new();
         for strategy in candidates(start.base_scenario()) {
             let policy = start.with(|parts| parts.set_policy(Policy::of(strategy)));
+            // `candidates` gives the older key `per-intent`, which has no record until it is pinned.
             let policy = if needs_record { policy.with_intent_key_pinned() } else { policy };
             policies.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&policy, *lifetime)));
             policies.push(policy);
@@ -183,7 +185,7 @@ impl ChallengeSpec {
 
     fn bounds_for(&self, run: &RunSpec, chosen: &[Circumstance]) -> Bounds {
         let other_agents = u32::try_from(run.settings().others.len()).unwrap_or(0);
-        let fault_limit = if self.rules.allows_faults() { self.challenge.faults.get() } else { 0 };
+        let fault_limit = if self.rules.allows_faults() { self.fault_limit() } else { 0 };
         let faults = fault_limit.min(moves_left(self.rules.move_limit, chosen));
 
         let mut bounds = Bounds { calls: FAULTY_CALLS + other_agents, faults, ..Bounds::default() };

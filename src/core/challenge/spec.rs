@@ -1,4 +1,4 @@
-//! A challenge together with its rules and the spec of its run, which the public [`Challenge`] cannot hold.
+//! A challenge together with its rules and the spec of its run, which [`Challenge`] cannot hold because it is released.
 //!
 //! The *spec* is the simulator's whole input: the `Scenario`, the circumstances, and any pinned or hashed key.
 
@@ -42,7 +42,8 @@ impl ChallengeSpec {
         self.moral.as_ref()
     }
 
-    /// The texts and limits. Do not call the grading methods of the result, which lacks the spec and the rules.
+    /// The texts and limits. Do not call the grading methods of the returned `Challenge`, which lacks the spec and the
+    /// rules.
     pub const fn challenge(&self) -> &Challenge {
         &self.challenge
     }
@@ -51,7 +52,12 @@ impl ChallengeSpec {
         &self.rules
     }
 
-    /// The run that the player starts with.
+    /// The most faults in one run.
+    pub(super) const fn fault_limit(&self) -> u32 {
+        self.challenge.faults.get()
+    }
+
+    /// The run that the player starts with. It has none of the circumstances that the player can choose to add.
     pub fn start(&self) -> RunSpec {
         self.rules.without_chosen_circumstances(&self.spec).with(|parts| {
             let scenario = &mut parts.base_scenario;

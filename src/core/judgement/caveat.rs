@@ -60,14 +60,14 @@ pub fn late_request(trace: &Trace) -> Option<LateRequest> {
     if trace.observed().is_some() || !ended_with_message_in_flight {
         return None;
     }
-    let horizon = horizon_needed(trace);
-    let have_all_requests_arrived = horizon <= trace.scenario().horizon;
+    let needed_horizon = horizon_needed(trace);
+    let have_all_requests_arrived = needed_horizon <= trace.scenario().horizon;
     if have_all_requests_arrived {
         return None;
     }
 
     let Ok(uncut) = trace.spec().with_horizon_for(ENDLESS).simulate() else {
-        return Some(LateRequest { horizon, outcome: None });
+        return Some(LateRequest { horizon: needed_horizon, outcome: None });
     };
     if has_same_result(trace, &uncut) {
         return None;

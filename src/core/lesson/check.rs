@@ -47,13 +47,14 @@ pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
     if !errors.is_empty() {
         return Err(document.placed(errors.into()));
     }
+    // Old lessons imitated a pinned key with the key `per-intent` and captions. Give those runs a real record.
     earlier::upgrade_imitated_pins(&mut staging);
 
     let Outline { title, about, chapters, .. } = outline;
     let is_advanced: Vec<bool> = chapters.iter().map(|chapter| chapter.advanced).collect();
     let chapters = chapters
         .into_iter()
-        .map(|ChapterOutline { title, extra, beats, .. }| Chapter { title, extra, beats })
+        .map(|ChapterOutline { title, extra, beat_count, .. }| Chapter { title, extra, beats: beat_count })
         .collect();
     Ok(Talk::with_advanced_chapters_last(Lesson { title, about, chapters, beats }, staging, &is_advanced))
 }
@@ -85,7 +86,7 @@ fn findings(text: &str, select: impl FnOnce(Resolver) -> Vec<Finding>) -> Vec<Fi
 /// Resolves every beat. The list of beats is complete only if there are no errors.
 fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
     let mut resolver = Resolver { task: lesson.task.clone(), ..Resolver::default() };
-    let beat_count = lesson.chapters.iter().map(|chapter| chapter.beats).sum();
+    let beat_count = lesson.chapters.iter().map(|chapter| chapter.beat_count).sum();
     for (what, found, most) in [("chapters", lesson.chapters.len(), CHAPTERS_MAX), ("beats", beat_count, BEATS_MAX)] {
         if found > most {
             resolver.error("chapters", format!("found {found} {what}, allowed: at most {most}"));
@@ -147,11 +148,11 @@ impl Resolver {
     fn add_chapter(&mut self, index: usize, chapter: &ChapterOutline, document: &json::Document<'_>) {
         let title_limit = if chapter.advanced { limits::ADVANCED_CHAPTER } else { limits::CHAPTER };
         self.check_text(format!("chapters[{index}].title"), &chapter.title, title_limit);
-        if chapter.beats == 0 {
+        if chapter.beat_count == 0 {
             self.error(format!("chapters[{index}].beats"), "found no beats, allowed: at least one");
         }
 
-        for n in 0..chapter.beats {
+        for n in 0..chapter.beat_count {
             let path = format!("chapters[{index}].beats[{n}]");
             match document.read_at(&path) {
                 Ok(beat) => self.add_beat(&path, index, chapter, beat),
@@ -255,8 +256,9 @@ impl Resolver {
     fn find_or_simulate(&mut self, path: &str, spec: RunSpec, validation: Result<(), json::Errors>) -> RunIndex {
         let known_index = self.runs.iter().position(|run| run.spec == spec);
         if let Err(errors) = validation {
-            // An invalid spec is reported only for the first beat that states it. But some mistakes never reach the
-            // spec, such as `keyLifetime` without a pinned key. If the spec is valid, each beat reports its own.
+            // `validation` checks the file's text, so it can fail although the resulting spec is valid, as with
+            // `keyLifetime` without a pinned key. Each beat reports such a mistake. An invalid spec is reported only
+            // for the first beat that states it.
             let is_already_reported = known_index.is_some() && spec.check().is_err();
             if !is_already_reported {
                 self.errors.extend(errors.under(&format!("{path}.run")));

@@ -50,7 +50,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
 
     let captions_differ = captions.iter().any(|caption| *caption != captions[0]);
     let rewording = if captions_differ {
-        rewordings.iter().find(|rewording| rewording.is_first_call_of(&scenario.task)).cloned()
+        rewordings.iter().find(|rewording| rewording.starts_from_args_of(&scenario.task)).cloned()
     } else {
         None
     };

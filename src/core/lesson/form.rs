@@ -41,9 +41,8 @@ pub(super) struct ChapterOutline {
     /// The same under `--short`, if it differs.
     #[serde(default, deserialize_with = "present")]
     pub(super) short_duration: Option<SimDuration>,
-    /// The number of beats.
-    #[serde(deserialize_with = "count_beats")]
-    pub(super) beats: usize,
+    #[serde(rename = "beats", deserialize_with = "count_beats")]
+    pub(super) beat_count: usize,
 }
 
 /// One step of a lesson: a view of a run and its narration.
@@ -65,6 +64,7 @@ pub(super) struct Beat {
     /// The narration. It may be omitted on a slide, below a headline and before a question.
     #[serde(default, deserialize_with = "present")]
     pub(super) say: Option<Vec<Text>>,
+    /// The presenter note.
     #[serde(default, deserialize_with = "present")]
     pub(super) note: Option<Text>,
     #[serde(default, deserialize_with = "present")]
@@ -91,6 +91,7 @@ pub(super) struct Beat {
     /// The title of a text slide.
     #[serde(default, deserialize_with = "present")]
     pub(super) title: Option<Text>,
+    /// The page's source.
     #[serde(default, deserialize_with = "present")]
     pub(super) link: Option<Text>,
     /// What each party provides, on a diagram slide.
@@ -99,6 +100,7 @@ pub(super) struct Beat {
     /// The bar chart of a text slide.
     #[serde(default)]
     pub(super) bars: Vec<Bar>,
+    /// Whether the picture compares the keys or the arguments of the calls within one run.
     #[serde(default, deserialize_with = "present")]
     pub(super) compare: Option<Comparison>,
     /// The name of the fix that the run tries, for the title row.
@@ -109,9 +111,8 @@ pub(super) struct Beat {
     pub(super) setup: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) stop: Option<StopForm>,
-    /// Whether the page has the progress bar.
-    #[serde(default)]
-    pub(super) lanes: bool,
+    #[serde(default, rename = "lanes")]
+    pub(super) has_progress_bar: bool,
 }
 
 /// The point at which a playing page waits for the speaker. It has either `at` or `before`.
@@ -201,8 +202,8 @@ pub(super) struct Reveal {
     pub(super) code: Option<Code>,
     #[serde(default, deserialize_with = "present")]
     pub(super) stop: Option<StopForm>,
-    #[serde(default)]
-    pub(super) lanes: bool,
+    #[serde(default, rename = "lanes")]
+    pub(super) has_progress_bar: bool,
 }
 
 const fn at_the_end() -> Moment {

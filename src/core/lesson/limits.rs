@@ -1,4 +1,4 @@
-//! The space available to each text of a lesson on the smallest supported screen, 60×18.
+//! The space available to each text of a lesson on the smallest supported screen, 60×18. Only code may need more.
 //!
 //! Text within these limits is shown in full. Longer text gets a warning and may be truncated. Most limits are
 //! named after the field of a lesson file that they apply to.
@@ -35,6 +35,9 @@ pub(super) const CHAT: Limit = Limit { rows: 2, columns: 50 };
 pub(super) const ROLE: Limit = Limit { rows: 2, columns: 48 };
 /// The name of a fix in the title row, and the verb of a step.
 pub(super) const NAME: Limit = Limit { rows: 1, columns: 20 };
+/// The title of a chat's records, or of one of two runs on a page.
+pub(super) const PANE_TITLE: Limit = CHAPTER;
+pub(super) const BAR_LABEL: Limit = OPTION;
 /// One numbered step below a listing.
 pub(super) const STEP: Limit = Limit { rows: 2, columns: 54 };
 /// Code above a run: its rows at 80×24, and its columns at 60×18.

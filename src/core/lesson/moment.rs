@@ -35,7 +35,7 @@ impl Moment {
     }
 
     pub(super) const fn first(event: LessonEvent) -> Self {
-        Self::Event(NthEvent { event, nth: first() })
+        Self::Event(NthEvent { event, nth: default_nth() })
     }
 }
 
@@ -59,11 +59,11 @@ type Nth = WholeNumber<1, EVENTS_MAX>;
 #[serde(deny_unknown_fields)]
 pub(super) struct NthEvent {
     event: LessonEvent,
-    #[serde(default = "first")]
+    #[serde(default = "default_nth")]
     nth: Nth,
 }
 
-const fn first() -> Nth {
+const fn default_nth() -> Nth {
     Nth::new(1)
 }
 
@@ -179,6 +179,7 @@ fn occurrences(trace: &Trace) -> impl Iterator<Item = Occurrence> {
     events.chain(decisions.map(|step| Occurrence {
         kind: LessonEvent::PersonDecides,
         at: step.at,
+        // A step that comes after three events has three events before it.
         events_before: step.after_events as usize,
     }))
 }

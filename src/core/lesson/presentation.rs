@@ -1,5 +1,5 @@
-//! Getters for the private fields of a lesson's pages. They are free functions so that this workspace's other crates
-//! can use them without adding methods to the public API.
+//! Getters for the private fields of a lesson's pages, and a few values derived from them. They are free functions so
+//! that this workspace's other crates can use them without adding methods to the public API.
 //!
 //! A *beat* is one step of a lesson: a page, or a question and its answer page. *Staging* is how a page is presented.
 

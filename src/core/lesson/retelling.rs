@@ -17,10 +17,11 @@ const PAYMENT_PHRASES: [(&str, &str); 5] = [
 ];
 
 /// The quiz that the menu opens, with `task` in every run and sentence. If `task` is too large for a lesson file, the
-/// quiz is about the default task, which `from_json` fills in by itself.
+/// quiz is about the default task.
 pub fn quiz_about(task: &Task) -> Talk {
     let [pre_test, _post_test] = quizzes();
     Talk::from_json(&fill_built_in(pre_test, task))
+        // `from_json` fills any remaining placeholders from the default task.
         .or_else(|_| Talk::from_json(pre_test))
         .expect("the built-in quiz is valid")
 }

@@ -18,7 +18,7 @@ pub struct BeatStaging {
     pub page: Staging,
     /// The answer page. It is unused if the beat has no question.
     pub answer: Staging,
-    /// The beat's run, of which [`ResolvedBeat::scenario`](super::ResolvedBeat::scenario) is only an approximation.
+    /// The beat's exact run. `ResolvedBeat::scenario` lacks its circumstances, and a pinned or hashed key.
     pub(crate) run: Option<RunSpec>,
     /// The run of the answer page. `None` continues the beat's run.
     pub(crate) answer_run: Option<RunSpec>,
@@ -41,7 +41,7 @@ pub struct Staging {
     /// The columns whose contents are replaced by a question mark.
     pub hide: Vec<Pane>,
     /// The model's words for each attempt, which the Agent column shows above the harness's request. They replace the
-    /// words that the run itself has.
+    /// run's own arguments.
     pub model: Vec<Text>,
     /// A second run, shown below the page's own.
     pub versus: Option<Versus>,

@@ -1,7 +1,7 @@
 //! A lesson together with the way that its pages are presented.
 //!
-//! A *beat* is one step of a chapter. `--short` skips the *extra* chapters. *Advanced* chapters are optional ones after
-//! the end of the talk, and all others are *main* chapters.
+//! A *beat* is one step of a chapter. The *main* chapters form the talk, and the optional *advanced* chapters follow
+//! its end. Independently of that, a chapter can be *extra*, which `--short` skips.
 
 use std::sync::LazyLock;
 
@@ -60,8 +60,8 @@ impl Talk {
         Self { lesson: self.lesson.short(), staging, main_chapters }
     }
 
-    /// Moves the advanced chapters behind the others, so that a file can end with a closing page. `is_advanced` has one
-    /// entry for each chapter.
+    /// Moves the advanced chapters behind the others, because a file may list the talk's closing page after them.
+    /// `is_advanced` has one entry for each chapter.
     pub(super) fn with_advanced_chapters_last(lesson: Lesson, staging: Vec<BeatStaging>, is_advanced: &[bool]) -> Self {
         // If only the middle one of three chapters is advanced, `old_indices` is [0, 2, 1].
         let (advanced, main): (Vec<usize>, Vec<usize>) = (0..is_advanced.len()).partition(|index| is_advanced[*index]);

@@ -1,7 +1,7 @@
-//! The built-in lesson about any task.
+//! Adapts the built-in lesson to any task.
 //!
 //! `assets/lesson.json` is a lesson file with `{{placeholders}}`. They are filled in as text, which keeps the file's
-//! layout for the speaker who edits the result. Pages that are untrue of the task are left out first.
+//! layout for the speaker who edits the result. Pages that do not apply to the task are left out first.
 //!
 //! A placeholder stands either for words or for a whole JSON value:
 //!
@@ -71,6 +71,7 @@ pub(super) fn fill_if_template(text: &str) -> Result<Cow<'_, str>, Errors> {
 
     let mut values = placeholders(&Subject::new(&Task::default(), None));
     values.extend(placeholders::of_earlier_releases());
+    // Every page applies to the default task, so only the fields that state their conditions are removed.
     fill(&conditions::all_pages(text), &values, one_line_json).map(Cow::Owned)
 }
 

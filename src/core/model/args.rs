@@ -17,14 +17,14 @@ use super::text::Text;
 ///
 /// Cloning is cheap, because a search copies a scenario thousands of times.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(from = "Arguments")]
-pub struct Args(Arc<Arguments>);
+#[serde(from = "ArgsInner")]
+pub struct Args(Arc<ArgsInner>);
 
 #[derive(Debug)]
-struct Arguments {
+struct ArgsInner {
     by_name: Map<String, Value>,
-    /// The names in the order of their file. Empty if they were not read from a file. The order is only for display: it
-    /// affects neither equality, JSON output nor keys.
+    /// The names in the order in which the file lists them. Empty if they were not read from a file. The order is only
+    /// for display: it affects neither equality, JSON output nor keys.
     written_order: Vec<String>,
 }
 
@@ -65,19 +65,19 @@ impl Args {
         None
     }
 
-    /// The arguments of a simple charge.
+    /// The arguments of a simple charge. The amount is not validated.
     pub fn of(customer: &str, amount_cents: u64) -> Self {
         let both = [("customer", Value::from(customer)), ("amountCents", Value::from(amount_cents))];
         Self::without_written_order(both.map(|(name, value)| (name.to_owned(), value)).into_iter().collect())
     }
 
     fn without_written_order(by_name: Map<String, Value>) -> Self {
-        Arguments { by_name, written_order: Vec::new() }.into()
+        ArgsInner { by_name, written_order: Vec::new() }.into()
     }
 
-    /// The names in the order of their file, or else sorted.
+    /// The names in the order in which the file lists them, or else sorted.
     pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
-        let Arguments { by_name, written_order } = &*self.0;
+        let ArgsInner { by_name, written_order } = &*self.0;
         // At most one half of the chain has items. Chaining gives both cases the same iterator type.
         let sorted = if written_order.is_empty() { Some(by_name.keys()) } else { None };
         written_order.iter().chain(sorted.into_iter().flatten()).map(String::as_str)
@@ -109,7 +109,7 @@ impl Args {
         if !order.is_empty() {
             order.extend(patch.keys().filter(|name| !self.map().contains_key(*name)).cloned());
         }
-        Ok(Arguments { by_name: map, written_order: order }.into())
+        Ok(ArgsInner { by_name: map, written_order: order }.into())
     }
 
     /// The arguments as a JSON object.
@@ -127,33 +127,33 @@ schema!(Args, |generator| {
     })
 });
 
-impl From<Arguments> for Args {
-    fn from(arguments: Arguments) -> Self {
+impl From<ArgsInner> for Args {
+    fn from(arguments: ArgsInner) -> Self {
         Self(Arc::new(arguments))
     }
 }
 
-impl PartialEq for Arguments {
+impl PartialEq for ArgsInner {
     fn eq(&self, other: &Self) -> bool {
         self.by_name == other.by_name
     }
 }
 
-impl Eq for Arguments {}
+impl Eq for ArgsInner {}
 
-impl Hash for Arguments {
+impl Hash for ArgsInner {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.by_name.hash(state);
     }
 }
 
-impl Serialize for Arguments {
+impl Serialize for ArgsInner {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.by_name.serialize(serializer)
     }
 }
 
-impl<'de> Deserialize<'de> for Arguments {
+impl<'de> Deserialize<'de> for ArgsInner {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_map(ArgsVisitor)
     }
@@ -163,13 +163,13 @@ impl<'de> Deserialize<'de> for Arguments {
 struct ArgsVisitor;
 
 impl<'de> Visitor<'de> for ArgsVisitor {
-    type Value = Arguments;
+    type Value = ArgsInner;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<Arguments, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<ArgsInner, A::Error> {
         let mut by_name = Map::new();
         let mut written_order = Vec::new();
         while let Some(name) = fields.next_key::<String>()? {
@@ -182,7 +182,7 @@ impl<'de> Visitor<'de> for ArgsVisitor {
                 written_order.push(name);
             }
         }
-        Ok(Arguments { by_name, written_order })
+        Ok(ArgsInner { by_name, written_order })
     }
 }
 

@@ -47,8 +47,8 @@ pub enum Circumstance {
         /// Whether the other agents of the run restart too.
         all_agents: bool,
     },
-    /// A later step of the first agent's turn fails, so it runs the operation again without its memory. The step fails
-    /// at this time, but never before that agent has reported.
+    /// The first agent's *turn* (all its steps for one user message) fails at a later step, so the agent runs the
+    /// operation again without its memory. The step fails at this time, but never before that agent has reported.
     TurnRepeats(SimDuration),
     /// The first request that takes effect gets HTTP 500, which the service stores under its key.
     ErrorAfterEffect,

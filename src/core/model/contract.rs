@@ -248,6 +248,7 @@ impl Default for Contract {
 }
 
 impl Preset for Contract {
+    /// Follows the names of the presets in an error: "allowed: a, b or …".
     const OTHERWISE: &'static str = "an object";
 
     fn known() -> &'static [Self] {
@@ -322,6 +323,7 @@ schema!(Retention, |generator| {
 impl PriorCharge {
     /// Whether a lookup by arguments, such as customer and amount, would take this charge for one with `args`.
     pub fn looks_like(&self, args: &Args, effect: &Effect) -> bool {
+        // `alike` selects the arguments that a lookup compares.
         effect.alike(&self.0) == effect.alike(args)
     }
 }

@@ -64,8 +64,8 @@ pub mod cast {
 
     /// Each set of arguments with its task and intent key, indexed by [`ArgsId`].
     pub fn arguments(scenario: &Scenario) -> Vec<(TaskId, Args, String)> {
-        let keyed = IdTable::of(scenario).args.into_iter().zip(participants::arguments(scenario));
-        keyed.map(|((task, args), named)| (task, args, named.key().to_owned())).collect()
+        let pairs = IdTable::of(scenario).args.into_iter().zip(participants::arguments(scenario));
+        pairs.map(|((task, args), named)| (task, args, named.key().to_owned())).collect()
     }
 }
 
@@ -98,6 +98,7 @@ impl<'a> Participants<'a> {
     #[deprecated(note = "use `classes`")]
     pub fn kind(&self, args: ArgsId) -> cast::Kind {
         let class = self.classes().of(args);
+        // A run has at most eight agents.
         let narrow = |class| u8::try_from(class).expect("at most two classes per agent");
         cast::Kind { like: narrow(class.look_alike), print: narrow(class.fingerprint) }
     }
@@ -302,6 +303,7 @@ pub fn args_from_str(text: &str) -> Result<Value, json::Error> {
     args.map(Value::Object).map_err(|errors| errors.into_iter().next().expect("at least one error"))
 }
 
+// These three conversions are released. Rust cannot mark a trait implementation as deprecated.
 impl From<Vec<CallFault>> for FaultPlan {
     fn from(calls: Vec<CallFault>) -> Self {
         Self { calls, ..Self::default() }

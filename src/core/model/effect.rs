@@ -174,8 +174,8 @@ impl Effect {
         if shown.is_empty() { shown } else { format!(": {shown}") }
     }
 
-    /// One argument, sanitised but not truncated. An amount is always shown in dollars, because this function does not
-    /// see the `currency` argument.
+    /// The whole text of one argument: sanitised, but not truncated. An amount is always shown in dollars, because this
+    /// function does not see the `currency` argument.
     pub fn whole(name: &str, value: &Value) -> String {
         match (name, value) {
             ("amountCents", Value::Number(cents)) => money(cents.as_u64().unwrap_or_default()),

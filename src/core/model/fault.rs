@@ -25,6 +25,9 @@ pub use super::deprecated::{LookupFate, OutageAnswer, RequestFate, ResponseFate,
 pub use delivery::{Copies, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
 pub use delivery_serde::DelayFields;
 
+/// The number of a call, lookup or backoff delay, from 1.
+pub type Call = WholeNumber<1, 10_000>;
+
 /// A named fault plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Fault {
@@ -128,9 +131,6 @@ pub enum OutageResponse {
     Nothing,
 }
 
-/// The number of a call, lookup or backoff delay, from 1.
-pub type Call = WholeNumber<1, 10_000>;
-
 impl CallFault {
     /// An entry that injects no fault.
     pub fn none(call: Call) -> Self {
@@ -210,6 +210,7 @@ impl FaultPlan {
 }
 
 impl Preset for Fault {
+    /// Follows the names of the presets in an error: "allowed: a, b or …".
     const OTHERWISE: &'static str = r#"an array of faults such as {"call": 1, "response": "lose"}"#;
 
     fn known() -> &'static [Self] {

@@ -1,6 +1,6 @@
 //! The gallery of built-in *cases*: publicly reported incidents, each reproduced as a scenario file in `assets/cases`.
 //!
-//! The description under `about` starts by saying whether its sources confirm the incident, in terms that
+//! Each file's `about` field starts by saying whether its sources confirm the incident, in terms that
 //! `docs/reference/scenarios.md` defines.
 
 use super::Scenario;

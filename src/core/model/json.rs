@@ -1,4 +1,4 @@
-//! A strict JSON reader for retryscope's own files. It reports every error with its path, position and allowed values.
+//! A strict JSON reader for retryscope's own files. It reports errors with their path, position and allowed values.
 //!
 //! This is a diagnostics layer over `serde_json`. A [`Document`] enforces I-JSON ([RFC 7493]): no duplicate fields,
 //! lone surrogates, or integers beyond double precision. Deserializing never accepts an array for a struct, and
@@ -64,9 +64,9 @@ pub fn checked<T: DeserializeOwned>(text: &str, check: impl Fn(&T) -> Result<(),
 }
 
 /// Like [`checked`], for a check that also converts the value.
-pub(crate) fn parse_and_convert<F: DeserializeOwned, T>(
+pub(crate) fn parse_and_convert<Parsed: DeserializeOwned, T>(
     text: &str,
-    convert: impl FnOnce(F) -> Result<T, Errors>,
+    convert: impl FnOnce(Parsed) -> Result<T, Errors>,
 ) -> Result<T, Errors> {
     let document = Document::parse(text)?;
     convert(document.read()?).map_err(|errors| {

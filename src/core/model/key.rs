@@ -1,5 +1,6 @@
 //! Computes the *intent key*: an idempotency key that is derived from the operation, so it is the same on every attempt
-//! and every machine.
+//! and every machine. Reworded arguments would give another key, so a pinned key is computed only once, from the first
+//! arguments.
 //!
 //! For example, the task `task-42` calls the tool `create_charge`:
 //!

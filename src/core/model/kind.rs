@@ -44,7 +44,7 @@ pub enum OutcomeKind {
 }
 
 impl OutcomeKind {
-    /// The variant's name. A `const` form of the conversion to `&str`.
+    /// The same as [`Self::name`]. A `const` form of the conversion to `&str`.
     pub const fn into_str(&self) -> &'static str {
         <Self as strum::VariantNames>::VARIANTS[*self as usize]
     }

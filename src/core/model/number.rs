@@ -26,7 +26,8 @@ pub fn counted(number: impl TryInto<u64>, noun: &str) -> String {
     if number == 1 { format!("1 {noun}") } else { format!("{} {noun}s", thousands(number)) }
 }
 
-/// Formats a probability as a percentage, with enough digits to distinguish it from 0 % and 100 %.
+/// Formats a probability as a percentage, with enough digits to distinguish it from 0 % and 100 %. A tiny one becomes
+/// "1 in N".
 pub fn percent(share: f64) -> String {
     let percent = share * 100.0;
     if percent <= 0.0 || percent >= 100.0 {

@@ -1,6 +1,8 @@
-//! The complete input of a run, such as `{ "strategy": "naive-retry", "fault": "lost-ack" }`.
+//! The input of a run, such as `{ "strategy": "naive-retry", "fault": "lost-ack" }`. A `RunSpec` adds circumstances,
+//! and pinned or hashed keys.
 //!
-//! Agent 0 has the scenario's own `task` and `strategy`. Agent 1 is `others[0]`, and so on.
+//! Agent 0 has the scenario's own `task` and `strategy`. Agent 1 is `others[0]`, and so on. Text for users counts
+//! agents from 1.
 
 use std::collections::BTreeMap;
 
@@ -190,9 +192,9 @@ impl Scenario {
         }
     }
 
-    /// A copy whose horizon is long enough for a message delayed by `latest` to arrive.
-    pub fn with_horizon_for(&self, latest: SimDuration) -> Self {
-        Self { horizon: self.horizon.max(latest), ..self.clone() }
+    /// A copy whose horizon is long enough for a message delayed by `longest_delay` to arrive.
+    pub fn with_horizon_for(&self, longest_delay: SimDuration) -> Self {
+        Self { horizon: self.horizon.max(longest_delay), ..self.clone() }
     }
 
     /// Parses a scenario file and [validates](Scenario::check) it. This type cannot hold `whatIf`, or the keys `pinned`

@@ -16,8 +16,8 @@ pub fn meaning(schema: &'static Value) -> String {
     description(schema).or_else(|| description(resolved(schema))).unwrap_or_default()
 }
 
-/// The `$comment` of a value that is only another spelling, as `failed` is of `fail`. It is a comment because strict
-/// validators would refuse a keyword of our own.
+/// The `$comment` that marks a value as an alias. For example, `failed` is an alias of `fail`. It is a comment because
+/// strict validators would refuse a keyword of our own.
 pub(super) const ALIAS: &str = "alias";
 
 /// The alternatives of an `anyOf` or `oneOf`, excluding aliases.

@@ -77,18 +77,18 @@ impl RunSpec {
     }
 
     fn of_parts(mut parts: Parts) -> Self {
-        // An edit may have replaced a strategy whose key is pinned or hashed.
+        // An edit may have replaced a strategy whose key is pinned or hashed, so write that key into the new strategy.
         parts.reapply_keys();
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         parts.upgrade_pinned_intent_key_if_reworded();
-        if parts.is_only_scenario() {
+        if parts.is_scenario_only() {
             return Self::from_scenario(parts.base_scenario);
         }
         let settings = parts.apply_circumstances().scenario;
         Self { settings: Settings(Arc::new(settings)), parts: Some(Arc::new(parts)) }
     }
 
-    /// A copy with some parts changed. This is the only way to vary a run.
+    /// A copy with some parts changed, and its settings derived again.
     pub fn with(&self, change: impl FnOnce(&mut Parts)) -> Self {
         let mut parts = match self.parts() {
             Some(parts) => parts.clone(),
@@ -103,9 +103,9 @@ impl RunSpec {
         self.with(|parts| parts.base_scenario.fault = fault)
     }
 
-    /// A copy whose horizon is long enough for a message delayed by `latest` to arrive.
-    pub fn with_horizon_for(&self, latest: SimDuration) -> Self {
-        self.with(|parts| parts.base_scenario.horizon = parts.base_scenario.horizon.max(latest))
+    /// A copy whose horizon is long enough for a message delayed by `longest_delay` to arrive.
+    pub fn with_horizon_for(&self, longest_delay: SimDuration) -> Self {
+        self.with(|parts| parts.base_scenario.horizon = parts.base_scenario.horizon.max(longest_delay))
     }
 
     /// The same run, with its circumstances written into its base scenario as far as possible. For example,
@@ -115,12 +115,12 @@ impl RunSpec {
         let mut flat = Parts::of(Scenario::clone(&self.settings));
         rename_changed_presets(&mut flat.base_scenario);
         // The settings cannot say `pinned` or `hashed`, so copy the key of each agent that has its own strategy.
-        for agent in flat.policy_owners() {
+        for agent in flat.agents_with_own_policy() {
             flat.set_key_of(agent, parts.key_of(agent).clone());
         }
 
         // A circumstance must stay in the list if the settings do not express it. Either no field can hold it, as with
-        // `no-responses`, or it would add an agent to a run that is full.
+        // `no-responses`, or it would add an agent to a run that already has `AGENTS_MAX` agents.
         let left_out = self.unsimulated_circumstances();
         let is_missing_from_settings = |circumstance: &&Circumstance| {
             circumstance.needs_simulator_rule(&self.settings) || left_out.contains(circumstance)

@@ -142,6 +142,7 @@ pub type Attempts = WholeNumber<1, 1_000>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
+// This enum is released, so pinned and hashed keys are only in `spec::KeySource`.
 pub enum KeyPolicy {
     /// No key.
     None,

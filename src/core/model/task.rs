@@ -1,4 +1,4 @@
-//! The task: the intent that should take effect exactly once.
+//! The task: the operation that should take effect exactly once.
 
 mod next_operation;
 

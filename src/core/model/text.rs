@@ -1,4 +1,4 @@
-//! Sanitising and measuring text for display.
+//! Sanitising and measuring text for display, with helpers for `*` patterns and for wording I/O errors.
 //!
 //! User text can contain terminal escape sequences, bidi overrides, zero-width characters or hundreds of combining
 //! marks. [`Text`] replaces them with visible escapes such as `\u{1b}` on input, so later code can print it safely.
@@ -230,8 +230,7 @@ pub fn matches_pattern(pattern: &str, text: &str) -> bool {
     unmatched.ends_with(suffix)
 }
 
-/// An error's message without the `(os error N)` suffix. Unlike `ErrorKind`, it covers cases such as too many open
-/// files.
+/// An error's message without the `(os error N)` suffix.
 pub fn cause(error: &impl fmt::Display) -> String {
     error.to_string().split(" (os error").next().unwrap_or_default().to_owned()
 }

@@ -56,7 +56,7 @@ impl Time {
 impl SimDuration {
     /// No time.
     pub const ZERO: Self = Self(0);
-    /// The longest duration in a scenario: 366 days. Adding one per event of a run cannot overflow.
+    /// The longest duration in a scenario: 366 days. Adding this duration once per event of a run cannot overflow.
     pub const MAX: Self = Self::hours(366 * 24);
     /// The duration syntax, for error messages.
     pub const FORM: &'static str = "a whole number and a unit, such as 250ms, 90s, 15m, 24h";
@@ -88,7 +88,8 @@ impl SimDuration {
 
     /// Formats for display without rounding: `250 ms`, `1.25 s`, `30 s`, `2 min`, `24 h`, `31 days`.
     pub fn human(self) -> String {
-        match self.in_largest_unit(Self::secs(120)) {
+        let minutes_from = Self::secs(120);
+        match self.in_largest_unit(minutes_from) {
             (ms, "ms") if ms >= 1_000 => {
                 let decimals = format!("{:03}", ms % 1_000);
                 format!("{}.{} s", thousands(ms / 1_000), decimals.trim_end_matches('0'))
@@ -178,7 +179,8 @@ impl fmt::Display for Time {
 impl fmt::Display for SimDuration {
     /// As in a scenario file: `90s`, `250ms`, `1h`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (number, unit) = self.in_largest_unit(Self::secs(60));
+        let minutes_from = Self::secs(60);
+        let (number, unit) = self.in_largest_unit(minutes_from);
         f.pad(&format!("{number}{unit}"))
     }
 }
@@ -251,6 +253,7 @@ impl<'de> Deserialize<'de> for SimDuration {
     }
 }
 
+// "Span" is the name in the released schema.
 schema!(SimDuration as "Span", |_| Self::schema_of(Self::ZERO, Self::MAX));
 
 /// A regular expression for the integers from 1 to `max`, without leading zeros.

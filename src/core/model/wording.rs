@@ -18,8 +18,8 @@ use crate::model::text::{capital, fit, width};
 
 /// An argument holds a message if its name ends with one of these, as `emailBody` does.
 const MESSAGE_NAMES: [&str; 7] = ["body", "text", "message", "content", "comment", "instructions", "prompt"];
-/// An argument holds a heading or a short remark if its name ends with one of these. Endings must match exactly, so
-/// `comment` is a message and `comments` a remark. A message can gain a greeting, and a heading or remark a label.
+/// An argument holds a heading if its name ends with one of these. Both lists are heuristics, and endings must match
+/// exactly, so `comment` is a message and `comments` a heading. A message can gain a greeting, and a heading a label.
 const HEADING_NAMES: [&str; 12] = [
     "title",
     "subject",
@@ -115,8 +115,8 @@ impl Wordings {
         Some(Self { name: name.to_owned(), first, retry: retry.to_owned() })
     }
 
-    /// The change to the arguments that sets this one to `text`.
-    pub(crate) fn patch(&self, text: &str) -> Map<String, Value> {
+    /// A map with only the reworded argument, set to `text`.
+    pub(crate) fn as_arguments(&self, text: &str) -> Map<String, Value> {
         Map::from_iter([(self.name.clone(), Value::from(text))])
     }
 }

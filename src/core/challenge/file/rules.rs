@@ -3,12 +3,12 @@
 //! The kinds of challenge are `break` (cause harm), `mend` (fix the strategy) and `read` (reproduce a given run).
 //!
 //! A *move* is a fault or a circumstance that the player adds to the run. The challenge's own `faults` field, outside
-//! `rules`, limits how many moves can be faults. A file offers moves in one of two ways, which cannot be mixed:
+//! `rules`, limits how many moves can be faults. A file offers moves in one of two ways:
 //!
-//! - `{"tricks": ["lose", "crash"]}` lists everything that the player can do. A *trick* is a move that is made during
-//!   the run, at a *stop*: a pause, such as when a response is on its way.
-//! - `{"circumstances": ["agent-restarts"], "without": ["copies"]}` offers these circumstances, and any fault that is
-//!   not excluded. With `"bestWithout": ["copies"]` instead, a copied request wins, but gets a lower *mark* (grade).
+//! | The file has | The player can add | Who times a circumstance |
+//! |---|---|---|
+//! | `"tricks": ["lose", "crash"]` | Only lost messages and a restart | The player |
+//! | `"circumstances": ["agent-restarts"]` | A restart, and any fault that is not in `without` | The file |
 
 use serde::Deserialize;
 
@@ -24,7 +24,7 @@ use crate::model::json::{Error, Errors};
 use crate::model::number::WholeNumber;
 use crate::model::spec::RunSpec;
 
-/// The most circumstances, and the most key lifetimes. Grading tries all their combinations.
+/// The most entries in each list other than `tricks`. Grading tries every combination of circumstances and lifetimes.
 const CHOICES_MAX: usize = 6;
 /// The most moves in one run. With a fourth, grading could take minutes.
 const MOVES_MAX: u32 = 3;
@@ -170,6 +170,7 @@ impl RulesFile {
                 return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
             }
         }
+        // Each trick needs a place in one row of buttons, except for `reword`, which is offered alone.
         let buttons = count_buttons(&self.tricks);
         if buttons > BUTTONS_MAX {
             return refuse(

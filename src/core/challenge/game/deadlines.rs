@@ -61,7 +61,8 @@ impl Game {
         deadlines
     }
 
-    /// The deadlines that have been reached since the previous stop, from the earliest.
+    /// The deadlines that have been reached since the previous stop, from the earliest. Crashes and starts are not
+    /// included.
     pub fn reached_deadlines(&self) -> Vec<Deadline> {
         let mut instants: Vec<Time> =
             self.trace.during(self.previous_stop_at, self.now).iter().map(|event| event.at).collect();
@@ -83,6 +84,7 @@ impl Game {
     fn has_fired(&self, deadline: Deadline) -> bool {
         let (DeadlineKind::Timeout(agent) | DeadlineKind::SdkTimeout(agent)) = deadline.kind else { return true };
         let mut own_events = self.trace.events_at(deadline.at).iter().filter(|event| event.agent == agent);
+        // An SDK's timeout appears in the trace as `Resending`.
         own_events.any(|event| matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending)))
     }
 }

@@ -3,11 +3,12 @@
 //! The game pauses at *stops*, for example when a message is halfway. A move there changes the simulator's input, and
 //! the run is simulated again. So no move may change an event that the player has already seen.
 //!
-//! For example, with a latency of 2 s, request 1 is sent at 00:00 and stops at 00:01:
+//! The player has two *hands*, and each can hold one message. For example, with a latency of 2 s, request 1 is sent at
+//! 00:00 and stops at 00:01:
 //!
 //! | Move | Effect |
 //! |---|---|
-//! | `Trick(Hold)` at 00:01 | `fates` maps `Slot::Request(1)` to `Held`. The player's hand 0, of two, now holds it. |
+//! | `Trick(Hold)` at 00:01 | `fates` maps `Slot::Request(1)` to `Held`. Hand 0 now holds it. |
 //! | `Release(0)` at 00:36 | The hand is free again. The request needs 1 s more, so its fate is a delay of 37 s. |
 
 use super::slot::{Fate, Slot};
@@ -94,7 +95,7 @@ impl Game {
             return false;
         }
 
-        let fault_limit = self.challenge.challenge().faults.get() as usize;
+        let fault_limit = self.challenge.fault_limit() as usize;
         let faults = self.played.iter().filter(|played| matches!(played.made, Move::Trick(made) if made.is_fault()));
         faults.count() < fault_limit
     }
@@ -218,7 +219,8 @@ impl Game {
             Circumstance::SecondWorker(starts_at) => {
                 *starts_at = if self.may_reword() { half_latency_later } else { now }
             }
-            // A second worker (agent 2) may have been postponed above. With the same delay, agent 3 cannot start first.
+            // A second worker may have been delayed above. Delay this agent as much, so that the two start in the order
+            // of their numbers.
             Circumstance::SecondOperation(starts_at) => {
                 let has_worker = self.has_played(Move::Trick(Trick::SecondWorker));
                 *starts_at = if has_worker { half_latency_later } else { now };

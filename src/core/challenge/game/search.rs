@@ -62,7 +62,7 @@ impl ChallengeSpec {
 
     /// Whether a finished game meets the goal and every side condition, such as "without late requests".
     fn is_win(&self, game: &Game) -> bool {
-        // If no par is given, every such game counts as `at_par`.
+        // `at_par` means the best grade. Without a par to compare with, every such game earns it.
         self.judge_game(game, None).is_some_and(|grade| grade.at_par)
     }
 }

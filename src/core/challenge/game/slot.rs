@@ -38,7 +38,9 @@ impl Slot {
             Payload::Request { call, copy_of: Some(_), .. } => Self::Copy(call),
             Payload::Response { call, .. } => Self::Response(call),
             Payload::Lookup { number, .. } => Self::Lookup(number),
-            Payload::Finding { to, .. } | Payload::LookupFailed { to } => Self::LookupResult(trace.message_number(to)),
+            Payload::Finding { to: lookup, .. } | Payload::LookupFailed { to: lookup } => {
+                Self::LookupResult(trace.message_number(lookup))
+            }
             Payload::Notice { .. } => return None,
         })
     }
@@ -65,6 +67,7 @@ impl Slot {
                 plan.call_mut(Call::new(call)).request = RequestDelivery::Copied { copies: Copies::new(2), apart };
             }
             Self::Response(call) => plan.call_mut(Call::new(call)).response = delivery,
+            // The type `Call` also numbers lookups.
             Self::Lookup(number) => plan.lookup_mut(Call::new(number)).request = delivery,
             Self::LookupResult(number) => plan.lookup_mut(Call::new(number)).response = delivery,
         }

@@ -49,14 +49,10 @@ impl Game {
                 // The agent no longer waits for this response, so deliver it without asking.
                 self.decline_tricks();
 
-                // A player who holds another message may want to release it now, so the game must still stop once. If
-                // a further message is halfway at this instant, its stop will offer the release.
-                let is_holding = self.held().next().is_some();
-                let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
-                if !is_holding || stops_now_anyway {
+                if !self.needs_stop_for_release() {
                     continue;
                 }
-                // Unlike a message's stop, this one offers no tricks on the response.
+                // No timer has fired, but this kind of stop offers the release without any trick on the response.
                 self.stop = Stop::Timer;
             }
 
@@ -67,6 +63,14 @@ impl Game {
             }
             self.decline_tricks();
         }
+    }
+
+    /// Whether the game must stop now only so that the player can release a held message. If a further message is
+    /// halfway at this instant, its stop offers the release anyway.
+    fn needs_stop_for_release(&self) -> bool {
+        let is_holding = self.held().next().is_some();
+        let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
+        is_holding && !stops_now_anyway
     }
 
     /// After the last event, only a held request or lookup can still change anything.
@@ -163,7 +167,7 @@ impl Game {
     fn release_times_matching_target(&self) -> impl Iterator<Item = Time> {
         let reproduces_target = self.challenge.challenge().kind == Kind::Read;
         let target_plan = &self.challenge.spec().base_scenario().fault.plan;
-        // Each hand is empty, or has the slot of a held message in a fault plan, such as `Request(1)`.
+        // The player holds one message per hand. A slot names that message, such as `Request(1)`.
         let hands = if reproduces_target { self.hands.as_slice() } else { &[] };
         hands.iter().flatten().filter_map(move |slot| {
             let held = slot.message_in(&self.trace)?;

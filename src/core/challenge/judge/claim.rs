@@ -1,8 +1,8 @@
 //! Grades a player's claim that nothing breaks the strategy of a challenge.
 //!
-//! The claim is right if no search finds a way. The first search simulates *plans*: lists of faults that are fixed
-//! before the run. If the challenge is a *level*, which lists its tricks, the player can also pick the moment of a
-//! trick such as a crash. So a second search plays every possible game.
+//! The claim is right if no search finds a way. The first search simulates each *plan* of faults, with each set of
+//! offered circumstances at their default times. Each fault or circumstance is one *move*. If the challenge lists its
+//! tricks, the player can also pick the moment of a crash, so a second search plays every possible game.
 
 use super::{Grade, Score};
 use crate::challenge::game::search::GameSearchResult;
@@ -19,6 +19,7 @@ impl ChallengeSpec {
         }
 
         let is_rejected_by_plans = by_plans.score.is_none();
+        // One game that is won refutes the claim. The claim holds only if every game is lost.
         match self.play_every_game() {
             GameSearchResult::Won { tricks } => {
                 Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")))
@@ -41,11 +42,13 @@ impl ChallengeSpec {
         if let Some((moves, _outcome)) = shortest_failure {
             return Grade::unsolved(format!("Keep trying: {} can break it.", self.counted_moves(moves.count())));
         }
-        if totals.too_long > 0 {
+        let has_skipped_long_runs = totals.too_long > 0;
+        if has_skipped_long_runs {
             return Grade::inconclusive(&totals);
         }
 
         let scenario = spec.settings();
+        // The search bounds count only faults, so they would understate a search that also adds circumstances.
         let bounds = if self.rules.circumstances.is_empty() {
             self.search_bounds().brief(scenario)
         } else {

@@ -49,6 +49,7 @@ impl ChallengeSpec {
         if let Some((moves, outcome)) = shortest_failure {
             let feedback =
                 format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.base_scenario().task));
+            // The released `Grade` can hold only the faults. The submission also gets the circumstances.
             let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
             return GradedSubmission { grade, counterexample: Some(moves), failure: None };
         }
@@ -131,9 +132,10 @@ impl ChallengeSpec {
         offers_safe_lifetime && lifetime::lacks_margin(policy)
     }
 
-    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*).
+    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*). Crashes come
+    /// first, except that a failure which the client can prevent precedes one which it cannot.
     fn crash_or_exhaustion_failure(&self, spec: &RunSpec) -> Option<Failure> {
-        ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&OutcomeKind::ALL.map(Forbid::Kind))
+        ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&any_wrong_outcome())
     }
 
     /// The first wrong run among the ordinary events that the rules do not exclude.
@@ -143,7 +145,7 @@ impl ChallengeSpec {
         if !self.rules.allows_faults() {
             bounds.faults = 0;
         }
-        spec.ordinary_events(&bounds).failure(&OutcomeKind::ALL.map(Forbid::Kind))
+        spec.ordinary_events(&bounds).failure(&any_wrong_outcome())
     }
 
     /// The best score among the standard policy variants. `None` if none of them is correct.
@@ -201,6 +203,11 @@ impl ChallengeSpec {
         hazards.push(coverage::untested_in_brief(&under_every_move, &bounds, &ExtraRuns::for_challenge(fix, &bounds)));
         hazards.join(", ")
     }
+}
+
+/// Forbids every duplicate and false report. Listing the other outcomes is harmless: [`ExtraRuns`] never fails them.
+fn any_wrong_outcome() -> [Forbid; OutcomeKind::ALL.len()] {
+    OutcomeKind::ALL.map(Forbid::Kind)
 }
 
 /// Whether the policy asks a person after its last attempt. Any other report would be a guess.

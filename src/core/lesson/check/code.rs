@@ -26,7 +26,7 @@ impl Resolver {
     pub(super) fn check_code(&mut self, path: &str, code: Option<&Code>, screen: ScreenName) {
         let Some(Code::Own(Listing { title, language, lines, highlight, steps, decisions })) = code else { return };
         let path = format!("{path}.code");
-        // The title and the language share one size limit, beyond which the author gets a warning.
+        // The title and the language each have the same size limit, beyond which the author gets a warning.
         for (field, text) in [("title", title), ("language", language)] {
             if let Some(text) = text {
                 self.check_text(format!("{path}.{field}"), text, limits::TITLE);

@@ -17,14 +17,15 @@ const OPTIONS: std::ops::RangeInclusive<usize> = 2..=4;
 
 impl Resolver {
     /// The checks that do not need the question's run.
-    pub(super) fn check_question(&mut self, path: &str, question: &Question) {
-        self.check_text(format!("{path}.ask"), &question.ask, limits::ASK);
+    pub(super) fn check_question(&mut self, question_path: &str, question: &Question) {
+        self.check_text(format!("{question_path}.ask"), &question.ask, limits::ASK);
         match &question.reveal.say {
-            Some(say) => self.check_narration(&format!("{path}.reveal"), say, limits::SAY),
+            Some(say) => self.check_narration(&format!("{question_path}.reveal"), say, limits::SAY),
             None if question.reveal.headline.is_some() => {}
-            None => self.error(format!("{path}.reveal.say"), "missing field; a page needs a headline or a sentence"),
+            None => self
+                .error(format!("{question_path}.reveal.say"), "missing field; a page needs a headline or a sentence"),
         }
-        self.check_options(&format!("{path}.options"), &question.options);
+        self.check_options(&format!("{question_path}.options"), &question.options);
     }
 
     fn check_options(&mut self, path: &str, options: &[Choice]) {
@@ -53,14 +54,14 @@ impl Resolver {
     /// `staging`. Returns `None` after a reported error. `asked_at` is `None` if the question's own time was invalid.
     pub(super) fn resolve_question(
         &mut self,
-        path: &str,
+        beat_path: &str,
         question: Question,
         question_run: RunIndex,
         asked_at: Option<Time>,
         staging: &mut BeatStaging,
     ) -> Option<ResolvedQuestion> {
         let Question { ask, options, reveal } = question;
-        let path = format!("{path}.question.reveal");
+        let path = format!("{beat_path}.question.reveal");
 
         let separate_run = reveal.run.as_ref().map(|file| self.add_stated_run(&path, file));
         staging.answer_run = separate_run.map(|run| self.runs[run].spec.clone());

@@ -35,7 +35,7 @@ impl Resolver {
         if let Some(chat) = &beat.chat {
             self.check_text(format!("{path}.chat.user"), &chat.user, limits::CHAT);
             self.check_text(format!("{path}.chat.agent"), &chat.agent, limits::CHAT);
-            self.check_text(format!("{path}.chat.records"), &chat.records, limits::CHAPTER);
+            self.check_text(format!("{path}.chat.records"), &chat.records, limits::PANE_TITLE);
             if beat.code.is_some() {
                 self.error(format!("{path}.code"), "found both code and chat, allowed: one of them on a page");
             }
@@ -85,7 +85,7 @@ impl Resolver {
             fix: beat.fix.clone(),
             setup: beat.setup.clone(),
             stop: None,
-            has_progress_bar: beat.lanes,
+            has_progress_bar: beat.has_progress_bar,
         }
     }
 
@@ -104,7 +104,7 @@ impl Resolver {
             focus: reveal.focus.clone(),
             versus: reveal.versus.clone(),
             code: reveal.code.clone(),
-            has_progress_bar: reveal.lanes,
+            has_progress_bar: reveal.has_progress_bar,
             ..Staging::default()
         };
         if reveal.run.is_some() {
@@ -119,7 +119,7 @@ impl Resolver {
             self.check_text(format!("{path}.headline"), headline, limits::HEADLINE);
         }
         for (n, title) in versus.iter().flat_map(|versus| &versus.titles).enumerate() {
-            self.check_text(format!("{path}.versus.titles[{n}]"), title, limits::CHAPTER);
+            self.check_text(format!("{path}.versus.titles[{n}]"), title, limits::PANE_TITLE);
         }
     }
 
@@ -138,11 +138,12 @@ impl Resolver {
             ("fix", beat.fix.is_some(), is_run, "run"),
             ("setup", beat.setup.is_some(), is_run || is_summary, "run or summary"),
             ("stop", beat.stop.is_some(), is_run || is_summary, "run or summary"),
-            ("lanes", beat.lanes, is_run, "run"),
+            ("lanes", beat.has_progress_bar, is_run, "run"),
             ("question.reveal.stop", reveal.is_some_and(|reveal| reveal.stop.is_some()), is_run, "run"),
-            ("question.reveal.lanes", reveal.is_some_and(|reveal| reveal.lanes), is_run, "run"),
+            ("question.reveal.lanes", reveal.is_some_and(|reveal| reveal.has_progress_bar), is_run, "run"),
             ("versus", beat.versus.is_some(), is_run, "run"),
             ("chat", beat.chat.is_some(), is_run, "run"),
+            // A question works on any screen but a slide. The error suggests only the usual one.
             ("question", beat.question.is_some(), !beat.screen.is_slide(), "run"),
             ("code", beat.code.is_some(), is_run || beat.screen == ScreenName::Code, "run or code"),
             ("title", beat.title.is_some(), is_text, "text"),
@@ -195,7 +196,7 @@ impl Resolver {
             return self.error(format!("{path}.bars"), message);
         }
         for (n, bar) in beat.bars.iter().enumerate() {
-            self.check_text(format!("{path}.bars[{n}].label"), &bar.label, limits::OPTION);
+            self.check_text(format!("{path}.bars[{n}].label"), &bar.label, limits::BAR_LABEL);
         }
 
         if paragraphs.len() > TEXT_PARAGRAPHS_MAX {

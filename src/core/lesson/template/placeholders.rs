@@ -2,6 +2,9 @@
 //!
 //! For example, the entry `("noun", words("charge"))` turns every `{{noun}}` in the lesson file into `charge`. Each
 //! group of entries comes from one function. A speaker's words can have any length, so `fit` cuts them to size.
+//!
+//! The values come from the lesson's [`Subject`]. Its `task` is exactly what the speaker wrote. Its `operation` is that
+//! task prepared for the talk, with an operation ID and some free text for the model to reword.
 
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
@@ -83,6 +86,7 @@ fn vocabulary(task: &Task) -> Placeholders {
     let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
     vec![
         ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
+        // A look-alike effect that is in the ledger before the run.
         ("earlier entry", Filling::Args(task.args.clone())),
         ("noun", words(&short_word(&effect.noun))),
         ("nouns", words(&short_word(&effect.plural))),
@@ -92,6 +96,7 @@ fn vocabulary(task: &Task) -> Placeholders {
         ("Create", words(&capital(&fit(&create, WORD_COLUMNS, "…")))),
         ("made", words(&short_word(effect.made()))),
         ("Done", words(&capital(&effect.done))),
+        // The ID of the first effect in the ledger.
         ("id 1", words(&effect.id(1))),
     ]
 }
@@ -171,7 +176,8 @@ fn service(subject: &Subject<'_>) -> Placeholders {
 /// The task in two wordings, for the pages on which the model retries.
 fn rewording(subject: &Subject<'_>) -> Placeholders {
     let Subject { task, rewording, operation, .. } = subject;
-    let reworded_args = Args::new(rewording.patch(&rewording.retry)).expect("free text is neither customer nor amount");
+    let reworded_args =
+        Args::new(rewording.as_arguments(&rewording.retry)).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, NAME_COLUMNS, "…");
     // If the wordings are long, each excerpt starts at the first word that differs from the other.
     let first = format!("\"{}\"", excerpt(&rewording.first, &rewording.retry, WORDING_COLUMNS));
@@ -224,6 +230,7 @@ fn pinned_key(subject: &Subject<'_>) -> Placeholders {
         ("pinned key", Filling::Json(strategy)),
         ("material", Filling::Json(json!(material))),
         ("function", words(&function_name(subject.task))),
+        // The comment beside the listing's call of `terms(args)`, such as `customer and amount`.
         ("terms", words(&material_comment(&material))),
     ]
 }
@@ -308,12 +315,12 @@ fn material_change(subject: &Subject<'_>) -> Placeholders {
 /// the lesson's own words.
 fn field_in_words(name: &str) -> String {
     let spaced = |c: char| if c.is_uppercase() { format!(" {}", c.to_lowercase()) } else { c.to_string() };
-    let words: String = name.replace(['_', '-'], " ").chars().map(spaced).collect();
-    match words.trim() {
+    let phrase: String = name.replace(['_', '-'], " ").chars().map(spaced).collect();
+    match phrase.trim() {
         "to" | "cc" => "recipient".to_owned(),
-        words @ ("amount" | "customer") => words.to_owned(),
-        words if (3..=FIELD_COLUMNS).contains(&width(words)) && !words.contains("  ") => format!("\"{words}\""),
-        // A name such as `id` is too short for a sentence, and others are too long.
+        noun @ ("amount" | "customer") => noun.to_owned(),
+        noun if (3..=FIELD_COLUMNS).contains(&width(noun)) && !noun.contains("  ") => format!("\"{noun}\""),
+        // The name would read badly: `id` is too short, `a__b` leaves a double space, and others are too long.
         _ => "content".to_owned(),
     }
 }

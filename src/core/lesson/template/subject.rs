@@ -29,8 +29,11 @@ pub(super) struct Subject<'a> {
 impl<'a> Subject<'a> {
     /// If the author gives no rewording, one is generated.
     pub(super) fn new(task: &'a Task, authors_rewording: Option<Wordings>) -> Self {
-        let rewording = authors_rewording.unwrap_or_else(|| Wordings::of(task, payer(task).is_some()));
-        let free_text = rewording.patch(&rewording.first);
+        let rewording = authors_rewording.unwrap_or_else(|| {
+            let is_payment = payer(task).is_some();
+            Wordings::of(task, is_payment)
+        });
+        let free_text = rewording.as_arguments(&rewording.first);
         let args = task.args.patched(&free_text).expect("free text is neither customer nor amount");
 
         let operation = Task { id: operation_id(task), args, ..task.clone() };
@@ -65,6 +68,7 @@ impl<'a> Subject<'a> {
 
         let args = self.task.args.map();
         let name = self.material_names().into_iter().min_by_key(|name| {
+            // An argument differs in the second operation only if it contains the ID.
             let contains_id = self.second_operation.args.map().get(*name) != args.get(*name);
             // `false` sorts first.
             (contains_id, !args[*name].is_number())

@@ -1,7 +1,8 @@
 //! An entry of a scenario file's `whatIf` list: the word for a circumstance, or an object that also gives its times.
 //!
 //! A bare word takes its times from the *base* scenario, which is the file without any circumstance. If the timeout
-//! there is 30 s, `"key-expires"` means `{"key-expires": {"retention": "20s"}}`.
+//! there is 30 s, `"key-expires"` means `{"key-expires": {"retention": "20s"}}`, so that the key expires before the
+//! retry.
 
 use std::fmt;
 

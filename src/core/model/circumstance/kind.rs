@@ -86,18 +86,13 @@ impl CircumstanceKind {
                 let crash = Crash { at, resume_after, key: Survival::Lost, progress: Survival::Lost };
                 Circumstance::Restart { crash, all_agents: false }
             }
-            // 45 s
-            Self::SlowService => Circumstance::SlowService(timeout.scaled(3, 2)),
-            // 20 s
-            Self::KeyExpiry => Circumstance::KeyExpiry(timeout.scaled(2, 3)),
-            // 10 s
-            Self::PersonDecides => Circumstance::PersonDecides(timeout.scaled(1, 3)),
-            // 1 s
-            Self::SecondWorker => Circumstance::SecondWorker(latency.scaled(1, 2)),
-            // 2 min each
-            Self::SecondOperation => Circumstance::SecondOperation(timeout.scaled(4, 1)),
-            Self::LongerTimeout => Circumstance::LongerTimeout(timeout.scaled(4, 1)),
-            Self::TurnRepeats => Circumstance::TurnRepeats(timeout.scaled(4, 1)),
+            Self::SlowService => Circumstance::SlowService(timeout.scaled(3, 2)), // 45 s
+            Self::KeyExpiry => Circumstance::KeyExpiry(timeout.scaled(2, 3)),     // 20 s
+            Self::PersonDecides => Circumstance::PersonDecides(timeout.scaled(1, 3)), // 10 s
+            Self::SecondWorker => Circumstance::SecondWorker(latency.scaled(1, 2)), // 1 s
+            Self::SecondOperation => Circumstance::SecondOperation(timeout.scaled(4, 1)), // 2 min
+            Self::LongerTimeout => Circumstance::LongerTimeout(timeout.scaled(4, 1)), // 2 min
+            Self::TurnRepeats => Circumstance::TurnRepeats(timeout.scaled(4, 1)), // 2 min
             Self::Rewording => Circumstance::Rewording(Rewording::default_for(&scenario.task)),
             Self::IgnoredKeys => Circumstance::IgnoredKeys,
             Self::ErrorAfterEffect => Circumstance::ErrorAfterEffect,

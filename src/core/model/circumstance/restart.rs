@@ -23,20 +23,20 @@ pub(super) fn apply_restart(scenario: &mut Scenario, original: &Scenario, crash:
         let has_strategy_in_file = original.others.get(index).is_some_and(|agent| agent.strategy.is_some());
         let must_crash = all_agents && !has_strategy_in_file && other.starts_at <= crash.at;
 
-        if let Some(strategy) = &mut other.strategy {
-            if must_crash {
-                add_crash(strategy, crash);
-            }
-        } else if !must_crash {
+        match (&mut other.strategy, must_crash) {
+            (Some(strategy), true) => add_crash(strategy, crash),
             // The agent would inherit the crash that is added below, so give it a copy of the strategy as it is now.
-            other.strategy = Some(scenario.strategy.clone());
+            (None, false) => other.strategy = Some(scenario.strategy.clone()),
+            // The agent rightly inherits the crash, or rightly keeps its own strategy.
+            (None, true) | (Some(_), false) => {}
         }
     }
     add_crash(&mut scenario.strategy, crash);
 }
 
 fn add_crash(strategy: &mut Strategy, crash: &Crash) {
-    // `PerIntent` also stands for pinned and hashed keys. No crash loses those: they are saved, or computed again.
+    // In a `Scenario`, `PerIntent` also stands for pinned and hashed keys. No crash loses those: they are saved, or
+    // computed again.
     let key = if strategy.key == KeyPolicy::PerIntent { Survival::Kept } else { crash.key };
     let added = Crash { key, ..*crash };
     match &mut strategy.crash {
@@ -53,7 +53,8 @@ impl Circumstance {
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
     pub(crate) fn second_crash_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
         let Self::Restart { crash, all_agents } = self else { return None };
-        // A restart always hits the first agent. With `all_agents`, it also hits those that inherit its strategy.
+        // A restart always hits the first agent. With `all_agents`, it also hits those that inherit its strategy. An
+        // agent with a copy of that strategy gets no second crash.
         let is_hit = agent == 0 || (*all_agents && settings.others[agent - 1].strategy.is_none());
 
         let (_task, strategy, _starts_at) = settings.agent_settings(agent);

@@ -22,12 +22,13 @@ impl Rewording {
     pub fn default_for(task: &Task) -> Self {
         let is_payment = task.effect().is_charge() && task.args.customer().is_some();
         let words = Wordings::of(task, is_payment);
-        let mut rewording = Self::with_retry_args(task, words.patch(&words.retry));
+        let mut rewording = Self::with_retry_args(task, words.as_arguments(&words.retry));
 
-        // A task without the argument needs generated words for its first call too. Any other keeps its exact text.
+        // A task without a free-text argument needs generated words for its first call too. Any other keeps its exact
+        // text.
         let task_lacks_argument = rewording.first.is_empty();
         if task_lacks_argument {
-            rewording.first = words.patch(&words.first);
+            rewording.first = words.as_arguments(&words.first);
         }
         rewording
     }
@@ -55,7 +56,7 @@ impl Rewording {
     }
 
     /// Whether `task` already has every argument of `first`, with the same value.
-    pub fn is_first_call_of(&self, task: &Task) -> bool {
+    pub fn starts_from_args_of(&self, task: &Task) -> bool {
         self.first.iter().all(|(name, value)| task.args.map().get(name) == Some(value))
     }
 
@@ -65,7 +66,7 @@ impl Rewording {
     }
 
     /// Writes `first` into the scenario's main task, and into every other agent's task that has the same arguments.
-    pub(super) fn add_first_words(&self, scenario: &mut Scenario) {
+    pub(super) fn set_first_call_arguments(&self, scenario: &mut Scenario) {
         let original = scenario.task.args.clone();
         let Ok(args) = original.patched(&self.first) else { return };
         let others = scenario.others.iter_mut().filter_map(|other| other.task.as_mut());

@@ -29,7 +29,7 @@ impl Circumstance {
                 scenario.strategies_mut().for_each(|strategy| wait_longer(strategy, timeout));
             }
             Self::NoRetry => scenario.strategies_mut().for_each(send_once),
-            Self::Rewording(ref rewording) => rewording.add_first_words(scenario),
+            Self::Rewording(ref rewording) => rewording.set_first_call_arguments(scenario),
             Self::SecondWorker(starts_at) => add_worker(scenario, starts_at)?,
             Self::SecondOperation(starts_at) => add_operation(scenario, starts_at)?,
             Self::Restart { ref crash, all_agents } => apply_restart(scenario, original, crash, all_agents),
@@ -59,7 +59,7 @@ impl Circumstance {
             | Self::NoResponses
             | Self::PersonDecides(_) => true,
             // A restart normally goes into the `crash` field of the first agent (number 0). It is a rule only if that
-            // field already holds a separate crash.
+            // field already holds a separate crash. Other agents get a second crash only if they share that strategy.
             Self::Restart { .. } => self.second_crash_of(0, settings).is_some(),
             Self::LongerTimeout(_)
             | Self::NoRetry
@@ -71,8 +71,8 @@ impl Circumstance {
         }
     }
 
-    /// A clause that names it with the value that the run uses. If `slow-service` asks for 45 s and the file's service
-    /// takes 60 s anyway, that is "the service takes 60 s".
+    /// A clause that names this circumstance with the value that the run uses. If `slow-service` asks for 45 s and the
+    /// file's service takes 60 s anyway, that is "the service takes 60 s".
     pub fn describe_in(&self, settings: &Scenario) -> String {
         let used = match *self {
             Self::LongerTimeout(_) => Self::LongerTimeout(settings.strategy.timeout),

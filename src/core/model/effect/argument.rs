@@ -23,7 +23,7 @@ pub struct Argument {
 }
 
 impl Argument {
-    /// The arguments of [`Effect::argument_texts`]. If several values contain spaces, they get quotes to keep them
+    /// The arguments that the effect shows. If several values contain spaces, they get quotes to keep them
     /// apart: `"Ann Lee", "March invoice"`.
     pub fn all(effect: &Effect, args: &Args) -> Vec<Self> {
         Self::within(effect, args, SHOWN_COLUMNS)
@@ -65,7 +65,7 @@ fn is_phrase(name: &str, args: &Args) -> bool {
     args.map()[name].is_string() && Effect::truncated_value(name, args, SHOWN_COLUMNS).contains(' ')
 }
 
-/// Whether an argument's value is unclear on its own. An amount or a customer never is.
+/// Whether an argument's value is unclear on its own. A customer never is, nor an amount, which is shown as `$49.00`.
 fn needs_name(name: &str, args: &Args) -> bool {
     match &args.map()[name] {
         Value::Number(_) | Value::Bool(_) | Value::Null => name != "amountCents",

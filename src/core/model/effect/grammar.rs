@@ -26,7 +26,7 @@ pub(super) fn infinitive(phrase: &str) -> String {
         ("shes", "sh"),
         ("tches", "tch"),
         ("nches", "nch"),
-        ("ttaches", "ttach"),
+        ("ttaches", "ttach"), // "attaches", but not "caches"
         ("xes", "x"),
         ("oes", "o"),
         ("s", ""),

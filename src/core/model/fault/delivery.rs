@@ -53,6 +53,7 @@ pub enum MessageDelivery {
     #[serde(rename = "delay")]
     Delayed(SimDuration),
     /// It arrives after a random, log-uniform (heavy-tailed) delay.
+    // Files call both kinds `delay`. The parser in `delivery_serde` tells them apart by their value.
     #[serde(rename = "delay")]
     Drawn {
         /// The shortest delay.
@@ -61,7 +62,7 @@ pub enum MessageDelivery {
         to: SimDuration,
     },
     /// The connection is reset and the message never arrives. After the latency, the client gets an error that does not
-    /// reveal whether the call took effect. A lookup fails.
+    /// reveal whether the call took effect. If the message is a lookup, that lookup fails.
     #[serde(rename = "reset")]
     Reset,
 }

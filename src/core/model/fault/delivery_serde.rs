@@ -4,6 +4,8 @@
 //! |---|---|---|
 //! | Any message | `"deliver"`, `"lose"`, `"reset"` | `{"delay": "90s"}`, `{"delay": {"from": "40s", "to": "2h"}}` |
 //! | Only a call's request | `"refuse"` | `{"copies": 2, "apart": "1s"}`, `{"lease": "30s", "deliveries": 3}` |
+//!
+//! With a *lease*, a queue delivers the request again whenever that time passes without a response.
 
 use std::fmt;
 
@@ -60,7 +62,7 @@ const MESSAGE_FORM: &str = r#"{"delay": "40s"} or {"delay": {"from": "40s", "to"
 /// An object that is valid JSON, but not a delivery.
 #[derive(Debug)]
 enum DeliveryError {
-    EmptyRange {
+    InvalidRange {
         from: SimDuration,
         to: SimDuration,
     },
@@ -71,7 +73,7 @@ enum DeliveryError {
 impl fmt::Display for DeliveryError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::EmptyRange { from, to } => {
+            Self::InvalidRange { from, to } => {
                 write!(f, "found from {from} to {to}, allowed: at least 1ms, and not longer than \"to\"")
             }
             Self::UnknownForm(fields) if fields.is_empty() => write!(f, "found no fields, allowed: {REQUEST_FORMS}"),
@@ -89,7 +91,7 @@ impl DelayFields {
     fn range(self) -> Result<(SimDuration, SimDuration), DeliveryError> {
         let Self { from, to } = self;
         if from == SimDuration::ZERO || from > to {
-            return Err(DeliveryError::EmptyRange { from, to });
+            return Err(DeliveryError::InvalidRange { from, to });
         }
         Ok((from, to))
     }
@@ -203,6 +205,7 @@ schema!(RequestDelivery, |generator| {
 #[cfg(feature = "schema")]
 impl schemars::JsonSchema for MessageDelivery {
     fn schema_name() -> std::borrow::Cow<'static, str> {
+        // The name in the released schema.
         "ResponseDelivery".into()
     }
 

@@ -28,6 +28,7 @@ impl FaultPlan {
     }
 
     fn describe_as(&self, style: Style) -> String {
+        // `is_empty` ignores pauses, which only set the length of a backoff.
         if self.is_empty() && self.pauses.is_empty() {
             return NO_FAULT.to_owned();
         }
@@ -65,7 +66,8 @@ fn describe_entry(target: &str, clauses: [Option<String>; 3], style: Style) -> S
 
 impl Pause {
     fn describe(&self) -> String {
-        format!("backoff {} lasts {}", self.pause, self.lasts.human())
+        let Self { pause: number, lasts } = self;
+        format!("backoff {number} lasts {}", lasts.human())
     }
 }
 

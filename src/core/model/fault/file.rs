@@ -16,13 +16,15 @@ use crate::model::by_name::{Preset, schema};
 use crate::model::json;
 use crate::model::text::Text;
 
-/// One entry, identified by the field that only its variant has: `{"call": 1, …}` is a `Call`. The name "by member"
-/// tells our [`json`] reader to choose the variant in that way, so no other deserializer can read this.
+/// One entry, identified by the field that only its variant has: `{"call": 1, …}` is a `Call`. The serde name "by
+/// member" below is a signal to our [`json`] reader to choose the variant in that way, so no other deserializer can
+/// read this.
 #[derive(Deserialize)]
 #[serde(rename = "by member", rename_all = "camelCase", deny_unknown_fields)]
 enum Entry {
     Call(CallFault),
     Lookup(LookupFault),
+    /// Fixes the length of a random backoff: `{"pause": 1, "lasts": "2s"}`.
     Pause(Pause),
     Down {
         #[serde(deserialize_with = "nonempty_outage")]

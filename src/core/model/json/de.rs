@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 use super::error::{Error, one_of, quote};
 use super::order::Order;
 
-/// Serde passes an enum's name to the deserializer, so the name can serve as an option. An enum with
+/// Serde passes an enum's name to the deserializer, so the name can serve as a marker. An enum with
 /// `#[serde(rename = "by member")]` reads `{"call": 1, "response": "lose"}` as its variant `Call`, because of `"call"`.
 const BY_MEMBER: &str = "by member";
 
@@ -30,7 +30,7 @@ pub(super) struct Strict<'de> {
 impl<'de> Strict<'de> {
     /// Visits fields in the order of their names, instead of the file's order.
     pub(super) const fn sorted(value: &'de Value) -> Self {
-        Self { value, order: &Order::Sorted }
+        Self { value, order: &Order::Unrecorded }
     }
 }
 

@@ -75,8 +75,8 @@ const VALIDATED: &str = "the document was validated";
 impl<'a> Node<'a> {
     /// `raw` must be a slice of the document's `text`, because their addresses give its offset.
     fn new(text: &'a str, raw: &'a RawValue) -> Self {
-        let source = raw.get();
-        let value = serde_json::from_str(source).expect(VALIDATED);
+        let written = raw.get();
+        let value = serde_json::from_str(written).expect(VALIDATED);
         let member = |(name, raw): (&RawValue, &'a RawValue)| Member {
             name: serde_json::from_str(name.get()).expect(VALIDATED),
             value: Self::new(text, raw),
@@ -85,8 +85,8 @@ impl<'a> Node<'a> {
             Value::Null => Kind::Null,
             Value::Bool(value) => Kind::Bool(*value),
             Value::Number(number) => match number.as_i64() {
-                Some(whole) if whole.unsigned_abs() <= WHOLE_MAX => Kind::Number(Number::Whole(whole), source),
-                _ => Kind::Number(Number::Float(number.as_f64().expect(VALIDATED)), source),
+                Some(whole) if whole.unsigned_abs() <= WHOLE_MAX => Kind::Number(Number::Whole(whole), written),
+                _ => Kind::Number(Number::Float(number.as_f64().expect(VALIDATED)), written),
             },
             Value::String(string) => Kind::String(string.clone()),
             Value::Array(_) => {
@@ -94,7 +94,7 @@ impl<'a> Node<'a> {
             }
             Value::Object(_) => Kind::Object(source::raw_fields(raw).into_iter().map(member).collect()),
         };
-        Self { kind, value, text, offset: source.as_ptr().addr() - text.as_ptr().addr() }
+        Self { kind, value, text, offset: written.as_ptr().addr() - text.as_ptr().addr() }
     }
 
     /// The line and column, from 1.

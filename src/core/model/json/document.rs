@@ -96,7 +96,7 @@ impl<'a> Document<'a> {
         line_and_column(self.text, offset.unwrap_or_default())
     }
 
-    /// Adds a position to each error and sorts them by position.
+    /// Adds a position to each error. [`Errors`] keeps itself sorted by position.
     pub fn placed(&self, errors: Errors) -> Errors {
         errors.map(|error| Error { at: error.at.or_else(|| Some(self.position_of(&error))), ..error })
     }
@@ -132,7 +132,8 @@ impl ErrorSearch {
     /// An array is removed as a whole, because removing one item would renumber the others.
     fn field_to_remove(&self, error: &Error) -> String {
         let field = path::without_indices(&error.path);
-        if self.is_missing(&error.path) { path::parent_field(field) } else { field }.to_owned()
+        let removed = if self.is_missing(&error.path) { path::parent_field(field) } else { field };
+        removed.to_owned()
     }
 
     /// Adds an error, unless it only follows from an earlier one.

@@ -55,14 +55,14 @@ impl Error {
         Self { path: path.into(), at: None, message: message.into(), kind: ErrorKind::WrongValue }
     }
 
-    /// "found .., allowed: ..".
+    /// For example, `found a plain string, allowed: an object`.
     pub(super) fn found(found: impl Display, allowed: impl Display) -> Self {
         Self::new(format!("found {found}, allowed: {allowed}"))
     }
 
-    /// `found "x" (did you mean "b"?), allowed: a, b or c`. `or` describes an additional alternative.
-    pub fn unknown_name(name: &str, allowed: &[&str], or: Option<&str>) -> Self {
-        let choice = one_of(&[allowed, or.as_slice()].concat());
+    /// `found "x" (did you mean "b"?), allowed: a, b or c`. `other_choice`, such as "an object", ends the list.
+    pub fn unknown_name(name: &str, allowed: &[&str], other_choice: Option<&str>) -> Self {
+        let choice = one_of(&[allowed, other_choice.as_slice()].concat());
         Self::new(format!("found {}{}, allowed: {choice}", quote(name), did_you_mean(similar_name(name, allowed))))
     }
 

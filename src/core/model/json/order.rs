@@ -1,6 +1,6 @@
 //! The order in which a document lists its fields. A parsed [`Value`] has forgotten it, because it sorts them.
 //!
-//! For `{"b": [7], "a": 1}`, the order is `Fields([("b", Items([Sorted])), ("a", Sorted)])`.
+//! For `{"b": [7], "a": 1}`, the order is `Fields([("b", Items([Unrecorded])), ("a", Unrecorded)])`.
 
 use serde_json::{Map, Value};
 
@@ -10,7 +10,7 @@ use super::path;
 #[derive(Clone, Debug)]
 pub(super) enum Order {
     /// No order was recorded, because the value is a scalar or its text is not available. Any fields stay sorted.
-    Sorted,
+    Unrecorded,
     /// An object's field names as written, each with the order within its value.
     Fields(Vec<(String, Order)>),
     /// The order within each item of an array.
@@ -18,13 +18,13 @@ pub(super) enum Order {
 }
 
 impl Order {
-    /// The order within the value at `path`.
+    /// The order within the value at `path`, such as `b[0]`.
     pub(super) fn at(&self, path: &str) -> &Self {
         if path.is_empty() {
             return self;
         }
         let inner = match self {
-            Self::Sorted => None,
+            Self::Unrecorded => None,
             Self::Fields(fields) => fields.iter().find_map(|(name, field)| {
                 let inner_path = path::strip_field(path, name)?;
                 Some(field.at(inner_path))
@@ -34,13 +34,13 @@ impl Order {
                 Some(item.at(inner_path))
             }),
         };
-        inner.unwrap_or(&Self::Sorted)
+        inner.unwrap_or(&Self::Unrecorded)
     }
 
     pub(super) fn of_item(&self, index: usize) -> &Self {
         match self {
-            Self::Items(items) => items.get(index).unwrap_or(&Self::Sorted),
-            Self::Sorted | Self::Fields(_) => &Self::Sorted,
+            Self::Items(items) => items.get(index).unwrap_or(&Self::Unrecorded),
+            Self::Unrecorded | Self::Fields(_) => &Self::Unrecorded,
         }
     }
 
@@ -50,8 +50,8 @@ impl Order {
             Self::Fields(fields) => {
                 fields.iter().filter_map(|(name, order)| Some((name.as_str(), map.get(name)?, order))).collect()
             }
-            Self::Sorted | Self::Items(_) => {
-                map.iter().map(|(name, value)| (name.as_str(), value, &Self::Sorted)).collect()
+            Self::Unrecorded | Self::Items(_) => {
+                map.iter().map(|(name, value)| (name.as_str(), value, &Self::Unrecorded)).collect()
             }
         }
     }

@@ -40,7 +40,7 @@ pub(super) fn is_inside(path: &str, outer: &str) -> bool {
 
 /// Removes the indices at the end: `a.b` for `a.b[0][1]`.
 pub(super) fn without_indices(path: &str) -> &str {
-    match path.strip_suffix(']').and_then(|open| open.rsplit_once('[')) {
+    match path.strip_suffix(']').and_then(|unclosed| unclosed.rsplit_once('[')) {
         Some((array, index)) if index.parse::<usize>().is_ok() => without_indices(array),
         _ => path,
     }

@@ -49,7 +49,7 @@ impl<'a> Source<'a> {
 
     /// `depth` is the number of arrays and objects around `raw`.
     fn parse_value(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
-        let scalar = |value| (value, Order::Sorted);
+        let scalar = |value| (value, Order::Unrecorded);
         let written = raw.get();
         let parsed = match written.as_bytes()[0] {
             b'{' | b'[' if depth == DEPTH_MAX => {
@@ -147,7 +147,8 @@ fn parse_number(written: &str) -> Result<Value, Error> {
     let Ok(double) = serde_json::from_str::<f64>(written) else {
         return refused("a number up to 1.7976931348623157e308");
     };
-    // Read 1.0 as the integer 1, because they are equal both in JSON Schema and in canonical JSON.
+    // Read 1.0 as the integer 1, because they are equal both in JSON Schema and in canonical JSON. Only a whole number
+    // prints without a decimal point, and so parses as an integer.
     if let Ok(whole) = double.to_string().parse::<i64>()
         && whole.unsigned_abs() <= WHOLE_MAX
     {

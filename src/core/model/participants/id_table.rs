@@ -2,7 +2,8 @@
 //!
 //! For example, two workers that both run `invoice-7` share `TaskId(0)` and `ArgsId(0)`. If a strategy's `drift`
 //! changes the description in a retry, the changed arguments get `ArgsId(1)`. Both sets are in *look-alike class* 0,
-//! because a lookup by customer and amount cannot tell them apart.
+//! because a lookup by customer and amount cannot tell them apart. They are in different *fingerprint classes*, which
+//! hold only exactly equal arguments.
 
 use serde_json::{Map, Value};
 
@@ -52,11 +53,12 @@ impl<'a> IdTable<'a> {
     pub(super) fn class_of(&self, task: TaskId, args: &Args) -> ArgsClass {
         let task = self.tasks[task.index()];
         let effect = task.effect();
-        let compared = effect.alike(args);
+        let lookup_fields = effect.alike(args);
 
         // Different tools never match: a refund is not a charge, even with the same arguments.
-        let look_alike = self
-            .first_id(|other_task, other_args| other_task.tool == task.tool && effect.alike(other_args) == compared);
+        let look_alike = self.first_id(|other_task, other_args| {
+            other_task.tool == task.tool && effect.alike(other_args) == lookup_fields
+        });
         let fingerprint = self.first_id(|other_task, other_args| other_task.tool == task.tool && other_args == args);
         // Both searches succeed, because `args` is in the table and matches itself.
         ArgsClass { look_alike: look_alike.unwrap_or(0), fingerprint: fingerprint.unwrap_or(0) }

@@ -17,7 +17,7 @@ impl Scenario {
         let mut errors = Vec::new();
         let mut refuse = |path: &str, message: String| errors.push(Error::at_path(path, message));
 
-        let has_too_many_agents = self.others.len() >= Self::AGENTS_MAX;
+        let has_too_many_agents = 1 + self.others.len() > Self::AGENTS_MAX;
         if has_too_many_agents {
             refuse("others", format!("found {}, allowed: at most {}", self.others.len(), Self::AGENTS_MAX - 1));
         }
@@ -41,7 +41,7 @@ impl Scenario {
     fn check_expect(&self, refuse: &mut impl FnMut(&str, String), expect: &Expect) {
         let outcomes = expect.agents.len();
         let agents = 1 + self.others.len();
-        // An empty list means that the file expects nothing of single agents.
+        // An empty list means that the file states no outcomes for individual agents.
         if outcomes != 0 && outcomes != agents {
             refuse("expect.agents", format!("found {outcomes} outcomes, allowed: {agents}, one for each agent"));
         }

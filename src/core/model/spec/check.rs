@@ -13,7 +13,7 @@ const NO_RECORD_TO_RESOLVE: &str =
     "The circumstance person-decides has no effect: only the key \"pinned\" has a record for a person to resolve.";
 
 impl RunSpec {
-    /// Rejects contradictory settings and exceeded limits. The paths are those of a file.
+    /// Rejects contradictory settings and exceeded limits. Errors name fields as a scenario file does.
     pub fn check(&self) -> Result<(), Errors> {
         let Some(parts) = self.parts() else { return self.settings().check() };
         // `expect` may list agents that a circumstance adds, so it is checked only below, with the settings.
@@ -43,8 +43,12 @@ impl RunSpec {
     pub fn warnings(&self) -> Vec<String> {
         let Some(parts) = self.parts() else { return self.settings().warnings() };
         let mut warnings = parts.scenario_without_unsent_keys().warnings();
-        warnings.extend(self.setup().left_out.iter().map(|clause| capital(clause) + "."));
-        if self.person_waits().is_some() && !self.participants().has_person() {
+        let unsimulated_circumstances = self.setup().left_out;
+        warnings.extend(unsimulated_circumstances.iter().map(|clause| capital(clause) + "."));
+
+        let asks_for_person = self.person_waits().is_some();
+        // A person takes part only if some agent has a record to resolve.
+        if asks_for_person && !self.participants().has_person() {
             warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
         }
         warnings
@@ -52,8 +56,9 @@ impl RunSpec {
 }
 
 impl Parts {
-    /// A pinned key with a lifetime of zero is never sent to a service that does not store keys. This removes such
-    /// keys, to avoid the false warning "The strategy sends an idempotency key, but the service ignores it."
+    /// A pinned key with a lifetime of zero (`sends_once`) is never sent to a service that does not store keys. This
+    /// removes such keys, to avoid the false warning "The strategy sends an idempotency key, but the service ignores
+    /// it."
     fn scenario_without_unsent_keys(&self) -> Scenario {
         let mut parts = self.clone();
         if !parts.base_scenario.contract.stores_keys() {
@@ -118,7 +123,7 @@ impl Parts {
         names.dedup();
 
         let mut errors = Vec::new();
-        for agent in self.policy_owners() {
+        for agent in self.agents_with_own_policy() {
             let Some(Pin { material: Some(material), .. }) = self.key_of(agent).pin() else { continue };
             let Some(unknown) = material.iter().find(|name| names.binary_search(&name.as_str()).is_err()) else {
                 continue;

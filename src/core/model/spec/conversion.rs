@@ -43,8 +43,8 @@ pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
 pub fn changes_only_prose(drift: &Drift) -> bool {
     let is_prose = |(name, value): (&String, &Value)| {
         let Some(text) = value.as_str() else { return false };
-        // Prose is normally known by its argument's name, such as `description`. A drift that imitates a hashed key
-        // may reword any text of several words, except for a customer such as "Acme Ltd".
+        // Prose is normally known by its argument's name, such as `description`. As a heuristic, a drift that imitates
+        // a hashed key may reword any text of several words, except for a customer such as "Acme Ltd".
         let is_hashed_phrase = drift.key_follows && name != "customer" && text.contains(' ');
         is_free_text(name, text) || is_hashed_phrase
     };
@@ -52,7 +52,7 @@ pub fn changes_only_prose(drift: &Drift) -> bool {
 }
 
 impl Drift {
-    /// A drift that changes no argument. A [`Strategy`] needs one to say that its key is hashed.
+    /// A drift that changes no argument. To mark a strategy's key as hashed, the caller then sets `key_follows`.
     pub(super) fn unchanged() -> Self {
         Self { from_attempt: WholeNumber::new(FIRST_RETRY), args: serde_json::Map::new(), key_follows: false }
     }
@@ -76,6 +76,7 @@ impl RunSpec {
         if self.key().pin().is_some_and(Pin::sends_once) {
             scenario.strategy.max_attempts = Attempts::new(1);
             scenario.strategy.on_exhausted = OnExhausted::Escalate;
+            // Such a harness sends no key to a service that would not store it.
             if !scenario.contract.stores_keys() {
                 scenario.strategy.key = KeyPolicy::None;
             }

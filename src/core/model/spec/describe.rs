@@ -11,7 +11,7 @@ use crate::model::{AgentId, Contract, Scenario, Strategy, Text};
 
 /// A run's key, service and circumstances. Every report and screen takes these words from [`RunSpec::setup`].
 ///
-/// It displays as one list: `pinned key; the service keeps keys for 24 h; the agent restarts`.
+/// It displays as one list, without `left_out`: `pinned key; the service keeps keys for 24 h; the agent restarts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Setup {
@@ -70,7 +70,8 @@ impl RunSpec {
         let key = self.key_of(agent);
 
         // A `drift` changes the arguments of a retry, and says whether the key changes too. Whatever it says, a hashed
-        // key does change, and a pinned key does not.
+        // key does change, and a pinned key does not. `HashedWithId` needs no correction: it is the key `per-intent`
+        // with `key_follows` already set.
         let is_pinned_or_hashed = matches!(key, KeySource::Pinned(_) | KeySource::Hashed);
         if is_pinned_or_hashed && let Some(drift) = &mut strategy.drift {
             drift.key_follows = key.is_hashed();

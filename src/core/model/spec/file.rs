@@ -1,4 +1,5 @@
-//! Reads a scenario file into a [`RunSpec`]. The format adds `pinned`, `hashed` and `whatIf` to that of a [`Scenario`]:
+//! Reads a scenario file into a [`RunSpec`]. The format adds the `whatIf` list, and pinned or hashed keys, to that of a
+//! [`Scenario`]:
 //!
 //! ```json
 //! { "strategy": { "key": "pinned", "material": ["amountCents"] }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
@@ -8,7 +9,7 @@
 //!
 //! 1. The *base scenario*, which is all that a `Scenario` can hold: here, the fault and the retry settings.
 //! 2. The circumstances in `whatIf`: here, the restart.
-//! 3. Each agent's exact key, which overrides the approximate one in the base scenario: here, `pinned`.
+//! 3. Each agent's exact key: here, `pinned`, which the base scenario can only hold as `per-intent`.
 //!
 //! Agent 0 has the top-level `task` and `strategy`. The entries of `others` are agents 1, 2 and so on.
 //!

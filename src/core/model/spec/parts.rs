@@ -61,15 +61,16 @@ impl Parts {
 
     /// The strategy and the key of each agent that owns a policy.
     pub(crate) fn policies(&self) -> impl Iterator<Item = (&Strategy, &KeySource)> {
-        self.policy_owners().into_iter().map(|agent| (self.strategy_of(agent), self.key_of(agent)))
+        self.agents_with_own_policy().into_iter().map(|agent| (self.strategy_of(agent), self.key_of(agent)))
     }
 
     /// Edits each of [`Parts::policies`], in that order.
     pub(crate) fn change_policies(&mut self, mut change: impl FnMut(&mut Strategy, &mut KeySource)) {
-        for agent in self.policy_owners() {
+        for agent in self.agents_with_own_policy() {
             let before = self.key_of(agent).clone();
             let mut key = before.clone();
             change(self.own_strategy_mut(agent), &mut key);
+            // `change` may have edited `strategy.key` instead. Writing the old key back would undo that.
             if key != before {
                 self.set_key_of(agent, key);
             }
@@ -86,7 +87,7 @@ impl Parts {
     }
 
     /// The indices of the agents that own a policy.
-    pub(super) fn policy_owners(&self) -> Vec<usize> {
+    pub(super) fn agents_with_own_policy(&self) -> Vec<usize> {
         (0..=self.base_scenario.others.len()).filter(|agent| self.owns_policy(*agent)).collect()
     }
 
@@ -121,7 +122,8 @@ impl Parts {
         strategy
     }
 
-    /// An agent without a strategy of its own first gets a copy of the first agent's.
+    /// An agent without a strategy of its own first gets a copy of the first agent's. Unlike `unshare`, this does not
+    /// copy a pinned or hashed key.
     fn own_strategy_mut(&mut self, agent: usize) -> &mut Strategy {
         let Scenario { strategy: first, others, .. } = &mut self.base_scenario;
         if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }
@@ -144,7 +146,7 @@ impl Parts {
         }
     }
 
-    pub(super) fn is_only_scenario(&self) -> bool {
+    pub(super) fn is_scenario_only(&self) -> bool {
         self.circumstances.is_empty() && self.hashed_or_pinned_keys.is_empty()
     }
 

@@ -22,18 +22,19 @@ static PINNED_KEY: LazyLock<Policy> =
 static HASHED_KEY: LazyLock<Policy> =
     LazyLock::new(|| file::built_in_policy(include_str!("../../assets/presets/hashed-key.json")));
 
-/// The index of the recipe among the summary's four strategies, which list it under its older name.
-const RECIPE_COLUMN: usize = 3;
+/// The index of `pinned-intent-key` among the presets of `Strategy`.
+const OLDER_NAME_INDEX: usize = 3;
 
-/// The talk's strategies come first, and the recipe before its older name.
+/// The order is: the talk's first three strategies, `pinned-key`, `hashed-key`, `pinned-intent-key`, and the rest.
 static PRESETS: LazyLock<Vec<Policy>> = LazyLock::new(|| {
     let mut all: Vec<Policy> = Strategy::all().into_iter().map(Policy::of).collect();
-    all.insert(RECIPE_COLUMN, PINNED_KEY.clone());
-    all.insert(RECIPE_COLUMN + 1, HASHED_KEY.clone());
+    all.insert(OLDER_NAME_INDEX, PINNED_KEY.clone());
+    all.insert(OLDER_NAME_INDEX + 1, HASHED_KEY.clone());
     all
 });
 
 impl Preset for Policy {
+    /// Follows the names of the presets in an error: "allowed: a, b or …".
     const OTHERWISE: &'static str = Strategy::OTHERWISE;
 
     fn known() -> &'static [Self] {
@@ -83,7 +84,7 @@ impl Policy {
 }
 
 fn pinned_intent_key() -> &'static Strategy {
-    &Strategy::known()[RECIPE_COLUMN]
+    &Strategy::known()[OLDER_NAME_INDEX]
 }
 
 impl RunSpec {
@@ -102,7 +103,7 @@ impl RunSpec {
         })
     }
 
-    /// The same run with another column of a comparison. The recipe has its record under either name.
+    /// The same run with a strategy from the summary of 16 runs. The recipe has its record under either name.
     pub fn with_summary_strategy(&self, strategy: &Strategy) -> Self {
         let spec = self.with_preset(strategy);
         if Policy::stands_for_recipe(strategy) { spec.with_intent_key_pinned() } else { spec }
@@ -129,7 +130,7 @@ impl Parts {
         if self.rewording().is_none() {
             return;
         }
-        for agent in self.policy_owners() {
+        for agent in self.agents_with_own_policy() {
             if *self.key_of(agent) == KeySource::PerIntent && self.strategy_of(agent) == pinned_intent_key() {
                 self.set_key_of(agent, self.key_of_preset(&PINNED_KEY));
             }

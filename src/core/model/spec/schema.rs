@@ -1,7 +1,8 @@
 //! The JSON Schema of the files that contain a scenario. A test writes it to `assets`.
 //!
 //! A file can say more than the type `Scenario` can hold, so this module extends the derived schema. It adds the field
-//! `whatIf`, and two more ways to choose an idempotency key: `pinned` and `hashed`.
+//! `whatIf`, and two more ways to choose an idempotency key: `hashed`, and `pinned` with its `keyLifetime` and
+//! `material`.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};

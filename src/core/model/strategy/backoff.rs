@@ -41,13 +41,14 @@ pub enum Jitter {
 
 impl Backoff {
     /// A constant delay.
-    pub const fn fixed(pause: SimDuration) -> Self {
-        Self { first: pause, factor: Factor::new(1), cap: SimDuration::MAX, jitter: Jitter::None }
+    pub const fn fixed(delay: SimDuration) -> Self {
+        Self { first: delay, factor: Factor::new(1), cap: SimDuration::MAX, jitter: Jitter::None }
     }
 
     /// The delay after failure `nth` (from 0), never above the cap. With jitter, `choose(shortest, longest)` picks it.
     #[inline]
     pub fn pause(&self, nth: u32, choose: impl FnOnce(SimDuration, SimDuration) -> SimDuration) -> SimDuration {
+        // A fast path for a constant delay.
         if self.factor.get() == 1 && self.jitter == Jitter::None {
             return self.first.min(self.cap);
         }
@@ -118,8 +119,8 @@ const fn default_cap() -> SimDuration {
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires a reference")]
-fn is_default_cap(span: &SimDuration) -> bool {
-    *span == SimDuration::MAX
+fn is_default_cap(delay: &SimDuration) -> bool {
+    *delay == SimDuration::MAX
 }
 
 impl Serialize for Backoff {
@@ -146,7 +147,7 @@ impl<'de> Deserialize<'de> for Backoff {
 }
 
 schema!(Backoff, |generator| {
-    let span = generator.subschema_for::<SimDuration>();
+    let delay = generator.subschema_for::<SimDuration>();
     let fields = generator.subschema_for::<Fields>();
-    schemars::json_schema!({ "anyOf": [span, fields] })
+    schemars::json_schema!({ "anyOf": [delay, fields] })
 });

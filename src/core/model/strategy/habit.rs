@@ -70,6 +70,7 @@ impl Strategy {
         let max_attempts = self.max_attempts.get();
         let backoff = match (max_attempts, self.verify) {
             (1, Verify::None) => None,
+            // The backoff also precedes a lookup, so it matters even with one attempt.
             (1, _) => Some(Habit::BacksOffBeforeVerifying(self.backoff)),
             (_, Verify::None) => Some(Habit::BacksOffBetweenAttempts(self.backoff)),
             _ => Some(Habit::BacksOffAfterEachAttempt(self.backoff)),
@@ -151,13 +152,16 @@ impl Strategy {
 impl Habit {
     /// Like [`Self::sentence`], for a pinned key. That harness never reports "failed" if an effect is possible.
     pub(crate) fn sentence_with_record(self) -> String {
-        const FAILED_IF_CERTAIN: &str = "failed if no attempt can have taken effect, and otherwise";
         match self {
             Self::Reacts(setback, Reaction::Fail) => {
-                format!("{} ends the task as {FAILED_IF_CERTAIN} as unknown.", setback.subject())
+                format!(
+                    "{} ends the task as failed if no attempt can have taken effect, and otherwise as unknown.",
+                    setback.subject()
+                )
             }
             Self::OutOfAttempts(OnExhausted::Failed) => {
-                format!("Out of attempts, it reports {FAILED_IF_CERTAIN} unknown.")
+                "Out of attempts, it reports failed if no attempt can have taken effect, and otherwise unknown."
+                    .to_owned()
             }
             _ => self.sentence(),
         }

@@ -28,6 +28,7 @@ fn take_title(entry: &mut Map<String, Value>) -> Option<String> {
 }
 
 impl Preset for Strategy {
+    /// Follows the names of the presets in an error: "allowed: a, b or …".
     const OTHERWISE: &'static str = "an object";
 
     fn known() -> &'static [Self] {

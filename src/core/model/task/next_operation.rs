@@ -5,9 +5,11 @@
 //!
 //! | Argument | Relation to the ID | `next_operation` | `next_operation_with_mentions` |
 //! |---|---|---|---|
-//! | `5521` | It *is* the ID's last part. | `5522` | `5522` |
-//! | `"/orders/5521/ship"` | It *mentions* that part. | Unchanged | `"/orders/5522/ship"` |
+//! | `5521` | It *is* a tail of the ID. | `5522` | `5522` |
+//! | `"/orders/5521/ship"` | It *mentions* that tail. | Unchanged | `"/orders/5522/ship"` |
 //! | `"express"` | None | Unchanged | Unchanged |
+//!
+//! A *tail* consists of whole words: here, `order-5521` or `5521`, but not `521`.
 
 use std::ops::Range;
 
@@ -15,11 +17,11 @@ use serde_json::Value;
 
 use super::{Name, Task};
 
-/// The shortest last part of an ID that counts, in bytes. A shorter value, such as a quantity, could match by chance.
-const LAST_PART_MIN: usize = 3;
+/// The shortest tail of an ID that counts, in bytes. A shorter value, such as a quantity, could match by chance.
+const TAIL_MIN: usize = 3;
 
 impl Task {
-    /// The operation after this one. It has the next ID, also in each argument that is the ID or its last part.
+    /// The operation after this one. It has the next ID, also in each argument that is the ID or its tail.
     pub(crate) fn next_operation(&self) -> Self {
         // The successor may be too long for a name.
         let id = Name::new(&successor(&self.id)).or_else(|_| Name::new("next-operation")).expect("a short name");
@@ -34,7 +36,7 @@ impl Task {
     /// Like [`Self::next_operation`], but a text that only mentions the ID changes too.
     ///
     /// Finding a mention is a guess, which is good enough for a lesson. A safety check must not guess, because two
-    /// operations with equal arguments are the harder case.
+    /// operations with equal arguments are the harder case: a hashed key merges them.
     pub(crate) fn next_operation_with_mentions(&self) -> Self {
         let next = self.next_operation();
         let mut changes = next.args.map().clone();
@@ -57,10 +59,8 @@ impl Task {
     fn with_next_id(&self, value: &Value) -> Option<Value> {
         let next_or_same = |inner: &Value| self.with_next_id(inner).unwrap_or_else(|| inner.clone());
         let next: Value = match value {
-            Value::String(text) if self.is_id_or_last_part(text) => successor(text).into(),
-            Value::Number(number) if self.is_id_or_last_part(&number.to_string()) => {
-                number.as_u64()?.checked_add(1)?.into()
-            }
+            Value::String(text) if self.is_id_or_tail(text) => successor(text).into(),
+            Value::Number(number) if self.is_id_or_tail(&number.to_string()) => number.as_u64()?.checked_add(1)?.into(),
             Value::Array(items) => items.iter().map(next_or_same).collect(),
             Value::Object(fields) => fields.iter().map(|(name, field)| (name.clone(), next_or_same(field))).collect(),
             _ => return None,
@@ -83,10 +83,10 @@ impl Task {
         }
     }
 
-    /// The byte range at which `text` has the ID or its last part as a whole word. The longest part is tried first.
+    /// The byte range at which `text` has the ID or a tail of it as a whole word. The longest part is tried first.
     fn mention_in(&self, text: &str) -> Option<Range<usize>> {
         let suffixes = self.id.char_indices().map(|(start, _)| &self.id[start..]);
-        for part in suffixes.filter(|suffix| self.is_id_or_last_part(suffix)) {
+        for part in suffixes.filter(|suffix| self.is_id_or_tail(suffix)) {
             // A part without a digit, such as `renewal`, could be an ordinary word of the text.
             if !part.contains(|c: char| c.is_ascii_digit()) {
                 continue;
@@ -105,12 +105,12 @@ impl Task {
     }
 
     /// For the ID `ship:order-5521`, this accepts the ID itself, `order-5521` and `5521`, but not `521`.
-    fn is_id_or_last_part(&self, text: &str) -> bool {
+    fn is_id_or_tail(&self, text: &str) -> bool {
         let Some(prefix) = self.id.strip_suffix(text) else { return false };
         if prefix.is_empty() {
             return true;
         }
-        text.len() >= LAST_PART_MIN && !prefix.ends_with(char::is_alphanumeric)
+        text.len() >= TAIL_MIN && !prefix.ends_with(char::is_alphanumeric)
     }
 }
 

@@ -10,7 +10,7 @@
 //! | `pinned` | `Pinned`, with `keyLifetime` and `material` | `PerIntent` |
 //! | `hashed` | `Hashed` | `PerIntent` |
 //! | `per-intent` with `drift.keyFollows` | `HashedWithId` | `PerIntent` |
-//! | Any other, such as `per-attempt` | `PerAttempt` | The same |
+//! | Any other, such as `per-attempt` | The variant of that name | The same |
 //!
 //! With `drift.keyFollows`, the key is computed again if a retry's arguments change.
 //!
@@ -36,7 +36,8 @@ pub(super) struct ParsedPolicy {
 }
 
 /// A strategy object as it is written. It repeats the fields of [`Strategy`], because with `#[serde(flatten)]`, errors
-/// would lose their positions and their suggestions.
+/// would lose their positions and their suggestions. A field that is read with `present` may be omitted, but not
+/// `null`.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct StrategyFile {

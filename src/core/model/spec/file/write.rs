@@ -1,8 +1,8 @@
 //! Writes a [`RunSpec`] as a scenario file.
 //!
 //! It starts from the JSON of the base scenario, and adds what a `Scenario` cannot hold:
-//! the keys `pinned` and `hashed`, and `whatIf`. A spec without `parts()` has none of these. The *policy owners* are
-//! the agents with a `strategy` field of their own.
+//! a pinned or hashed idempotency key, and the `whatIf` list. A spec with neither `is_scenario_only()`, and has no
+//! `parts()`.
 
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ impl RunSpec {
     pub fn to_json_with_names(&self) -> Value {
         let mut document = json!(self);
         let Some(parts) = self.parts() else { return document };
-        for agent in parts.policy_owners() {
+        for agent in parts.agents_with_own_policy() {
             if let Some(name) = parts.preset_name_of(agent) {
                 *strategy_field(&mut document, agent) = json!(name);
             }
@@ -42,7 +42,8 @@ impl RunSpec {
 
     fn add_keys_and_what_if(&self, mut document: Value) -> Value {
         let Some(parts) = self.parts() else { return document };
-        for agent in parts.policy_owners().into_iter().filter(|agent| !parts.key_of(*agent).fits_in_strategy()) {
+        for agent in parts.agents_with_own_policy().into_iter().filter(|agent| !parts.key_of(*agent).fits_in_strategy())
+        {
             *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), parts.key_of(agent));
         }
         if !parts.circumstances.is_empty() {
