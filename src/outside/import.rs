@@ -1,9 +1,10 @@
 //! Answers "did anything happen twice?" from agent transcripts, traces and logs.
 //!
-//! ```text
-//! bytes ──▶ input ──▶ readers, transcript ──▶ spans ──▶ evidence::history ──▶ count ──▶ Finding
-//!           records   one per format          calls     calls into tasks      effects    └──▶ run, propose
-//! ```
+//! 1. `input` finds the JSON entries in a file.
+//! 2. `readers`, `spans` and `transcript` turn those entries into calls.
+//! 3. `evidence::history` groups the calls into tasks.
+//! 4. `count` counts each task's effects, and a task that needs attention becomes a [`Finding`].
+//! 5. `run` turns a task into a run for the screen, and `propose` finds a scenario that explains it.
 //!
 //! Files are streamed, and each task is judged on its own evidence. What a log does not show is reported as unknown.
 //! [`Importer`] is the entry point.

@@ -1,7 +1,6 @@
 //! The result of an import: the findings, a count of all tasks, and the runs that can be opened.
 //!
-//! A *finding* is a task that needs attention: a duplicate, a possible duplicate or a missing effect. A *record* is a
-//! file with a run that the lab or the simulator saved.
+//! A *finding* is a task that needs attention: a duplicate, a possible duplicate or a missing effect.
 
 use std::cmp::Reverse;
 
@@ -64,6 +63,7 @@ impl Summary {
     }
 
     fn add_calls(&mut self, calls: &[Call]) {
+        // A call counts once, even if another file has a copy of it, or its command line has several writes.
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| !call.is_counted_elsewhere) {
             self.writes += 1;
             if call.is_ambiguous() {
@@ -86,7 +86,7 @@ pub struct Analysis {
     pub summary: Summary,
     /// Parts of the logs that were ignored. Safe to print.
     pub warnings: Vec<Text>,
-    /// The task of each finding. Without findings, the task with the most calls.
+    /// The task of each finding. Without findings, the task with the highest [`notability`].
     pub(super) tasks: Vec<Task>,
     /// Whether secrets have been hidden.
     pub(super) is_masked: bool,
@@ -97,7 +97,7 @@ pub struct Analysis {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ImportedRun {
-    /// The run to show. For a record, this is the whole record.
+    /// The run to show. If the lab or the simulator saved the file, this is the whole saved run.
     pub trace: Trace,
     /// The task alone.
     pub task_trace: Trace,
@@ -109,6 +109,7 @@ pub struct ImportedRun {
 
 impl Analysis {
     /// The run of the finding at `index`. Without findings, index 0 is the task with the most calls, if there is one.
+    /// Tasks of tools take precedence.
     pub fn run(&self, index: usize) -> Option<ImportedRun> {
         let task = self.tasks.get(index)?;
         let file = &self.files[task.file];
@@ -120,8 +121,8 @@ impl Analysis {
 
         let mut trace = file.saved_run.as_ref().unwrap_or(&task_trace).clone();
         // A saved run of a real client does not say how that client retries, so it gets the inferred strategy.
-        let is_record_of_real_client = file.saved_run.is_some() && trace.observed().is_some();
-        if is_record_of_real_client {
+        let is_saved_run_of_real_client = file.saved_run.is_some() && trace.observed().is_some();
+        if is_saved_run_of_real_client {
             trace.set_strategy(proposal.scenario.strategy.clone());
         }
         Some(ImportedRun { trace, task_trace, proposal, is_timed: task.has_timestamps })
@@ -207,7 +208,7 @@ impl AnalysisBuilder {
                 *warning = secrets::mask_text(warning);
             }
             for file in &mut files {
-                file.saved_run = file.saved_run.as_ref().and_then(secrets::mask_record);
+                file.saved_run = file.saved_run.as_ref().and_then(secrets::mask_saved_run);
             }
         }
 

@@ -81,7 +81,7 @@ pub fn gather(kept: &Kept) -> Result<Task, String> {
     first_task(kept.analysis.as_ref().ok_or(NO_CALL)?)
 }
 
-/// The most notable task in a record.
+/// The most notable task in a saved run.
 #[deprecated(note = "use `Importer::add_record`")]
 pub fn recorded(trace: &Trace, asked: &Asked) -> Result<Task, String> {
     let mut importer = importer(asked);
@@ -89,7 +89,7 @@ pub fn recorded(trace: &Trace, asked: &Asked) -> Result<Task, String> {
     first_task(&importer.finish())
 }
 
-/// The scenario that explains a task. `known` is the scenario of a record.
+/// The scenario that explains a task. `known` is the scenario of a saved run.
 #[deprecated(note = "use `Analysis::run`")]
 pub fn propose(task: &Task, known: Option<&Scenario>) -> Proposal {
     super::propose::propose(&task.into(), known)

@@ -33,6 +33,7 @@ pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
         } else if !may_have_unlogged_effect(call) {
             Contribution::Nothing
         } else if is_safe_to_repeat && has_effect {
+            // The log shows no replay, but a shared key or an idempotent method should prevent a second effect.
             Contribution::Replay
         } else if call.deliveries.is_empty() && call.client_view().outcome == Outcome::Success {
             // The log lacks the downstream service's side, so the successful response counts as the effect.
@@ -75,7 +76,8 @@ impl Contribution {
             }
             // If the order failed, even a certain charge may have been only a part of the work.
             Self::Effect { .. } | Self::Uncertain => {
-                // No doubt remains if the shop reported success, or if another of its calls has added the effect.
+                // If the shop reported success, `count` later judges the delivery by that status. No doubt is added
+                // then, nor if another of its calls has added the effect.
                 let has_succeeded = delivery.status.is_some() && !has_failed;
                 let is_uncertain = !has_succeeded && delivery.effect_times.is_empty();
                 delivery.uncertain_effects = usize::from(is_uncertain);

@@ -47,6 +47,7 @@ impl fmt::Display for ImportError {
                 counted(*count, "tool call")
             ),
             Self::FileTooLarge => write!(f, "the file is larger than {} GiB; {REMEDY}", FILE_BYTES_MAX >> 30),
+            // A tool call or a run takes the memory of several spans, so fewer of them fit.
             Self::TooManyRecords => write!(
                 f,
                 "the logs exceed the limit of {} spans or events, {} tool calls or HAR entries, {} runs, or {} MiB of \

@@ -4,8 +4,8 @@
 //! This module turns that into the importer's [`Outcome`]. For example, "timed out" has the kind `AmbiguousError` and
 //! the rule `Timeout`, and becomes `Outcome::TimedOut`.
 //!
-//! Agents meet ordinary errors all the time, and correct their calls. So three outcomes of an error count as no effect
-//! at first. They differ in what later makes the importer revise them to `AmbiguousError`:
+//! Agents meet ordinary errors all the time, and correct their calls. So the first three outcomes below count as no
+//! effect at first. They differ in what later makes the importer revise them to `AmbiguousError`:
 //!
 //! | Outcome | Example message | May the call have had an effect? |
 //! |---|---|---|
@@ -62,7 +62,7 @@ pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
     let reading = reader::read(Input::ClientError(message), Call::default());
     let outcome = to_outcome(reading);
     let names_status = matches!(reading.rule, Rule::ServerError(_) | Rule::RelayedStatus(_));
-    let got_no_response = outcome.status().is_none();
+    let got_no_response = matches!(outcome, Outcome::TimedOut | Outcome::Reset | Outcome::NotSent);
     if names_status || got_no_response { Some(outcome) } else { None }
 }
 

@@ -40,7 +40,7 @@ pub(super) struct FileContents {
     pub span_formats: BTreeSet<Format>,
     pub events: EventLog,
     pub transcripts: Transcripts,
-    /// The numbers of the lines that are not JSON, and were skipped.
+    /// The line numbers that were skipped, because their text is not JSON.
     pub damaged_lines: Vec<Range<usize>>,
 }
 
@@ -79,7 +79,8 @@ pub(super) fn read(
     let mut head = Vec::new();
     let text = open_text(reader);
     // A format that cannot be opened, such as an archive, may still contain a log.
-    let may_contain_log = matches!(&text, Err(DecodeError::Unsupported(format)) if format.may_hide_calls());
+    let may_contain_log =
+        matches!(&text, Err(DecodeError::Unsupported(format)) if format.is_packed_or_mentions_calls());
     let result = text.map_err(ImportError::from).and_then(|mut text| {
         text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
         let format_problems = walk(with_line_feeds(&head, text), &mut sink)?;
@@ -146,7 +147,7 @@ impl FileSink<'_> {
         }
 
         if !self.contents.has_records() {
-            self.looks_like_log |= unsupported_format.is_some_and(UnsupportedFormat::is_log);
+            self.looks_like_log |= unsupported_format.is_some_and(UnsupportedFormat::can_hold_calls);
             if let Some(format) = unsupported_format {
                 return Err(format.into());
             }
@@ -242,7 +243,7 @@ impl Sink for FileSink<'_> {
         self.contents.transcripts.add_skipped(member);
     }
 
-    fn span_count(&self) -> usize {
+    fn kept_span_count(&self) -> usize {
         self.contents.spans.len()
     }
 
@@ -252,7 +253,7 @@ impl Sink for FileSink<'_> {
         first_span: usize,
         metadata: Map<String, Value>,
     ) -> Result<(), ImportError> {
-        let has_spans = first_span < self.span_count();
+        let has_spans = first_span < self.kept_span_count();
         for (key, value) in metadata {
             match key.as_str() {
                 // OTLP names one service for all spans of the container.
@@ -286,7 +287,7 @@ impl Sink for FileSink<'_> {
         }
     }
 
-    fn expect_records(&mut self) {
+    fn mark_as_log(&mut self) {
         self.looks_like_log = true;
     }
 }
@@ -298,7 +299,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_har_entry_and_a_tool_span_count_as_two_records() {
+    fn a_har_entry_and_a_tool_span_each_weigh_as_much_as_two_spans() {
         let span = |attributes: Value| json!({"traceId": "1", "spanId": "2", "name": "pay", "startTimeUnixNano": "1", "attributes": attributes});
         let tool = json!({"gen_ai.operation.name": "execute_tool", "gen_ai.tool.call.arguments": r#"{"cents":1}"#});
         let entry = json!({
@@ -342,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn a_conversation_and_each_write_of_a_command_count_as_two_records() {
+    fn a_conversation_and_each_write_of_a_command_weigh_as_much_as_two_spans() {
         for (writes, records) in [(1, 4), (3, 8)] {
             let command: Vec<String> = (0..writes).map(|number| format!("curl -d a=1 shop.test/{number}")).collect();
             assert_eq!(usage_of(&tool_use("Bash", &json!({"command": command.join("; ")}))).records, records);

@@ -19,8 +19,8 @@ use super::task::{Call, Found, Key, Outcome, Task};
 use crate::evidence::history::Link;
 use crate::evidence::{self, Source};
 
-/// How many calls, changes and checks a finding lists.
-pub(super) const LISTED_MAX: usize = 20;
+/// How many calls, changed arguments and reads a finding lists.
+pub(super) const ITEMS_PER_FINDING_MAX: usize = 20;
 const TOOL_NAME_WIDTH_MAX: usize = 200;
 
 /// The least severe first.
@@ -84,7 +84,7 @@ pub struct Finding {
     pub remedy: Option<Text>,
     /// How to prevent it. `None` for a missing effect.
     #[serde(skip)]
-    pub(super) fix: Option<String>,
+    pub(super) prevention: Option<String>,
     /// The first 20 calls.
     pub calls: Vec<FindingCall>,
     pub changed_arguments: Vec<ChangedArgument>,
@@ -140,6 +140,8 @@ impl FindingKind {
 /// Whether a call gives a reason to report its task. Clients repeat successful requests on purpose, for example to
 /// poll, so two equal successes in a client's log are not enough.
 fn suggests_unintended_repeat(call: &Call) -> bool {
+    // If the log has the service's side, the count rests on more than the client's successes. An ambiguous failure
+    // invites a retry. Either is reason enough, even in the first call.
     let has_reached_service = !call.deliveries.is_empty();
     if has_reached_service || call.client_view().outcome == evidence::Outcome::Ambiguous {
         return true;
@@ -149,7 +151,7 @@ fn suggests_unintended_repeat(call: &Call) -> bool {
         Some(Link::Repeat) => call.status() == Some(201),
         // The call followed a failure, or shares a name, key or job with an earlier call.
         Some(_) => true,
-        // The first call repeats nothing.
+        // The first call has no link to judge by.
         None => false,
     }
 }
@@ -174,7 +176,7 @@ impl Finding {
         // Links are ordered from the strongest to the weakest.
         let weakest_link = task.calls.iter().filter_map(|call| call.link).max();
         let calls: Vec<FindingCall> =
-            task.calls.iter().take(LISTED_MAX).map(|call| FindingCall::new(call, task)).collect();
+            task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(|call| FindingCall::new(call, task)).collect();
         let key = KeyBehavior::of(&task.calls);
         let evidence = format!("{} {}", effect_evidence(kind, task), identity_evidence(weakest_link));
         let reported = match &task.last_message {
@@ -197,7 +199,7 @@ impl Finding {
             effect_source: task.effect_source,
             evidence: Text::new(evidence.trim_end()),
             remedy: advice::how_to_settle(kind, task, weakest_link).as_deref().map(Text::new),
-            fix: advice::how_to_prevent(kind, task, key),
+            prevention: advice::how_to_prevent(kind, task, key),
             changed_arguments: changes::between_consecutive(&calls),
             calls,
             checks: distinct_checks(task),
@@ -218,7 +220,7 @@ fn distinct_checks(task: &Task) -> Vec<Text> {
         Text::new(&format!("{}{result}", lookup.operation))
     });
     let mut seen = HashSet::new();
-    checks.filter(|check| seen.insert(check.clone())).take(LISTED_MAX).collect()
+    checks.filter(|check| seen.insert(check.clone())).take(ITEMS_PER_FINDING_MAX).collect()
 }
 
 impl FindingCall {

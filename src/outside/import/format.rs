@@ -11,6 +11,7 @@ pub(super) enum Format {
     Zipkin,
     #[strum(to_string = "HAR")]
     Har,
+    /// retryscope's own format, with one event such as `sent` or `effect` on each line.
     #[strum(to_string = "event log")]
     EventLog,
     /// A run that the lab or the simulator saved.

@@ -54,7 +54,7 @@ pub struct Importer {
 
 /// The spans of files that are analysed together, such as a client's and a service's log of the same traces.
 #[derive(Default)]
-struct Recording {
+struct SpanBatch {
     spans: Vec<Span>,
     /// The ids of the traces whose root span is among `spans`.
     rooted_traces: HashSet<Arc<str>>,
@@ -136,7 +136,7 @@ struct TaskSearch<'a> {
     excluded: ExcludedFiles,
     /// A retry of one of these may be in another transcript.
     transcript_tasks: Vec<Task>,
-    recordings: Vec<Recording>,
+    batches: Vec<SpanBatch>,
 }
 
 impl<'a> TaskSearch<'a> {
@@ -151,7 +151,7 @@ impl<'a> TaskSearch<'a> {
             orphan_spans: Vec::new(),
             excluded: ExcludedFiles::default(),
             transcript_tasks: Vec::new(),
-            recordings: Vec::new(),
+            batches: Vec::new(),
         }
     }
 
@@ -188,7 +188,7 @@ impl<'a> TaskSearch<'a> {
         if is_har {
             self.analyze_spans(spans);
         } else {
-            add_to_recording(&mut self.recordings, spans, self.file_count);
+            add_to_batch(&mut self.batches, spans, self.file_count);
         }
     }
 
@@ -205,7 +205,8 @@ impl<'a> TaskSearch<'a> {
 
     fn orphan_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
         let mut lines = events.lines_of_results_without_call(self.options);
-        // Each call in an unknown shape leaves one orphan, which is skipped because that call has its own warning.
+        // Each call in an unknown shape leaves one orphan, and already has its own warning. Which orphan is unknown, so
+        // the first ones are skipped, and only the remaining number is exact.
         let in_transcripts = transcripts.lines_of_results_without_call(&self.calls, self.options);
         lines.extend(in_transcripts.into_iter().skip(transcripts.unread_calls()));
         lines
@@ -262,8 +263,8 @@ impl<'a> TaskSearch<'a> {
         for task in transcript::join_retries(mem::take(&mut self.transcript_tasks)) {
             self.builder.add(task);
         }
-        for recording in mem::take(&mut self.recordings) {
-            self.analyze_spans(recording.spans);
+        for batch in mem::take(&mut self.batches) {
+            self.analyze_spans(batch.spans);
         }
         self.warn_of_orphan_spans(files);
         self.builder.warnings.extend(self.excluded.warnings());
@@ -299,8 +300,8 @@ fn list_lines(lines: impl Iterator<Item = usize>, count: usize) -> String {
 }
 
 /// A trace may be spread over files, so files are analysed together. A trace has only one root, though: two files
-/// that each have a root for the same trace are separate recordings, such as a log and its copy.
-fn add_to_recording(recordings: &mut Vec<Recording>, mut spans: Vec<Span>, file_count: usize) {
+/// that each have a root for the same trace are separate batches, such as a log and its copy.
+fn add_to_batch(batches: &mut Vec<SpanBatch>, mut spans: Vec<Span>, file_count: usize) {
     if spans.is_empty() {
         return;
     }
@@ -310,11 +311,11 @@ fn add_to_recording(recordings: &mut Vec<Recording>, mut spans: Vec<Span>, file_
     } else {
         HashSet::new()
     };
-    match recordings.iter_mut().find(|recording| recording.rooted_traces.is_disjoint(&rooted_traces)) {
-        Some(recording) => {
-            recording.spans.append(&mut spans);
-            recording.rooted_traces.extend(rooted_traces);
+    match batches.iter_mut().find(|batch| batch.rooted_traces.is_disjoint(&rooted_traces)) {
+        Some(batch) => {
+            batch.spans.append(&mut spans);
+            batch.rooted_traces.extend(rooted_traces);
         }
-        None => recordings.push(Recording { spans, rooted_traces }),
+        None => batches.push(SpanBatch { spans, rooted_traces }),
     }
 }

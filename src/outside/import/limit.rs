@@ -17,7 +17,7 @@ pub(super) const WRITES_MAX: usize = 16;
 pub(super) const SHELL_DEPTH_MAX: usize = 8;
 /// How many words and operators one command line may have.
 pub(super) const WORDS_MAX: usize = 500_000;
-/// How many arguments of an unknown program are tried as the start of another command, as `curl` is in `mytool curl`.
+/// How many clients are examined among an unknown program's arguments, such as `curl` in `mytool curl`.
 pub(super) const CLIENTS_MAX: usize = 12;
 /// By what factor variables, or scripts that are run again, may lengthen a command line.
 pub(super) const GROWTH_MAX: usize = 16;
@@ -78,6 +78,7 @@ impl Display for Limit {
             Self::Words => write!(f, "{} words in one command line", thousands(WORDS_MAX as u64)),
             Self::Clients => write!(f, "{CLIENTS_MAX} client programs among the arguments of one command"),
             Self::Growth => write!(f, "variables and scripts that make a command line {GROWTH_MAX} times as long"),
+            // The limit on nesting is that of `serde_json`.
             Self::ArgumentSize => write!(f, "127 levels of nesting, {} in the arguments", json_size_text()),
             Self::ResultDepth => write!(f, "{RESULT_DEPTH_MAX} wrappers around a result"),
             Self::SpanDepth => write!(f, "{SPAN_DEPTH_MAX} nested spans around one request"),

@@ -6,7 +6,7 @@
 //! The sizes here are estimates. `benches/import_memory.py` checks them against the real program at its limits.
 
 use super::error::ImportError;
-use super::finding::LISTED_MAX;
+use super::finding::ITEMS_PER_FINDING_MAX;
 use super::task::{Call, Task};
 
 /// The most spans and events that one import keeps. A tool call counts as several.
@@ -54,7 +54,7 @@ pub(super) fn excess_name_bytes<'a>(names: impl IntoIterator<Item = &'a str>) ->
     names.into_iter().map(str::len).sum::<usize>().saturating_sub(INCLUDED_NAME_BYTES)
 }
 
-/// How many of these tasks can be listed as findings. The list ends with the first task that exceeds the budget.
+/// How many of these tasks can be listed as findings. The first task that exceeds the budget is still included.
 pub(super) fn findings_that_fit<'a>(tasks: impl Iterator<Item = &'a Task>, budget_bytes: usize) -> usize {
     let mut used = 0;
     let mut count = 0;
@@ -73,7 +73,7 @@ fn finding_bytes(task: &Task) -> usize {
     const TASK_BYTES: usize = 3_000;
     TASK_BYTES
         + text_bytes(&[Some(&task.operation), task.trace_id.as_deref(), task.last_message.as_deref()])
-        + task.calls.iter().take(LISTED_MAX).map(call_bytes).sum::<usize>()
+        + task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(call_bytes).sum::<usize>()
         + task.lookups.iter().map(|lookup| text_bytes(&[Some(&lookup.operation)])).sum::<usize>()
 }
 

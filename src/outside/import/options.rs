@@ -73,6 +73,8 @@ impl TrackedOptions {
     /// The access of a tool or command, if `--write-tool` or `--read-tool` matches one of its names.
     pub(super) fn declared_access(&self, names: &[&str]) -> Option<Access> {
         let matches = |pattern: &String| names.iter().any(|name| matches_pattern(pattern, name));
+        // A mistyped `--write-tool` could hide a duplicate, so its matches are tracked. A mistyped `--read-tool` hides
+        // nothing.
         if self.matched.note_matches(OptionValue::WriteTool, &self.given.write_tools, matches) {
             Some(Access::Create)
         } else if self.given.read_tools.iter().any(matches) {

@@ -64,7 +64,7 @@ impl Finding {
         for (index, call) in self.calls.iter().enumerate().take(CALLS_MAX) {
             add(&format!("Call {}", index + 1), call.to_string());
         }
-        // `calls` holds only the first 20 calls, so the remainder is taken from `attempts`.
+        // `self.calls` may itself be truncated, so the total is taken from `attempts`.
         if self.attempts > CALLS_MAX {
             add("", format!("and {} more", self.attempts - CALLS_MAX));
         }
@@ -87,11 +87,11 @@ impl Finding {
             Some(text) => add("Reported", format!("\"{text}\"")),
             None => add("Reported", "not in the log".to_owned()),
         }
-        if let Some(remedy) = &self.remedy {
-            add("Next", remedy.to_string());
+        if let Some(how_to_settle) = &self.remedy {
+            add("Next", how_to_settle.to_string());
         }
-        if let Some(fix) = &self.fix {
-            add("Fix", fix.clone());
+        if let Some(prevention) = &self.prevention {
+            add("Fix", prevention.clone());
         }
         details
     }

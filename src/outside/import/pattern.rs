@@ -16,7 +16,7 @@ const PATTERN_BYTES_MAX: usize = 1_000;
 pub enum Pattern {
     /// An HTTP method and a path.
     Http(String, String),
-    /// The name and value of an attribute or argument.
+    /// The name and value of an attribute or argument, as in `tool.name=create_charge`.
     Fact(String, String),
     /// The name of a span or tool, or a SQL operation and its table.
     Name(String),

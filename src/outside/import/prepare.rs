@@ -2,7 +2,7 @@
 //!
 //! A *delivery* is one arrival of a call at the service, and is timed by the service's clock. A *resend* is a retry by
 //! an HTTP library or a proxy, which the caller does not see. `Call::is_logged_by_client` is false if only the service
-//! logged a call. All times are nanoseconds.
+//! logged a call. A call's `link` is the reason why it belongs to its task. All times are nanoseconds.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::number::counted;
@@ -176,9 +176,11 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
 }
 
 fn note_effects(task: &mut Task) {
+    // A delivery is made up if only a response in the client's log proves it. Such a task already has its own note.
+    let has_made_up_delivery = task.deliveries().any(|delivery| delivery.is_inferred_from_response);
     match task.effect_source {
         None => task.note("The log has only the client's side, so the effects are unknown."),
-        Some(Source::Inferred) if task.deliveries().all(|delivery| !delivery.is_inferred_from_response) => task.note(
+        Some(Source::Inferred) if !has_made_up_delivery => task.note(
             "The log shows no writes for this task, so each successful response counts as one effect. Pass --effect \
              to name the spans that are effects.",
         ),
@@ -209,6 +211,7 @@ fn note_gaps(task: &mut Task) {
         task.note(format!("The log lacks the client's side of {}.", counted(service_only, "request")));
     }
 
+    // An event log may have the `answered` event of a call, but no `sent` event.
     note_calls(task, "The log lacks the sending time of", |call| !call.is_logged_by_client && call.end.is_some());
     note_calls(task, "The log has no result for", |call| call.is_logged_by_client && call.end.is_none());
     note_calls(task, "No connection was made, and so no effect, for", |call| call.outcome() == Some(Outcome::NotSent));

@@ -173,21 +173,24 @@ impl Proposal {
     }
 
     fn infer_faults(&mut self, task: &Task, was_redelivered: bool) {
-        let mut calls = faults::call_faults(task, &self.scenario);
-        let lookups = faults::lookup_faults(task, &self.scenario);
-        let fault_count = calls.len();
-        calls.truncate(Fault::LONGEST_PLAN);
+        let mut call_faults = faults::call_faults(task, &self.scenario);
+        let lookup_faults = faults::lookup_faults(task, &self.scenario);
+        let fault_count = call_faults.len();
+        call_faults.truncate(Fault::LONGEST_PLAN);
 
         self.extend_horizon(task);
-        self.scenario.fault.plan = FaultPlan { calls, lookups, ..FaultPlan::default() };
+        self.scenario.fault.plan = FaultPlan { calls: call_faults, lookups: lookup_faults, ..FaultPlan::default() };
         faults::add_stale_lookups(task, &mut self.scenario);
 
-        let FaultPlan { calls, lookups, .. } = &self.scenario.fault.plan;
-        let is_truncated = fault_count > calls.len();
+        let FaultPlan { calls: call_faults, lookups: lookup_faults, .. } = &self.scenario.fault.plan;
+        let is_truncated = fault_count > call_faults.len();
         let earlier_calls_ended = task.calls.iter().rev().skip(1).all(|call| call.end.is_some());
         let (certainty, reason) = if is_truncated {
-            let reason =
-                format!("truncated: {} had a fault, and a plan holds {}", counted(fault_count, "call"), calls.len());
+            let reason = format!(
+                "truncated: {} had a fault, and a plan holds {}",
+                counted(fault_count, "call"),
+                call_faults.len()
+            );
             (Certainty::Inferred, reason)
         } else if was_redelivered {
             (Certainty::Inferred, "a call followed one that had not failed, as when a queue redelivers a job".into())
@@ -196,7 +199,7 @@ impl Proposal {
                 Certainty::Inferred,
                 "the client timed out during processing, which looks like a slow request to it".into(),
             )
-        } else if lookups.iter().any(|lookup| matches!(lookup.service, LookupOutcome::Lag(_))) {
+        } else if lookup_faults.iter().any(|lookup| matches!(lookup.service, LookupOutcome::Lag(_))) {
             (Certainty::Inferred, "the client retried after a read, so the read is assumed to be stale".into())
         } else if earlier_calls_ended && task.effect_visibility == EffectVisibility::Observed {
             (Certainty::Observed, "from both sides of each call".into())

@@ -11,9 +11,9 @@ use super::spans::sql::{self, Statement};
 use crate::evidence::words;
 
 /// A body that is neither JSON nor a form is passed to this module as `{"text body": "..."}`.
-pub(super) const RAW_BODY: &str = "text body";
+pub(super) const RAW_BODY_MEMBER: &str = "text body";
 /// The members of a body that may hold a SQL statement.
-const SQL_MEMBERS: [&str; 6] = ["sql", "query", "statement", "stmt", "q", RAW_BODY];
+const SQL_MEMBERS: [&str; 6] = ["sql", "query", "statement", "stmt", "q", RAW_BODY_MEMBER];
 
 /// Classifies an HTTP request by its method, then by a GraphQL, JSON-RPC or SQL body, and then by its URL.
 pub(super) fn request_access(method: &str, url: &str, body: &Value) -> Access {
@@ -26,6 +26,7 @@ pub(super) fn request_access(method: &str, url: &str, body: &Value) -> Access {
     }
 
     let path = url.split('?').next().unwrap_or(url);
+    // A call to a language model counts as a read.
     let is_chat_request = body["model"].is_string() && body["messages"].is_array();
     if is_chat_request || is_model_url(path) { Access::Read } else { Access::of_request(method, path) }
 }

@@ -43,7 +43,8 @@ fn make_storable(value: &mut Value, depth_left: usize) {
     }
 }
 
-/// The refusal that an HTTP status means. `None` for a success, and for a server error other than 503.
+/// The refusal that an HTTP status means. `None` for a success, and for a server error other than 503, which may have
+/// followed an effect. 503 says that the service was unavailable.
 pub(super) const fn refusal(status: u16) -> Option<Refusal> {
     match status {
         503 => Some(Refusal::Unavailable),

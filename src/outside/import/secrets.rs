@@ -12,7 +12,7 @@ use super::task::{Key, Task};
 pub(super) use crate::evidence::secrets::mask_text;
 use crate::evidence::secrets::{Masker, Pass};
 
-/// A *record* is a run saved as JSON Lines. These JSON Pointers select the parts that can quote the client, and so may
+/// A run is saved as JSON Lines. These JSON Pointers select the parts that can quote the client, and so may
 /// hold a secret. Each pointer is tried on every line.
 const CLIENT_TEXT_POINTERS: [&str; 4] = [
     // A call's arguments, in a line such as `{"args": {"password": "hunter22"}}`.
@@ -29,10 +29,10 @@ pub(super) fn mask_task(task: &mut Task) {
     Masker::default().mask(|pass| visit_task(pass, task));
 }
 
-/// Writes a run as a record, masks it and reads it back. `None` if the masked record is no longer valid.
-pub(super) fn mask_record(trace: &Trace) -> Option<Trace> {
+/// Writes a run as JSON Lines, masks it and reads it back. `None` if the masked run is no longer valid.
+pub(super) fn mask_saved_run(trace: &Trace) -> Option<Trace> {
     let mut lines: Vec<String> = record::to_text(trace).lines().map(str::to_owned).collect();
-    Masker::default().mask(|pass| lines.iter_mut().for_each(|line| visit_record_line(pass, line)));
+    Masker::default().mask(|pass| lines.iter_mut().for_each(|line| visit_json_line(pass, line)));
 
     let mut reader = record::Reader::default();
     for line in lines {
@@ -41,7 +41,7 @@ pub(super) fn mask_record(trace: &Trace) -> Option<Trace> {
     reader.finish().ok()
 }
 
-fn visit_record_line(pass: &mut Pass<'_>, line: &mut String) {
+fn visit_json_line(pass: &mut Pass<'_>, line: &mut String) {
     let mut json: Value = serde_json::from_str(line).unwrap_or_default();
     for pointer in CLIENT_TEXT_POINTERS {
         if let Some(part) = json.pointer_mut(pointer) {

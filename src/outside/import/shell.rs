@@ -38,7 +38,7 @@ pub(super) enum Source {
     Code(String),
 }
 
-/// A command that may write.
+/// A command that may write. Only [`Source::as_one_read`] uses this type for a read.
 #[derive(Debug)]
 pub(super) struct Write {
     /// The program or script.
@@ -93,14 +93,16 @@ impl Source {
         finder::find_writes(self)
     }
 
-    /// Describes the whole source as one command. This is the fallback if no write is recognised, as in `cargo test`.
-    pub(super) fn as_one_write(&self) -> Write {
+    /// Describes a source without a recognised write, such as `cargo test`, as one command that reads. It still needs
+    /// an identity, because `--write-tool` may declare it a write.
+    pub(super) fn as_one_read(&self) -> Write {
         let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
         let Identity { fields, key, key_name } = Identity::of_arguments(&words);
 
         // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
         let mut parser = Parser::new(self.text()); // The text only sets the size limits here.
         let commands = parser.parse(self.text());
+        // Commands inside `$(...)` are skipped.
         let first_command = commands.iter().find(|command| !command.is_substituted);
         let program = first_command
             .map(|command| programs::base_name(&command.words[0]))
@@ -110,7 +112,7 @@ impl Source {
             program: program.unwrap_or("command").to_owned(),
             operation: String::new(),
             tool_kind: ToolKind::Command,
-            access: Access::MayWrite,
+            access: Access::Read,
             identity: fields.into(),
             key,
             key_name,

@@ -181,7 +181,8 @@ impl Task {
     }
 }
 
-/// Splits items, which each hold one call and are in sending order, into tasks. Notes on each call why it is there.
+/// Splits items, which each hold one call and are in sending order, into tasks. Stores in each call why it belongs to
+/// its task (`link`), and with which calls it certainly belongs (`part`).
 ///
 /// `memberships` has one entry for each item, which names the first item of its task. For example, the entries 0, 1, 0
 /// put the first and the third item in one task, and the second in another.

@@ -84,15 +84,12 @@ impl ToolUses {
             (None, None) => vec![ToolUse::direct(tool, input, options)],
             (None, Some(action)) => vec![ToolUse::through_gateway(tool, action, input, options)],
             (Some(source), _) => {
-                let mut found = if is_declared_read { WriteList::default() } else { source.find_writes() };
+                let found = if is_declared_read { WriteList::default() } else { source.find_writes() };
                 limits.extend(found.limits_reached);
                 // Every call has at least one use, so a source without a known write, such as `cargo test`, becomes a
-                // single read. `shell::Write` describes that command too, with its `access` set to `Read`.
-                if found.writes.is_empty() {
-                    let whole_source_as_read = shell::Write { access: Access::Read, ..source.as_one_write() };
-                    found.writes.push(whole_source_as_read);
-                }
-                found.writes.into_iter().map(|write| ToolUse::in_source(tool, write, &input, options)).collect()
+                // single read.
+                let commands = if found.writes.is_empty() { vec![source.as_one_read()] } else { found.writes };
+                commands.into_iter().map(|command| ToolUse::in_source(tool, command, &input, options)).collect()
             }
         };
 
@@ -146,16 +143,7 @@ impl ToolUse {
     }
 
     fn through_gateway(tool: &str, action: &str, mut input: Map<String, Value>, options: &TrackedOptions) -> Self {
-        // A gateway often takes the real arguments as JSON in a string.
-        let is_small =
-            !json_size::is_too_large(input.values().filter_map(Value::as_str).collect::<String>().as_bytes());
-        if is_small {
-            for value in input.values_mut() {
-                if let Some(parsed) = value.as_str().and_then(json_size::parse::<Map<_, _>>) {
-                    *value = parsed.into();
-                }
-            }
-        }
+        parse_json_strings(&mut input);
 
         // The action's own arguments are one level down, as in `{"action": "pay", "params": {"amount": 5}}`.
         let inner = input.values().filter_map(Value::as_object).flatten();
@@ -173,6 +161,20 @@ impl ToolUse {
         }
     }
 }
+
+/// A gateway often takes the real arguments as JSON in a string. They stay unparsed if they are too large together.
+fn parse_json_strings(input: &mut Map<String, Value>) {
+    if json_size::is_too_large(input.values().filter_map(Value::as_str).collect::<String>().as_bytes()) {
+        return;
+    }
+    for value in input.values_mut() {
+        if let Some(parsed) = value.as_str().and_then(json_size::parse::<Map<_, _>>) {
+            *value = parsed.into();
+        }
+    }
+}
+
+// Helpers for the submodules.
 
 /// The first of these arguments that is a string.
 fn first_text<'a>(input: &'a Map<String, Value>, fields: &[&str]) -> Option<&'a str> {

@@ -1,6 +1,6 @@
 //! The kinds of database write.
 
-/// How surely a database write that runs twice has two effects, the least sure first.
+/// Ordered by how likely a repeat is to have a second effect, least likely first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum WriteKind {
     /// An update, upsert, delete or procedure call, which may be idempotent.

@@ -31,12 +31,13 @@ impl Access {
 
         // The action comes last, as in `/orders/search`, `/orders:search` or `/orders.search`.
         let last_segment = path.trim_end_matches('/').rsplit(['/', ':', '.']).next().unwrap_or_default();
-        let words = words::split(last_segment);
-        let is_read = words.first().is_some_and(|verb| words::list_contains(READ_ENDPOINTS, verb))
+        let action = words::split(last_segment);
+        // `/find_or_create` starts like a read, but writes.
+        let is_read = action.first().is_some_and(|verb| words::list_contains(READ_ENDPOINTS, verb))
             && !Self::name_writes(last_segment);
-        let is_login = (words == ["token"] && path.contains("auth"))
-            || words.last().is_some_and(|last| words::list_contains("login signin logout", last))
-            || words == ["sign", "in"];
+        let is_login = (action == ["token"] && path.contains("auth"))
+            || action.last().is_some_and(|last| words::list_contains("login signin logout", last))
+            || action == ["sign", "in"];
         if is_read || is_login { Self::Read } else { Self::MayWrite }
     }
 
@@ -44,6 +45,7 @@ impl Access {
     pub(in crate::import) fn of_payload(payload: &Value) -> Option<Self> {
         if let Some(query) = payload["query"].as_str().filter(|query| query.contains('{')) {
             let mut names = query.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+            // `#` starts a GraphQL comment.
             let is_query = ["{", "query", "fragment", "#"].iter().any(|start| query.trim_start().starts_with(start));
             return Some(if is_query && !names.any(|name| name == "mutation") { Self::Read } else { Self::MayWrite });
         }

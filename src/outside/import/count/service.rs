@@ -31,7 +31,7 @@ enum Judgement {
 
 /// Completes the effects of a task's deliveries, and sets the task's number of uncertain effects.
 pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Coverage) {
-    let mut known_effects = review_logged_effects(task);
+    let mut known_effects = review_existing_effects(task);
 
     let mut presumed_replays = 0_usize;
     for call in &mut task.calls {
@@ -81,10 +81,11 @@ pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Cove
 
 /// Collects the effects that the deliveries already have. A second effect under one key becomes uncertain if its only
 /// evidence is a status code, because the service may have replayed that status.
-fn review_logged_effects(task: &mut Task) -> KnownEffects {
+fn review_existing_effects(task: &mut Task) -> KnownEffects {
     let mut known_effects = KnownEffects::default();
     for call in &mut task.calls {
         for delivery in call.deliveries.iter_mut().filter(|delivery| !delivery.effect_times.is_empty()) {
+            // A delivery has an inferred effect if the service called another service, and that call succeeded.
             if delivery.source == Some(Source::Inferred) && known_effects.has_key(&call.key) {
                 delivery.effect_times.clear();
                 delivery.uncertain_effects += 1;
@@ -117,6 +118,7 @@ fn judge_success(
     let is_message = delivery.consumer.is_some();
     match source {
         Source::Observed if is_idempotent || may_be_recognised => Judgement::PresumedReplay,
+        // Another delivery wrote, and nothing explains why this one did not. The log may lack its write.
         Source::Observed => Judgement::Uncertain,
         Source::Inferred if is_idempotent => Judgement::IdempotentRepeat,
         Source::Inferred if may_be_recognised || is_message => Judgement::Uncertain,
@@ -131,7 +133,8 @@ fn judge_failure(status: Option<u16>, delivery_count: usize, source: Source) -> 
         return Judgement::NoEffect;
     }
     let may_have_effect = match status {
-        // A redirect may lead to the result, or to a login page. It raises doubt only as the call's sole delivery.
+        // A redirect may lead to the result, or to a login page. If the call has other deliveries, the client is
+        // assumed to have followed it, and those are judged instead.
         Some(301 | 302) => delivery_count == 1,
         Some(status) => !failure::is_rejection(status),
         None => true,

@@ -18,6 +18,7 @@ pub enum Form {
     Har,
     #[strum(to_string = "lines of events")]
     Lines,
+    /// A run that the lab or the simulator saved.
     #[strum(to_string = "a record")]
     Record,
 }
@@ -91,6 +92,7 @@ impl Call {
 pub enum End {
     Answered(u16),
     TimedOut,
+    /// The connection failed.
     Broke,
 }
 

@@ -20,8 +20,10 @@ pub(super) fn how_to_settle(kind: FindingKind, task: &Task, weakest_link: Option
         // The calls may be two tasks.
         Some(Link::NewId) => format!("{check}, unless the two IDs name different tasks."),
         Some(Link::Reworded) => format!("{check}, unless the changed arguments make these two tasks."),
+        // Nothing shows whether the later call is a retry.
         Some(Link::Possible) => "Pass --task-field with an attribute or argument that identifies the task.".to_owned(),
-        // The calls are certainly one task, so only the number of effects is in doubt.
+        // The calls are certainly one task, so only the number of effects is in doubt. With an `effect_source`, the log
+        // has some evidence of effects, and `--effect` says which spans count.
         _ if task.effect_source.is_some() => "Pass --effect to name the span that shows the write.".to_owned(),
         _ if task.is_tool => format!("{check}. If the call is safe to repeat, pass --read-tool."),
         _ => format!("{check}, or import its spans too."),

@@ -4,7 +4,7 @@ use retryscope_core::model::Text;
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
-use super::{ChangedArgument, FindingCall, LISTED_MAX};
+use super::{ChangedArgument, FindingCall, ITEMS_PER_FINDING_MAX};
 
 /// A shorter value is shown whole.
 const VALUE_CHARS: usize = 80;
@@ -23,7 +23,7 @@ pub(super) fn between_consecutive(calls: &[FindingCall]) -> Vec<ChangedArgument>
 
 /// Adds the differences at or below `path`, such as `customer.name`. A value is `None` if its call lacks that argument.
 fn collect_changes(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &mut Vec<ChangedArgument>) {
-    if before == after || changes.len() >= LISTED_MAX {
+    if before == after || changes.len() >= ITEMS_PER_FINDING_MAX {
         return;
     }
     if let (Some(Value::Object(before)), Some(Value::Object(after))) = (before, after) {

@@ -11,7 +11,7 @@ use crate::import::ImportError;
 
 /// How many bytes are inspected to recognise a format.
 const HEAD_BYTES: u64 = 512;
-/// How often a file may have been compressed.
+/// How many times a file may have been compressed.
 const LAYERS_MAX: usize = 2;
 const GZIP_SIGNATURE: &[u8] = b"\x1F\x8B";
 const UTF8_BOM: &[u8] = b"\xEF\xBB\xBF";
@@ -73,6 +73,7 @@ fn rejoin(head: Vec<u8>, rest: impl Read) -> impl Read {
 /// Refuses text that does not start like JSON, unless it is a log behind a banner or a damaged line.
 fn require_json(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, DecodeError> {
     if let Some(format) = unsupported::by_first_bytes(&head) {
+        // The text does not start like JSON.
         if !format.may_be_preamble() {
             return Err(DecodeError::Unsupported(format));
         }
@@ -82,6 +83,7 @@ fn require_json(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, D
         }
         let has_json_line = head.windows(2).any(|pair| matches!(pair, [b'\n' | b'\r', b'{' | b'[']));
         if !has_json_line {
+            // The text names tool calls, but no line of it is JSON.
             return Err(DecodeError::Unsupported(UnsupportedFormat::UNREAD_CALLS));
         }
     }

@@ -1,4 +1,4 @@
-//! Typed access to the members of a record, with errors that name the member.
+//! Typed access to the members of a log entry, with errors that name the member.
 
 use retryscope_core::model::json::{Error, described};
 use retryscope_core::model::text::capital;
@@ -116,7 +116,7 @@ fn parse_integer(value: &Value) -> Option<u64> {
     if float.fract() == 0.0 { format!("{float:.0}").parse().ok() } else { None }
 }
 
-/// Converts an OTLP `AnyValue`, such as `{"intValue": "3"}`, to plain JSON. Other values are returned as they are.
+/// Converts an OTLP `AnyValue`, such as `{"intValue": "3"}`, to plain JSON. A value that is not an object is unchanged.
 fn unwrap_any_value(value: Value) -> Value {
     let Value::Object(typed) = value else { return value };
     typed.into_iter().next().map_or(Value::Null, |(kind, value)| otlp_value_to_json(&kind, value))

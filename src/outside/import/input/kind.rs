@@ -9,7 +9,7 @@ use crate::import::transcript::unread::{CALL_KEYS, has_call_keys};
 /// The members that hold OTLP resources and scopes.
 const GROUP_KEYS: &str = "resourceSpans resource_spans batches scopeSpans scope_spans instrumentationLibrarySpans \
     instrumentation_library_spans";
-/// The members under which other formats keep their records. Both lists are separated by spaces.
+/// The members under which other formats keep their records. Spaces separate the names.
 const CONTAINER_KEYS: &str = "data result results log trace traces observations runs post patch messages traj \
     trajectory trajectories simulations input output items history contents conversation conversations request body";
 
@@ -18,6 +18,7 @@ pub(in crate::import) enum RecordKind {
     /// An OTLP or Jaeger span.
     Span,
     ZipkinSpan,
+    /// Known only by its place under `entries`, and never by its keys.
     HarEntry,
     /// A line of retryscope's own event log format.
     Event,
@@ -40,6 +41,11 @@ pub(super) enum Expected {
 }
 
 impl Expected {
+    /// A member such as `spans` marks a log even if it is empty, whereas any file may have `data`.
+    pub(super) const fn implies_log(self) -> bool {
+        matches!(self, Self::SpanGroups | Self::Records(_))
+    }
+
     /// What the member named `key` is expected to hold. `None` if no known format keeps records there.
     pub(super) fn under(key: &str) -> Option<Self> {
         match key {

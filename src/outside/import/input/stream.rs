@@ -124,8 +124,8 @@ impl<R: Read> JsonStream<R> {
         self.peek()?.ok_or(StreamError::Truncated)
     }
 
-    /// Consumes the opening bracket of an array or object, and returns whether an element or member follows. If none
-    /// does, it also consumes the `closing` bracket.
+    /// Consumes the opening bracket that the caller has peeked, and returns whether an element or member follows. If
+    /// none does, it also consumes the `closing` bracket.
     pub(super) fn enter(&mut self, closing: u8) -> Result<bool, StreamError> {
         self.advance(1);
         let is_empty = self.peek_required()? == closing;
@@ -187,7 +187,8 @@ impl<R: Read> JsonStream<R> {
         self.parse_leniently()
     }
 
-    /// Like [`Self::value`], but faster for an OTLP span.
+    /// Like [`Self::value`], but faster for an OTLP span, whose attributes [`FlatSpan`] reads without building their
+    /// wrapper objects. It knows only the usual spelling, so any other falls back to `value`.
     pub(super) fn span(&mut self) -> Result<Value, StreamError> {
         match self.peek_value() {
             Ok((FlatSpan(members), length)) => {
@@ -238,7 +239,8 @@ impl<R: Read> JsonStream<R> {
     fn peek_value<T: DeserializeOwned>(&mut self) -> Result<(T, usize), StreamError> {
         self.fill(LOOKAHEAD_BYTES)?;
 
-        // Fast path: a value that ends within `SAFE_BYTES` cannot exceed the size limit, so one pass is enough.
+        // Fast path: a value that ends within `SAFE_BYTES` is too short to exceed the limits of `json_size` on objects
+        // and values, so one pass is enough. It must end before the slice does, or it may be a number that was cut off.
         let start = &self.unread()[..self.unread().len().min(SAFE_BYTES)];
         let mut values = serde_json::Deserializer::from_slice(start).into_iter();
         match values.next() {
@@ -247,7 +249,7 @@ impl<R: Read> JsonStream<R> {
             _ => {}
         }
 
-        // The value may be longer, so its size is checked before it is built.
+        // The value may be longer, so its objects and values are counted before it is built.
         let length = self.buffer_value()?;
         let text = &self.unread()[..length];
         if json_size::is_too_large(text) {

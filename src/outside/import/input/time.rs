@@ -9,7 +9,8 @@ pub(in crate::import) const MILLISECOND_NS: u64 = 1_000_000;
 pub(in crate::import) const SECOND_NS: u64 = 1_000_000_000;
 /// The latest accepted time, in 2262. The sum of two such times cannot overflow.
 pub(in crate::import) const LATEST_NS: u64 = i64::MAX.unsigned_abs();
-/// A timestamp below this counts seconds. The limit is in the year 5138 as seconds, and in 1973 as milliseconds.
+/// A timestamp below this counts seconds. Read as seconds, this number is the year 5138. Read as milliseconds, it is
+/// 1973.
 const SECONDS_LIMIT: u64 = 100_000_000_000;
 
 pub(in crate::import) const TIMESTAMP_EXAMPLE: &str = "an ISO 8601 time from 1970 on, such as 2026-03-01T12:00:00.250Z";
@@ -88,9 +89,10 @@ impl UnitlessTime {
         reason = "the fraction is below 1, and a unit is at most a second"
     )]
     pub(in crate::import) fn to_ns(self, unit_ns: u64) -> Option<u64> {
-        // A float holds a date only to about a microsecond. Its further digits would make 30 s into 29.9999998 s.
-        let step_ns = if self.is_date_in(unit_ns) { MICROSECOND_NS } else { 1 };
-        let fraction_ns = (self.fraction * unit_ns as f64 / step_ns as f64).round() as u64 * step_ns;
+        // A float holds a date only to about a microsecond. Its further digits would turn a gap of 30 s between two
+        // dates into 29.9999998 s.
+        let precision_ns = if self.is_date_in(unit_ns) { MICROSECOND_NS } else { 1 };
+        let fraction_ns = (self.fraction * unit_ns as f64 / precision_ns as f64).round() as u64 * precision_ns;
         self.whole.checked_mul(unit_ns)?.checked_add(fraction_ns).filter(|ns| *ns <= LATEST_NS)
     }
 }

@@ -39,7 +39,7 @@ enum Category {
 }
 
 impl UnsupportedFormat {
-    /// A text that [mentions calls](mentions_calls), but has no record.
+    /// A text that [mentions calls](mentions_calls), but has no entry that can be read.
     pub(in crate::import) const UNREAD_CALLS: Self = Self {
         category: Category::UnreadCalls,
         found: "tool calls in a format that is not read",
@@ -54,8 +54,8 @@ impl UnsupportedFormat {
         advice: "add the file exporter to the collector's traces pipeline",
     };
 
-    /// Whether the file may have tool calls that were not read, as an archive may. Skipping it could hide a duplicate.
-    pub(in crate::import) const fn may_hide_calls(self) -> bool {
+    /// Such a file is reported even without another sign of a log, because skipping it could hide a duplicate.
+    pub(in crate::import) const fn is_packed_or_mentions_calls(self) -> bool {
         matches!(self.category, Category::Packed | Category::UnreadCalls)
     }
 
@@ -64,8 +64,8 @@ impl UnsupportedFormat {
         self.category == Category::Unidentified
     }
 
-    /// Whether the format may hold calls.
-    pub(in crate::import) fn is_log(self) -> bool {
+    /// False only for a format that never has calls, such as metrics.
+    pub(in crate::import) fn can_hold_calls(self) -> bool {
         self.category != Category::NoLog
     }
 }

@@ -10,8 +10,9 @@
 //!  "version": 2}                                        skipped
 //! ```
 //!
-//! A member's name decides what its value is [`Expected`] to hold. Under `spans`, for example, every object is a
-//! record. If the name leaves that open, the object's own keys decide.
+//! A member's name decides what its value is [`Expected`] to hold: `Records` under `spans`, OTLP's containers
+//! (`SpanGroups`) under `resourceSpans`, and `Anything` under `data`. For `Anything`, and for a whole `Document`, an
+//! object's own keys decide whether it is a record.
 
 mod documents;
 
@@ -55,17 +56,17 @@ pub(in crate::import) trait Sink {
     fn skipped(&mut self, member: &Value);
 
     /// The number of spans so far.
-    fn span_count(&self) -> usize;
+    fn kept_span_count(&self) -> usize;
 
     /// Takes the metadata of a container that has ended, such as the service name for the spans from `first_span` on.
     fn end_container(&mut self, id: usize, first_span: usize, metadata: Map<String, Value>) -> Result<(), ImportError>;
 
-    /// Takes the numbers of lines that are not JSON. The spans from index `first_span` on came from those lines. Their
-    /// container may not have ended, so they may lack the service name in its metadata.
+    /// Takes the line numbers of text that is not JSON. The spans from index `first_span` on came from those lines.
+    /// Their container may not have ended, so they may lack the service name in its metadata.
     fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize);
 
     /// Notes that the file is meant to be a log, even if no record follows.
-    fn expect_records(&mut self);
+    fn mark_as_log(&mut self);
 }
 
 /// What a walk found besides records.
@@ -134,8 +135,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         if self.depth > DEPTH_MAX {
             return Err(error_at(self.stream.position(), format!("found more than {DEPTH_MAX} levels of nesting")));
         }
-        if matches!(expected, Expected::SpanGroups | Expected::Records(_)) {
-            self.sink.expect_records();
+        if expected.implies_log() {
+            self.sink.mark_as_log();
         }
 
         self.depth += 1;
@@ -179,7 +180,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
     fn read_record_or_container(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         // A member that holds records may be most of the file, so the look-ahead may stop there.
-        let keys = self.stream.peek_keys(|key| Expected::under(key).is_some())?;
+        let may_stop_at = |key: &str| Expected::under(key).is_some();
+        let keys = self.stream.peek_keys(may_stop_at)?;
         if let Some(kind) = record_kind(&keys, expected) {
             return self.read_record(kind);
         }
@@ -204,8 +206,9 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         }
 
         // `{"messages": []}` and `{"spans": [], "total": 0}` have no records, but their formats are known.
-        let is_empty_container = keys.iter().all(|key| Expected::under(key).is_some())
-            || keys.iter().any(|key| matches!(Expected::under(key), Some(Expected::SpanGroups | Expected::Records(_))));
+        let has_only_known_keys = keys.iter().all(|key| Expected::under(key).is_some());
+        let is_empty_container =
+            has_only_known_keys || keys.iter().filter_map(|key| Expected::under(key)).any(Expected::implies_log);
         if expected == Expected::Document && !is_empty_container && self.format_problems.unrecognised.is_none() {
             let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
             let message = format!(
@@ -224,7 +227,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     fn read_container(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         let outer = self.container;
         self.enter_container();
-        let first_span = self.sink.span_count();
+        let first_span = self.sink.kept_span_count();
         let path_length = self.path.len();
         let separator = if slot == Slot::Document { "" } else { "." };
 
@@ -272,6 +275,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
     fn read_record(&mut self, kind: RecordKind) -> Result<(), StreamError> {
         let position = self.stream.position();
+        // Spans have their own parser only for speed.
         let value = if kind == RecordKind::Span { self.stream.span()? } else { self.stream.value()? };
         let Value::Object(record) = value else { return Ok(()) };
         self.record_count += 1;

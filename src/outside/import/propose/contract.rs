@@ -53,6 +53,7 @@ impl Proposal {
             self.rename_contract();
             self.infer_from_key_reuse(&reuse);
         } else if task.deliveries().any(|delivery| delivery.is_replay) {
+            // A run that the lab or the simulator saved states its replays. In other logs, they may be guesses.
             let certainty = if task.format == Format::Record { Certainty::Observed } else { Certainty::Inferred };
             self.explain("contract", "keyed", certainty, "a repeated request had no new effect");
         } else {

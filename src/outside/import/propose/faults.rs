@@ -99,10 +99,10 @@ impl CallEvidence<'_> {
 
     fn request_delivery(&self) -> RequestDelivery {
         let call = self.call;
-        let Some(first) = self.first_delivery else { return self.request_without_arrival() };
+        let Some(first) = self.first_delivery else { return self.request_by_client_outcome() };
         // A reset without an effect is simulated on the request, even if the service logged an arrival.
         if self.is_known_to_have_no_effect() && call.outcome() == Some(Outcome::Reset) {
-            return self.request_without_arrival();
+            return self.request_by_client_outcome();
         }
 
         // Several arrivals are simulated as evenly spaced copies.
@@ -119,8 +119,7 @@ impl CallEvidence<'_> {
         RequestDelivery::Once(delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed))
     }
 
-    /// Judges the request by how the call ended for the client.
-    fn request_without_arrival(&self) -> RequestDelivery {
+    fn request_by_client_outcome(&self) -> RequestDelivery {
         if self.call.outcome() == Some(Outcome::NotSent) {
             return RequestDelivery::Refused;
         }
@@ -144,8 +143,9 @@ impl CallEvidence<'_> {
         let strategy = &self.baseline.strategy;
         let delay = rounded(effect_at.saturating_sub(self.call.sent_at + processing.as_ms() * MILLISECOND_NS));
 
-        // If the log shows two requests racing, the simulated ones must race too. This request must then arrive no
-        // later than halfway through the processing of the retry.
+        // The baseline has `BothRun` if the log shows two requests racing, so the simulated ones must race too. This
+        // request must then arrive no later than halfway through the processing of the retry, measured from when this
+        // call was sent.
         let middle_of_retry =
             strategy.timeout + strategy.backoff.first + latency + SimDuration::ms(processing.as_ms() / 2);
         let must_race = self.next_sent_at.is_some() && self.baseline.contract.in_progress == InProgress::BothRun;

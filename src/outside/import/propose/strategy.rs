@@ -182,7 +182,8 @@ impl Proposal {
                 Some(Report::UnknownEscalate) => Reaction::Escalate,
                 _ => Reaction::Fail,
             };
-            *(setting.field)(&mut self.scenario.strategy) = reaction;
+            let field = (setting.field)(&mut self.scenario.strategy);
+            *field = reaction;
             self.explain(
                 setting.path,
                 unquoted_text(&json!(reaction)),
@@ -219,6 +220,7 @@ fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
     }
     if task.calls.iter().all(|call| call.key == Key::Absent) {
         return match task.format {
+            // A run that the lab or the simulator saved lists its keys. Other logs may leave them out.
             Format::Record => (KeyPolicy::None, Certainty::Observed, "no call has a key"),
             _ => (KeyPolicy::None, Certainty::Inferred, "no key was logged; --key-attribute names another field"),
         };

@@ -100,6 +100,7 @@ impl Event {
     fn parse(mut item: Item, line: usize, options: &TrackedOptions) -> Result<Self, Error> {
         const KINDS: &str = "sent, received, effect, replied, answered, timed-out, broke or reported";
         let name = item.text("event")?;
+        // For example, " Sent." is read as "sent".
         let kind = keyword(&spelling::unified(&name)).to_lowercase().parse();
         let kind = kind.map_err(|_| invalid("event", &name.into(), KINDS))?;
 
@@ -160,7 +161,7 @@ impl EventLog {
         self.events.len()
     }
 
-    /// Adds an event, and returns how many bytes of text it keeps.
+    /// Adds an event, and returns how many bytes of text it keeps beyond the fixed allowance for one event.
     pub(in crate::import) fn add(
         &mut self,
         members: Map<String, Value>,
@@ -292,6 +293,7 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
             });
         }
         let CollectedCall { call, task_field } = &mut calls[position];
+        // `task_name` identifies the value of the argument that `--task-field` names.
         *task_field = task_field.or(event.payload.task_name);
         apply_to_call(event, call);
     }

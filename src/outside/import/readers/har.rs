@@ -129,7 +129,8 @@ fn response_evidence(status: u16, headers: &Attributes, response: &mut Item) -> 
     // Two different bodies show two objects only if they have ids, such as `{"id": 17}` and `{"id": 18}`. A body
     // without an id is therefore left out of the evidence, and only decides the outcome.
     let has_id = payload::parse(body).is_some_and(|body| evidence::object_id(&body).is_some());
-    let mut evidence = evidence::Response::http(status, headers(), Some(if has_id { body } else { b"" }));
-    evidence.outcome = evidence::Response::http(status, headers(), Some(body)).outcome;
-    evidence
+    let outcome = evidence::Response::http(status, headers(), Some(body)).outcome;
+    let mut facts = evidence::Response::http(status, headers(), Some(if has_id { body } else { b"" }));
+    facts.outcome = outcome;
+    facts
 }

@@ -13,8 +13,9 @@ const ERROR_FIELDS: [&str; 5] = ["event", "message", "error", "error.kind", "err
 pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
     let mut span = Item(members);
     let id = SpanId { trace: hex_id(span.text("traceID")?), span: hex_id(span.required_text("spanID", "hex digits")?) };
-    let start = microseconds(&mut span, "startTime")?.ok_or_else(|| missing("startTime", "microseconds since 1970"))?;
-    let duration = microseconds(&mut span, "duration")?.ok_or_else(|| missing("duration", "microseconds"))?;
+    let start =
+        micros_as_nanos(&mut span, "startTime")?.ok_or_else(|| missing("startTime", "microseconds since 1970"))?;
+    let duration = micros_as_nanos(&mut span, "duration")?.ok_or_else(|| missing("duration", "microseconds"))?;
     // A span names its service, or has a process id such as `p1`, which the caller later replaces with the name.
     let inline_service = span.object("process")?.text("serviceName")?;
     let mut record = SpanRecord {
@@ -73,6 +74,6 @@ fn add_logs(record: &mut SpanRecord, logs: Vec<Item>) -> Result<(), Error> {
 }
 
 /// A member in microseconds, as nanoseconds. A value too large for that is refused later, as a time out of range.
-pub(super) fn microseconds(span: &mut Item, name: &str) -> Result<Option<u64>, Error> {
+pub(super) fn micros_as_nanos(span: &mut Item, name: &str) -> Result<Option<u64>, Error> {
     Ok(span.integer(name)?.map(|microseconds| microseconds.saturating_mul(1_000)))
 }

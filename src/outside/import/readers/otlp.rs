@@ -69,6 +69,7 @@ pub(in crate::import) fn hex_id(mut id: String) -> String {
 pub(super) fn copy_event_attributes(attributes: &mut Attributes, event_name: &str, event: Attributes) {
     for (name, value) in event {
         let name = match name.as_str() {
+            // On the span, `content` would say nothing, so the attribute takes the event's name.
             "content" if event_name == ARGUMENTS_EVENT => ARGUMENTS_EVENT.to_owned(),
             _ if name.starts_with("exception.") => name,
             _ => continue,
@@ -89,7 +90,7 @@ fn is_error(code: &str) -> Result<bool, Error> {
 
 /// The service name in a resource.
 pub(in crate::import) fn service_name(resource: Value) -> Result<Option<String>, Error> {
-    // The wrapper makes an error name the member `resource`.
+    // Wrap it, so that error paths start with `resource`.
     let mut container = Item(Map::from_iter([("resource".to_owned(), resource)]));
     let attributes = container.object("resource")?.attributes("attributes")?;
     let name = attributes.into_iter().find(|(name, _)| name == "service.name");

@@ -98,7 +98,7 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
     tasks
 }
 
-/// `None` if the agent made no call.
+/// All of an agent's calls as one provisional task, for [`split_by_operation`]. `None` if the agent made no call.
 fn read_agent(trace: &Trace, agent: AgentId) -> Option<Task> {
     let (tool, _) = trace.tool_call_of(agent);
     let mut task = Task::new(Format::Record, tool.into(), Vec::new());
@@ -216,7 +216,8 @@ impl Reader<'_> {
                     arguments: (!arguments.is_empty()).then(|| Arc::new(Arguments::from_payload(arguments.clone()))),
                     // Two calls in a row within one attempt mean that the HTTP library sent the request again.
                     is_transport_retry: previous.is_some_and(|previous| previous + 1 == index),
-                    // Each later call certainly belongs with the first, as if the log had named their task.
+                    // A simulated agent's calls are certainly one task, as if the log had named it.
+                    // `split_by_operation` regroups those of a real client.
                     link: (index > 0).then_some(Link::Name),
                     ..Call::default()
                 });
@@ -229,7 +230,7 @@ impl Reader<'_> {
                     delivery.is_response_lost = is_lost;
                 }
             }
-            // A read before the first call does not check on it.
+            // A read before the first call is not a check for that call's effect.
             Payload::Lookup { .. } if !self.task.calls.is_empty() => {
                 self.lookup_by_message.insert(message.id, self.task.lookups.len());
                 // A later event replaces `Nothing` if the lookup fails or finds an effect.

@@ -3,7 +3,7 @@
 use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
-use super::jaeger::microseconds;
+use super::jaeger::micros_as_nanos;
 use super::otlp::hex_id;
 use crate::import::input::item::Item;
 use crate::import::spans::record::{SpanId, SpanKind, SpanRecord};
@@ -12,14 +12,14 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
     let mut span = Item(members);
     let id = SpanId { trace: hex_id(span.text("traceId")?), span: hex_id(span.required_text("id", "16 hex digits")?) };
     // The timestamp is optional. A span without one starts at 0 here, and `SpanTree` gives it a time later.
-    let start = microseconds(&mut span, "timestamp")?.unwrap_or_default();
+    let start = micros_as_nanos(&mut span, "timestamp")?.unwrap_or_default();
     let mut record = SpanRecord {
         parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentId")?) },
         id,
         service: span.object("localEndpoint")?.text("serviceName")?,
         name: span.text("name")?,
         start,
-        end: microseconds(&mut span, "duration")?.map(|duration| start.saturating_add(duration)),
+        end: micros_as_nanos(&mut span, "duration")?.map(|duration| start.saturating_add(duration)),
         attributes: span.attributes("tags")?,
         ..SpanRecord::default()
     };

@@ -16,7 +16,8 @@ use std::sync::Arc;
 use retryscope_core::model::{AgentId, ArgsId, Scenario, TaskId, Text, Time, key};
 use retryscope_core::trace::observed::Observed;
 use retryscope_core::trace::{
-    ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Payload, Recorder as _, Response, Trace,
+    ChargeId, Delivery as MessageFate, Event, EventKind, Key, Message, MessageId, Payload, Recorder as _, Response,
+    Trace,
 };
 
 use super::{ONE_WAY_MIN_NS, ROUND_TRIP_MIN_NS, ReceivedResponse, received_response, refusal, scenario_args};
@@ -164,6 +165,9 @@ impl<'a> TraceBuilder<'a> {
     }
 
     /// Adds a call's requests and notes their commits. Returns their responses.
+    ///
+    /// The clocks may disagree, so times are clamped to this order: the client sends, the request arrives, the service
+    /// commits, the service responds, the client receives.
     fn add_requests(&mut self, index: usize) -> Vec<PendingResponse> {
         let call = &self.task.calls[index];
         let received = received_response(call);
@@ -183,14 +187,14 @@ impl<'a> TraceBuilder<'a> {
             // If the service did not log the time or the status of its response, the client's log supplies it.
             let responded_at = delivery.responded_at.or(received_at).map(|at| during_call(at).max(arrived_at));
             let outcome = delivery.status.map(Outcome::Status).or(own_response.map(|response| response.outcome));
-            if let (Some(sent_at), Some(outcome)) = (responded_at, outcome) {
+            if let (Some(responded_at), Some(outcome)) = (responded_at, outcome) {
                 responses.push(PendingResponse {
                     call: index,
                     request,
                     is_from_service: true,
                     is_replay: delivery.is_replay,
                     outcome,
-                    sent_at,
+                    sent_at: responded_at,
                     arrives_at: received_at,
                 });
             }
@@ -223,7 +227,7 @@ impl<'a> TraceBuilder<'a> {
     fn add_message(&mut self, at: u64, phase: Phase, arrives_at: Option<u64>, payload: Payload) -> MessageId {
         let id = MessageId::from_index(self.message_count);
         self.message_count += 1;
-        let delivery = arrives_at.map_or(Delivery::Lost, |at| Delivery::Arrives(self.trace_time(at)));
+        let delivery = arrives_at.map_or(MessageFate::Lost, |at| MessageFate::Arrives(self.trace_time(at)));
         let message = Message { id, agent: AgentId::default(), sent_at: self.trace_time(at), delivery, payload };
         self.add_event(at, phase, EventKind::Sent(message));
         id
@@ -391,6 +395,7 @@ impl<'a> TraceBuilder<'a> {
         self.trace.observe(Observed {
             ledger_known: self.task.effect_visibility.gives_verdict(),
             report_known: self.task.report.is_some(),
+            // A log does not state the service's contract.
             promise_known: false,
             unseen: self.half_logged,
             notes: self.task.notes.iter().map(|note| Text::new(note)).collect(),

@@ -1,6 +1,7 @@
 //! Turns a command's arguments into named fields, so that two commands can be compared like two tool calls.
 //!
-//! For example, `--to ann --timeout 5 note.txt` becomes `{"to": "ann", "operand": "note.txt"}`.
+//! For example, `--to ann --timeout 5 note.txt` becomes `{"to": "ann", "operand": "note.txt"}`. The timeout is dropped,
+//! because a retry may wait longer.
 
 use serde_json::{Map, Value};
 
@@ -12,7 +13,7 @@ use crate::evidence::{fields, words};
 const ATTEMPT_OPTIONS: &str = "--max-time --connect-timeout --timeout --request-timeout --retry --retry-delay \
     --cli-read-timeout --cli-connect-timeout --output --jq";
 /// These are ignored too, and take no value.
-const VERBOSITY_OPTIONS: &str = "-v -vv -q --silent --quiet --verbose --debug --";
+const IGNORED_FLAGS: &str = "-v -vv -q --silent --quiet --verbose --debug --";
 
 /// The field for an argument that belongs to no option.
 const OPERAND: &str = "operand";
@@ -21,9 +22,9 @@ const OPERAND: &str = "operand";
 #[derive(Debug, Default)]
 pub(super) struct Identity {
     pub fields: Map<String, Value>,
-    /// The idempotency key. It is not among the fields, because a retry may change it.
+    /// The idempotency key. A retry may change it, so it is left out of `fields`, unless it is in a request's body.
     pub key: Option<String>,
-    /// The header or option that held the key. `None` for a key in a request's body, which keeps its field.
+    /// The header or option that held the key. `None` for a key in a request's body.
     pub key_name: Option<String>,
 }
 
@@ -31,7 +32,7 @@ impl Identity {
     /// An option is assumed to take the next word as its value, unless that is an option too.
     pub(super) fn of_arguments(arguments: &[String]) -> Self {
         let mut identity = Self::default();
-        let mut arguments = arguments.iter().filter(|word| !is_verbosity_option(word)).peekable();
+        let mut arguments = arguments.iter().filter(|word| !is_ignored_flag(word)).peekable();
         while let Some(word) = arguments.next() {
             if !is_option(word) {
                 identity.add_argument(OPERAND, word);
@@ -84,8 +85,8 @@ fn is_option(word: &str) -> bool {
     word.starts_with('-') && !word.starts_with("- ")
 }
 
-pub(super) fn is_verbosity_option(word: &str) -> bool {
-    words::list_contains(VERBOSITY_OPTIONS, word)
+pub(super) fn is_ignored_flag(word: &str) -> bool {
+    words::list_contains(IGNORED_FLAGS, word)
 }
 
 /// JSON objects and arrays are parsed, so that their spacing and order do not matter.

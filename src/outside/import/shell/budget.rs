@@ -1,4 +1,5 @@
-//! Keeps the work for a command line in proportion to its length.
+//! Keeps the work for a command line in proportion to its length. Expanding a variable copies text, and a nested `bash
+//! -c` reads text again, so a short line could otherwise take very long.
 
 use crate::import::limit::GROWTH_MAX;
 

@@ -26,7 +26,7 @@ const COMPUTED_KEY: &str = "$unknown";
 /// The write that the code makes without starting another program. `literals` are its [`string_literals`].
 pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -> Option<ProgramWrite> {
     let calls: Vec<&str> = called_names(code).filter(|name| !words::list_contains(HARMLESS_CALLS, name)).collect();
-    let is_write = (sends_post(code, &calls, literals) && !posts_only_read(literals))
+    let is_write = (sends_post(code, &calls, literals) && !are_all_posts_reads(literals))
         || calls_method(&calls, CREATING_METHODS)
         || writes_rows(code, &calls, literals)
         || calls_writing_tool(&calls)
@@ -120,7 +120,7 @@ fn sends_post(code: &str, calls: &[&str], literals: &[String]) -> bool {
     if names_post && (code.contains("method") || calls_method(calls, "request")) {
         return true;
     }
-    // Python's `urlopen` posts if it is given a body.
+    // Python's `urlopen` posts if it is given a body: `data=...`, or a bytes literal such as `b'a=1'`.
     calls_method(calls, "urlopen") && (code.contains("data=") || code.contains("b'"))
 }
 
@@ -137,7 +137,8 @@ fn calls_writing_tool(calls: &[&str]) -> bool {
     tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(|access| access >= Access::MayWrite))
 }
 
-/// Whether the first function that is named like `create_issue` comes from a library.
+/// Whether the first function that is named like `create_issue` comes from a library. As a heuristic, later ones are
+/// not examined.
 fn calls_library_creator(code: &str, calls: &[&str]) -> bool {
     let mut functions = calls.iter().filter_map(|call| call.rsplit('.').next());
     let Some(name) = functions.find(|function| access::creates_remote_object(function)) else { return false };
@@ -170,7 +171,7 @@ fn called_names(code: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Whether the `POST` requests only read. GraphQL documents decide that, or else URLs such as `/search`.
-fn posts_only_read(literals: &[String]) -> bool {
+fn are_all_posts_reads(literals: &[String]) -> bool {
     let mut urls = literals.iter().filter(|literal| literal.contains("://")).peekable();
     if urls.peek().is_none() {
         return false;
@@ -179,6 +180,7 @@ fn posts_only_read(literals: &[String]) -> bool {
     let documents: Vec<&str> = literals.iter().map(String::as_str).filter(|text| is_graphql(text)).collect();
     match query::body_access(&json!({ "query": documents.join("\n") })) {
         Some(access) => access == Access::Read,
+        // The code has no GraphQL document.
         None => urls.all(|url| query::request_access("POST", url, &Value::Null) == Access::Read),
     }
 }

@@ -29,7 +29,8 @@ enum Client {
     GitApi,
     Httpie,
     Wget,
-    Other,
+    /// Such as `Invoke-RestMethod`, or `Wget` with a capital. Its short options are read like curl's.
+    PowerShell,
 }
 
 impl Client {
@@ -39,15 +40,22 @@ impl Client {
             "wget" => Some(Self::Wget),
             "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GitApi),
             "http" | "https" | "xh" => Some(Self::Httpie),
-            _ if words::list_contains(CLIENTS_IN_ANY_CASE, &program.to_lowercase()) => Some(Self::Other),
+            _ if words::list_contains(CLIENTS_IN_ANY_CASE, &program.to_lowercase()) => Some(Self::PowerShell),
             _ => None,
         }
+    }
+
+    /// `curl -G -d a=1` sends its data as the query of a `GET`. The `G` in `-dname=Gus` is no option.
+    fn forces_get(self, word: &str, attached_value: Option<&str>) -> bool {
+        let is_cluster = self == Self::Curl && !word.starts_with("--");
+        let option_letters = &word[..word.len() - attached_value.map_or(0, str::len)];
+        word == "--get" || (is_cluster && option_letters.contains('G'))
     }
 
     /// Whether the short option with this letter takes a value.
     fn takes_value(self, letter: char) -> bool {
         let letters = match self {
-            Self::Curl | Self::GitApi | Self::Other => "XHdFouwmAbcerTxKEYyzUCD",
+            Self::Curl | Self::GitApi | Self::PowerShell => "XHdFouwmAbcerTxKEYyzUCD",
             Self::Httpie => "aAopPs",
             // wget reads `-nv` as `-n` with the value `v`.
             Self::Wget => "aABDeiIlnoOPQRtTUwX",
@@ -139,10 +147,7 @@ impl Request {
             }
 
             let (option, attached_value) = split_option(word, client);
-            // `curl -G -d a=1` sends its data as the query of a `GET`. The `G` in `-dname=Gus` is no option.
-            let is_cluster = client == Client::Curl && !word.starts_with("--");
-            let option_letters = &word[..word.len() - attached_value.map_or(0, str::len)];
-            if word == "--get" || (is_cluster && option_letters.contains('G')) {
+            if client.forces_get(word, attached_value) {
                 request.method.get_or_insert_with(|| "GET".to_owned());
             }
 
@@ -185,10 +190,10 @@ impl Request {
                     let pairs = form_urlencoded::parse(value.as_bytes());
                     self.body.extend(pairs.map(|(name, value)| (name.into_owned(), value.into())));
                 }
-                other => _ = self.body.insert(query::RAW_BODY.to_owned(), other),
+                other => _ = self.body.insert(query::RAW_BODY_MEMBER.to_owned(), other),
             },
             Part::Field => {
-                let (name, value) = value.split_once('=').unwrap_or((query::RAW_BODY, value));
+                let (name, value) = value.split_once('=').unwrap_or((query::RAW_BODY_MEMBER, value));
                 self.body.insert(name.to_owned(), value.into());
             }
             Part::WriteOut => {
@@ -208,7 +213,7 @@ impl Request {
         url.map_or("", String::as_str)
     }
 
-    /// `None` if the request is safe to repeat.
+    /// The write, with the [`Identity`] by which its retry is recognised. `None` if the request is safe to repeat.
     pub(super) fn into_write(self, program: &str) -> Option<ProgramWrite> {
         let method = self.method.as_deref().unwrap_or(if self.has_body { "POST" } else { "GET" });
         let url = self.url().to_owned();

@@ -1,7 +1,7 @@
 //! Finds the signs by which the output of a failed shell line shows that one of its commands never ran.
 //!
 //! In `cd app && make && echo built && curl ...`, curl has two *preconditions*: the shell enters `app`, and it prints
-//! "built". If the output has an error from `cd`, or lacks "built", no request was sent.
+//! the *marker* "built". If the output has an error from `cd`, or lacks "built", no request was sent.
 
 use std::sync::Arc;
 
@@ -74,6 +74,7 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         match command.words.as_slice() {
             [program, text] if program == "echo" && is_constant(text) => {
                 for_rest_of_chain.marker = Some(text.trim().into());
+                // After `&&`, even in `A=$(false) && echo a`, the `echo` may be skipped while the line goes on.
                 if command.follows == Separator::Sequence {
                     for_rest_of_line.marker.clone_from(&for_rest_of_chain.marker);
                 }

@@ -15,7 +15,7 @@
 mod service;
 
 use self::service::service_write;
-use super::arguments::{Identity, is_verbosity_option};
+use super::arguments::{Identity, is_ignored_flag};
 use super::syntax::{Command, Input};
 use super::wrappers::skip_options;
 use super::{ProgramKind, http};
@@ -39,7 +39,7 @@ const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund t
 /// Programs whose operands may be any word, so that `grep send log.txt` is not taken for a write.
 const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
     which type sed awk wc diff poetry uv conda docker podman kind";
-/// Further programs that search or change their standard input, and take any word for that.
+/// Further programs that search or change their standard input. In `findstr send < log.txt`, `send` is no verb.
 const FILTERS: &str = "findstr select-string sls jq yq tr fzf read sort uniq less more";
 /// Clients of a service, and how many words their subcommands have at most.
 const SERVICE_CLIENTS: [(&str, usize); 3] =
@@ -115,8 +115,8 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
         Some(Input::File(path)) => write.identity.add("input file", base_name(path).into()),
         // In `render | mail ann`, a retry may produce the same message with another command than `render`. So the
         // commands before the pipe identify the write only if it has no arguments.
-        Some(Input::Output(commands)) if write.identity.fields.is_empty() => {
-            write.identity.add("input commands", commands.bits().into());
+        Some(Input::Output(fingerprint)) if write.identity.fields.is_empty() => {
+            write.identity.add("input commands", fingerprint.bits().into());
         }
         Some(Input::Output(_)) | None => {}
     }
@@ -182,7 +182,7 @@ fn write_of_input(command: &Command) -> Option<ProgramWrite> {
     let subcommand_start = match arguments[..verb_index].last() {
         None => verb_index,
         Some(noun) if !noun.starts_with('-') => verb_index - 1,
-        Some(option) if option.contains('=') || is_verbosity_option(option) => verb_index,
+        Some(option) if option.contains('=') || is_ignored_flag(option) => verb_index,
         // Any other option probably takes the verb as its value, as in `--method post`.
         Some(_) => return None,
     };
@@ -224,7 +224,7 @@ fn database_write(program: &str, arguments: &[String], input: Option<&str>) -> O
     // `RETURNING id` changes only the output, so a retry that adds it is the same write.
     let text = text.split(" RETURNING ").next().unwrap_or(&text);
     let mut identity = Identity::default();
-    // Text with spaces may be taken for prose, which a retry may reword. A changed statement is another write.
+    // Remove all whitespace, so that the statement is compared exactly, and not as prose that a retry may reword.
     identity.add("statement", text.split_whitespace().collect::<String>().trim_end_matches(';').into());
     let tool_kind = if program == "redis-cli" { ToolKind::Command } else { ToolKind::Sql };
     Some(ProgramWrite { tool_kind, ..ProgramWrite::new(program, Access::MayWrite, identity) })
@@ -300,8 +300,8 @@ fn is_http_or_database_client(program: &str) -> bool {
     words::list_contains("curl wget", program) || words::list_contains(DATABASE_CLIENTS, unversioned(program))
 }
 
-/// Whether some arguments of another program are certainly a client's write. `gh issue create` after `retry` is, but
-/// `gh aws` after `brew install` is not, although [`write_of`] assumes that an unknown subcommand may write.
+/// Whether some arguments of another program are certainly a client's write. Those in `retry gh issue create` are, but
+/// those in `brew install gh aws` are not, although [`write_of`] assumes that an unknown subcommand may write.
 pub(super) fn is_certain_write(words: &[String]) -> bool {
     let Some(path) = words.first().filter(|path| is_client(path)) else { return false };
     let write = write_of(&Command { words: words.to_vec(), ..Command::default() });

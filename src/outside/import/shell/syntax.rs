@@ -28,7 +28,7 @@ pub(super) enum Separator {
     /// `&&` after an assignment that starts a chain, as in `A=1 && curl ...`. Assignments are not kept as commands, so
     /// this marks `curl` as the start of the chain.
     AndAfterAssignment,
-    /// `||`, or anything that is not known.
+    /// `||`, or an unknown separator, because `||` promises the least about which commands ran.
     #[default]
     Or,
     Pipe,
@@ -140,7 +140,8 @@ impl Parser {
             match *token {
                 Token::Redirection(operator) => {
                     // In `mail < <(render)`, a second `<` comes in place of a file name. `render` is not parsed yet, so
-                    // the operator's fingerprint is a placeholder for its output.
+                    // the operator's fingerprint is a placeholder for its output. All such inputs therefore compare as
+                    // equal.
                     if pending_redirection == Some("<") {
                         command.input = Some(Input::Output(Fingerprint::of(operator)));
                     }
@@ -241,8 +242,8 @@ impl Command {
     /// The separator that the next command follows, if `operator` ends this command.
     fn separator_after(&self, operator: &str) -> Separator {
         let separator = Separator::of(operator);
-        let is_only_assignment = prefix_length(&self.words) == self.words.len();
-        if separator != Separator::And || !is_only_assignment {
+        let has_no_program = prefix_length(&self.words) == self.words.len();
+        if separator != Separator::And || !has_no_program {
             return separator;
         }
 

@@ -13,7 +13,8 @@ const OPERATORS: [&str; 21] = [
     "<<<", "<<-", "&>>", "<<", ">>", "<&", ">&", "<>", ">|", "&>", "&&", "||", "|&", ";;", "<", ">", "&", "|", ";",
     "(", ")",
 ];
-/// Replaces a `<` or `>` that redirects neither standard input nor standard output, as in `2>log`.
+/// Replaces a `<` or `>` that redirects neither standard input nor standard output, as in `2>log`. This operator is
+/// invented, and contains `<` so that it still counts as a redirection.
 const OTHER_STREAM: &str = "n<>";
 /// The characters that end an unquoted word.
 const WORD_ENDS: [char; 11] = [' ', '\t', '\r', '\n', '<', '>', '&', '|', ';', '(', ')'];
@@ -190,6 +191,7 @@ impl<'a> Tokenizer<'a> {
                 // Bash also accepts `EOF)`, with the end of a substitution on the delimiter's line.
                 let closes_substitution = self.depth > 0 && after_delimiter.starts_with(')');
                 if after_delimiter.trim().is_empty() || closes_substitution {
+                    // Continue just after the delimiter.
                     self.rest = &start[line.len() - after_delimiter.len()..];
                     return Ok(lines.join("\n"));
                 }

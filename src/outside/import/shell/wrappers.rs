@@ -140,7 +140,8 @@ fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
     Some(&arguments[position + 1..])
 }
 
-/// A client's write among the arguments of an unknown program, which is then taken for a wrapper: `retry curl ...`.
+/// Finds a client such as `curl` or `psql` that writes, among the arguments of an unknown program, which is then taken
+/// for a wrapper: `retry curl ...`.
 pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Limit> {
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };
     // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.
@@ -152,6 +153,7 @@ pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Li
 
     let mut clients_tried = 0;
     for (index, word) in arguments.iter().enumerate().skip(start) {
+        // The word may be a path with spaces, or a whole quoted command such as "curl -d a=1 URL".
         let names_client = programs::is_client(word) || word.split_whitespace().next().is_some_and(programs::is_client);
         if !names_client {
             continue;

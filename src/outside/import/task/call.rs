@@ -43,7 +43,7 @@ pub(in crate::import) struct Call {
     /// Why it belongs to the task. `None` for the first call.
     pub link: Option<Link>,
     /// Calls that certainly belong together, as under one key, share this number. A reworded call gets a new number,
-    /// because it may be another task.
+    /// because it may be another task. A call, its exact retry and a reworded retry thus form two parts.
     pub part: usize,
     /// Whether the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
@@ -100,8 +100,7 @@ impl Outcome {
     /// Whether the call failed, but may have had an effect.
     pub(in crate::import) fn is_ambiguous(self) -> bool {
         match self {
-            // 200 to 303 are no failures, because a form post that succeeds is usually answered with a redirect.
-            Self::Status(status) => !(200..=303).contains(&status) && !failure::is_rejection(status),
+            Self::Status(status) => !is_success_or_redirect(status) && !failure::is_rejection(status),
             Self::TimedOut | Self::Reset | Self::AmbiguousError | Self::Unconfirmed => true,
             Self::NotSent | Self::Declined | Self::Failed => false,
         }
@@ -111,6 +110,11 @@ impl Outcome {
 /// Whether a status reports success. After 303, a client only fetches the result (RFC 9110, section 15.4.4).
 pub(in crate::import) const fn is_success(status: u16) -> bool {
     matches!(status, 200..=299 | 303)
+}
+
+/// 301 and 302 prove no success. But a successful form post often gets one, so they do not count as failures either.
+const fn is_success_or_redirect(status: u16) -> bool {
+    matches!(status, 200..=303)
 }
 
 /// A call's idempotency key.
@@ -248,8 +252,7 @@ impl Call {
         let (ended_at, succeeded) = match (self.end, last_delivery) {
             // Only the service's side was logged.
             (None, Some(delivery)) if !self.is_logged_by_client => {
-                // A form post that succeeds is usually answered with a redirect.
-                (delivery.responded_at, matches!(delivery.status, Some(200..=303)))
+                (delivery.responded_at, delivery.status.is_some_and(is_success_or_redirect))
             }
             _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
         };

@@ -49,6 +49,7 @@ pub(super) fn classify_tool(tool: &str, input: &Map<String, Value>) -> (Access, 
         // An MCP server's `write_file` is local, but its `edit` or `write` may well be remote.
         has_local_name && joined_name.contains("file")
     };
+    // Agents repeat local edits all the time, so these count as safe to repeat.
     if is_local {
         return (Access::Idempotent, kind);
     }
@@ -87,7 +88,8 @@ fn http_request_access(name_words: &[String], input: &Map<String, Value>) -> Opt
     }
 
     let body = ["body", "json", "data"].iter().find_map(|name| input.get(*name)).cloned().unwrap_or_default();
-    Some(query::request_access(method, url.unwrap_or_default(), &named_arguments(body).into()))
+    let parsed_body = Value::Object(named_arguments(body));
+    Some(query::request_access(method, url.unwrap_or_default(), &parsed_body))
 }
 
 /// `None` unless the arguments have a GraphQL query or an SQL statement.

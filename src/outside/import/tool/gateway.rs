@@ -15,6 +15,7 @@ const GATEWAY_NOUNS: &str = "action tool operation function method mcp api";
 /// The tool that a gateway is asked to call. `None` if `tool` is no gateway.
 pub(super) fn gateway_action(tool: &str, input: &Map<String, Value>) -> Option<String> {
     let name = words::split(tool);
+    // The verb is the last word that is not one of the nouns, such as `call` in `call_mcp_tool`.
     let verb_index = name.iter().rposition(|word| !words::list_contains(GATEWAY_NOUNS, word))?;
     // A name that itself says whether the tool reads or writes, such as `create_run`, is not a gateway's.
     if !words::list_contains(GATEWAY_VERBS, &name[verb_index]) || Access::of_name(tool).is_some() {

@@ -45,14 +45,14 @@ impl Payload {
             options.matched.add(OptionValue::TaskField);
         }
 
-        let Value::Object(mut fields) = value else { unreachable!("it was made from an object") };
+        let Value::Object(mut members) = value else { unreachable!("it was made from an object") };
         if let Some(name) = &options.given.selection.key {
-            remove_field(&mut fields, name);
+            remove_field(&mut members, name);
         }
-        fields.retain(|name, _| !fields::is_key(name));
+        members.retain(|name, _| !fields::is_key(name));
         Self {
             key: key.map_or(Key::Absent, |key| Key::new(&key)),
-            arguments: (!fields.is_empty()).then(|| Arc::new(Arguments::from_payload_of_tool(operation, fields))),
+            arguments: (!members.is_empty()).then(|| Arc::new(Arguments::from_payload_of_tool(operation, members))),
             task_name: task_name.map(|name| Fingerprint::of(spelling::unified(&name))),
         }
     }
@@ -83,7 +83,7 @@ pub(super) fn take_key(write: &mut shell::Write, options: &TrackedOptions) -> Op
     Some(key)
 }
 
-/// Removes a field at any depth. `name` may be a dotted path.
+/// Removes a field at any depth. A dotted path such as `meta.ref` removes every `ref`, even outside `meta`.
 fn remove_field(fields: &mut Map<String, Value>, name: &str) {
     let last = name.rsplit('.').next().unwrap_or(name);
     fields.retain(|field, _| !field.eq_ignore_ascii_case(name) && !field.eq_ignore_ascii_case(last));

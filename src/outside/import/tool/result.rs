@@ -9,16 +9,16 @@ use crate::evidence::{self, payload};
 
 /// Reads a successful result as a response. `None` unless it has the id of an object, as `{"id": "ch_1"}` does.
 pub(in crate::import) fn response_with_object_id(result: &str) -> Option<Box<evidence::Response>> {
-    let body = payload::parse(result.as_bytes()).filter(Value::is_object).or_else(|| id_in_text(result))?;
-    evidence::object_id(&body)?;
+    let body = payload::parse(result.as_bytes()).filter(Value::is_object).or_else(|| body_from_ids_in_text(result));
+    let body = body.filter(|body| evidence::object_id(body).is_some())?;
     let is_replay =
         body.as_object()?.iter().any(|(name, value)| name.to_lowercase().contains("replay") && *value == true);
     let outcome = if is_replay { evidence::Outcome::Replay } else { evidence::Outcome::Success };
     Some(Box::new(evidence::Response::new(outcome).with_body(&body)))
 }
 
-/// The ids in a short confirmation such as `Created ticket T-102`.
-fn id_in_text(result: &str) -> Option<Value> {
+/// Makes up a body for a short confirmation: `Created ticket T-102` gives `{"id": ["T-102"]}`.
+fn body_from_ids_in_text(result: &str) -> Option<Value> {
     const CONFIRMATION_BYTES_MAX: usize = 200;
     if result.len() > CONFIRMATION_BYTES_MAX {
         return None;

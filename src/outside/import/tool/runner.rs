@@ -17,9 +17,9 @@ use crate::import::shell::Source;
 const RUNNER_WORDS: &str = "bash shell sh terminal powershell cmd command exec execute execution run eval evaluate repl \
     python ipython js interpreter sandbox ssh process";
 /// The other words that may follow in a runner's name, as in `run_code` and `exec_in_pod`.
-const RUNNER_OBJECTS: &str = "code script cell file snippet commands in on remote local async sync background safe \
+const RUNNER_SUFFIX_WORDS: &str = "code script cell file snippet commands in on remote local async sync background safe \
     unsafe tool javascript container pod";
-/// The words of `RUNNER_WORDS` that name a shell beyond doubt.
+/// The words of `RUNNER_WORDS` that name a shell. `exec` may also run code, depending on its arguments.
 const SHELL_WORDS: &str = "bash shell sh terminal powershell cmd exec";
 /// The words of `RUNNER_WORDS` that name an interpreter of another language.
 const INTERPRETER_WORDS: &str = "python ipython js repl";
@@ -41,10 +41,10 @@ pub(super) fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
     let is_shell = words::list_contains_any(SHELL_WORDS, &name_words);
     let is_interpreter = words::list_contains_any(INTERPRETER_WORDS, &name_words);
     // `process_transaction` and `execute_trade` are no runners, even if they have a `command` or a `code`.
-    let has_other_object = name_words[runner_word_index..]
+    let has_unrelated_word = name_words[runner_word_index..]
         .iter()
-        .any(|word| !words::list_contains(RUNNER_WORDS, word) && !words::list_contains(RUNNER_OBJECTS, word));
-    if has_other_object && !is_shell && !is_interpreter {
+        .any(|word| !words::list_contains(RUNNER_WORDS, word) && !words::list_contains(RUNNER_SUFFIX_WORDS, word));
+    if has_unrelated_word && !is_shell && !is_interpreter {
         return None;
     }
 
@@ -68,10 +68,11 @@ pub(super) fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
 
 /// The source in an argument such as `code` or `script`.
 fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Option<Source> {
+    let name_has = |wanted: &str| name_words.iter().any(|word| word == wanted);
     let code = first_text(input, &CODE_FIELDS)?;
     // A single word may be the name of a script or a function, unless the tool is named like `run_code`.
     let is_single_word = !code.contains([' ', '(', '\n']);
-    if is_single_word && !words::list_contains_any("code", name_words) {
+    if is_single_word && !name_has("code") {
         return None;
     }
 
@@ -79,9 +80,8 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
         words::list_contains_any(SHELL_LANGUAGES, &words::split(language))
     } else {
         // `exec` alone names no language, as in `exec_code`.
-        let names_shell =
-            words::list_contains_any(SHELL_WORDS, name_words) && !words::list_contains_any("exec", name_words);
-        names_shell || (words::list_contains_any("script", name_words) && starts_like_command(code))
+        let names_shell = words::list_contains_any(SHELL_WORDS, name_words) && !name_has("exec");
+        names_shell || (name_has("script") && starts_like_command(code))
     };
     Some(if is_shell { Source::Shell(code.to_owned()) } else { Source::Code(code.to_owned()) })
 }

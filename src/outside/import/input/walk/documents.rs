@@ -23,6 +23,7 @@ enum Layout {
 #[derive(Clone, Copy)]
 struct Start {
     line: usize,
+    /// The number of trace spans read so far. Any further spans come from this value.
     spans_before: usize,
 }
 
@@ -30,7 +31,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     pub(super) fn read_documents(&mut self) -> Result<(), StreamError> {
         let mut previous_layout = Layout::Unknown;
         while let Some(first_byte) = self.stream.peek()? {
-            let start = Start { line: self.stream.position().line, spans_before: self.sink.span_count() };
+            let start = Start { line: self.stream.position().line, spans_before: self.sink.kept_span_count() };
             previous_layout = match self.read_document(first_byte, previous_layout) {
                 Ok(()) if self.stream.position().line == start.line => Layout::OneLine,
                 Ok(()) => Layout::SeveralLines,
@@ -56,8 +57,9 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     fn skip_damaged(&mut self, error: StreamError, start: Start, previous_layout: Layout) -> Result<(), StreamError> {
         let is_known_json_lines = match error {
             StreamError::Truncated => {
+                // A file that was cut off may be a log, so it must not be skipped silently.
+                self.sink.mark_as_log();
                 // The file ends inside this value. If any value came before, only the last one was cut off.
-                self.sink.expect_records();
                 previous_layout != Layout::Unknown
             }
             StreamError::Syntax(_) => previous_layout == Layout::OneLine,

@@ -21,12 +21,14 @@ pub(in crate::import) fn lookup_faults(task: &Task, baseline: &Scenario) -> Vec<
 
     let mut faults = Vec::new();
     for (lookup, number) in task.lookups.iter().zip(1_u64..) {
+        // `fault::Call` is a position in a plan, for lookups as well as calls.
         let Ok(number) = fault::Call::try_from(number) else { continue };
         let no_fault = LookupFault::none(number);
         match lookup.found {
             Found::Something => {}
             Found::Failed => faults.push(LookupFault { service: LookupOutcome::Error, ..no_fault }),
             Found::Lost => faults.push(LookupFault { request: MessageDelivery::Lost, ..no_fault }),
+            // `Unknown` means that the log does not show the lookup's result.
             Found::Unknown | Found::Nothing => {
                 // A lookup is assumed to be stale if it came after the effect, and the client still retried or gave up.
                 let retried = task.calls.last().is_some_and(|call| call.sent_at >= lookup.at);
@@ -68,8 +70,7 @@ pub(in crate::import) fn add_stale_lookups(task: &Task, scenario: &mut Scenario)
     }
 }
 
-/// Simulates the scenario. If it has too few attempts, returns a fault that makes stale the first lookup that
-/// found the effect.
+/// Simulates the scenario. If it has too few attempts, returns a lag for the first lookup that found the effect.
 fn next_stale_lookup(scenario: &Scenario, logged_attempts: usize) -> Option<LookupFault> {
     let trace = RunSpec::from_scenario(scenario.clone()).simulate().ok()?;
     let attempts = trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));

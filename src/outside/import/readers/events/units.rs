@@ -35,6 +35,7 @@ pub(super) enum LoggedTime {
 impl LoggedTime {
     pub(super) fn parse(value: &Value) -> Option<Self> {
         let Some(number) = UnitlessTime::parse(value) else { return time::timestamp(value.as_str()?).map(Self::Date) };
+        // The guess is milliseconds or a smaller unit, and never seconds.
         let unit_ns = number.guess_unit_ns();
         let ns = number.to_ns(unit_ns)?;
         Some(if number.is_date_in(SECOND_NS) {
@@ -73,7 +74,8 @@ pub(super) fn resolve_ambiguous_times(events: &mut [Event]) -> Option<String> {
     // They have been read as milliseconds so far, so each millisecond here would become a second.
     let longest_call_ns =
         longest_wait(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration(events));
-    let is_too_long_for_seconds = longest_call_ns > USUAL_CALL_S_MAX * MILLISECOND_NS;
+    let longest_call_if_seconds = longest_call_ns.div_ceil(MILLISECOND_NS);
+    let is_too_long_for_seconds = longest_call_if_seconds > USUAL_CALL_S_MAX;
 
     // A number such as 5000 cannot be a date, so a log that has one counts elapsed time.
     let (unit, other) = if has_elapsed || is_too_long_for_seconds {

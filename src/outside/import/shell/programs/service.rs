@@ -17,6 +17,8 @@ const REPEATABLE: &str = "status checks logs tail top events explain ps resource
     attach auth login logout config configure completion extension alias components checkout clone cp sync delete remove \
     rm set unset update edit close reopen ready lock unlock merge apply patch label annotate scale rollout cancel stop \
     enable disable";
+/// Groups of subcommands that concern the client itself.
+const CLIENT_MANAGEMENT: &str = "auth config configure extension alias components help";
 
 /// In `gh -R shop issue create --title a`, the *context* is `-R shop`, and the subcommand is `issue create`.
 pub(super) fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
@@ -35,7 +37,7 @@ fn may_be_subcommand(word: &str) -> bool {
         && word.chars().all(|letter| letter.is_alphanumeric() || "-_:".contains(letter))
 }
 
-/// Any subcommand may write. `None` if it is known to be safe to repeat.
+/// An unknown subcommand is assumed to write. `None` if it is known to be safe to repeat.
 fn subcommand_access(subcommand: &[String]) -> Option<Access> {
     // The first verb decides, as in `get-send-quota` and `label create`.
     let by_verb = subcommand.iter().flat_map(|word| words::split(word)).find_map(|word| access::of_verb(&word));
@@ -47,9 +49,10 @@ fn subcommand_access(subcommand: &[String]) -> Option<Access> {
 
     let last = subcommand.last()?;
     let is_repeatable = last.split(['-', '_', ':']).any(|word| words::list_contains(REPEATABLE, word));
-    let manages_client = words::list_contains("auth config configure extension alias components help", &subcommand[0]);
+    let manages_client = words::list_contains(CLIENT_MANAGEMENT, &subcommand[0]);
     if is_repeatable || manages_client {
         return None;
     }
+    // `of_name` also knows nouns that act as verbs, such as `comment` in `gh issue comment`.
     Some(if Access::of_name(last) == Some(Access::Create) { Access::Create } else { Access::MayWrite })
 }
