@@ -8,6 +8,7 @@
 //! - `content` removes the `wrappers` around a body or a tool's result, and passes the inside to `json` or `text`.
 //! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, and `error` decides which kind.
+//! - `explicit_failure` and `trailing_json` find a named failure or a quoted body in a message.
 //! - `page` reads the title and the first heading of an HTML page.
 //! - `lines` and `arguments` remove the words that say nothing about the outcome.
 //! - `phrases` matches the phrases of `assets/phrases.txt`. No other module has a list of words.
@@ -16,7 +17,9 @@
 
 mod arguments;
 mod content;
+mod context;
 mod error;
+mod explicit_failure;
 mod http;
 mod json;
 mod lines;
@@ -26,12 +29,13 @@ mod rpc;
 #[cfg(test)]
 mod tests;
 mod text;
+mod trailing_json;
 mod wrappers;
 
 use serde_json::Value;
 
 use self::arguments::Arguments;
-use self::content::{ContentReader, Origin};
+use self::context::{Context, Origin};
 pub(crate) use self::http::{reports_completion, says_in_progress};
 pub(crate) use self::rpc::{INVALID_PARAMS, task_id};
 
@@ -42,14 +46,15 @@ pub(crate) fn read(input: Input<'_>, call: Call<'_>) -> Reading {
         Input::Http { .. } | Input::Rpc(_) => Origin::Service,
         Input::Logged { .. } | Input::ClientError(_) => Origin::Log,
     };
-    let reader = ContentReader::new(call.tool, &arguments, origin);
+    let context = Context::new(call.tool, &arguments, origin);
 
     match input {
-        Input::Http { status, body } => http::read(status, body, reader),
-        Input::Rpc(response) => rpc::read(response, reader),
-        Input::Logged { text, is_error } => reader.inside_error_if(is_error).read_text(text),
+        Input::Http { status, body } => http::read(status, body, context),
+        Input::Rpc(response) => rpc::read(response, context),
+        Input::Logged { text, is_error: false } => content::read_text(text, context),
+        Input::Logged { text, is_error: true } => content::read_text(text, context.inside_error()),
         Input::ClientError(message) => {
-            let reading = reader.inside_error().read_text(message);
+            let reading = content::read_text(message, context.inside_error());
             // "Connection refused" from a tool may follow an earlier step that had an effect. From the client itself,
             // it proves that the request was never sent.
             if reading.rule == Rule::RelayedNotSent { Rule::NotSent.into() } else { reading }
@@ -85,7 +90,7 @@ pub(crate) struct Call<'a> {
     pub(crate) arguments: Option<&'a Value>,
 }
 
-/// What a response says about its call. Readings are ordered from success to lost outcome, so `max` picks the worse.
+/// What a response says about its call. Readings are ordered from success to ambiguous, so `max` picks the worse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Reading {
     pub(crate) kind: Kind,
@@ -135,9 +140,9 @@ pub(crate) enum Kind {
     Pending,
     /// Positive evidence of a refusal before any effect.
     Rejection,
-    /// Any other error. It may have followed an effect, but nothing suggests that the outcome was lost.
+    /// Any other error, such as "no such table". The call has failed, although an earlier step may have had an effect.
     OrdinaryError,
-    /// The outcome may be lost: a timeout, a broken connection, a 5xx status or a killed process.
+    /// The call may have succeeded unseen: a timeout, a broken connection, a 5xx status or a killed process.
     AmbiguousError,
 }
 
@@ -153,12 +158,14 @@ impl Kind {
 /// is more specific or more doubtful, and wins. The precedence within one error message is stated in [`error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rule {
+    // `Kind::Success`.
     NoError,
     /// An id, a success flag or a word of confirmation.
     Confirmed,
     /// The id of an object whose own status is still running, such as a pending order.
     UnfinishedObject,
 
+    // `Kind::Pending`.
     /// Status 202.
     Accepted,
     /// An MCP server returned the id of a background task instead of a result.
@@ -167,6 +174,7 @@ pub(crate) enum Rule {
     /// Status 409, 423 or 425. This request added no effect, but another with its key may be running.
     KeyInUse,
 
+    // `Kind::Rejection`.
     /// An HTTP status that is defined as a refusal or a redirection.
     RefusalStatus(u16),
     /// A JSON-RPC code or an SDK's own wording for a request that never reached the tool.
@@ -178,6 +186,7 @@ pub(crate) enum Rule {
     /// The agent's harness did not run the call.
     NotRun,
 
+    // `Kind::OrdinaryError`.
     OtherError,
     /// JSON-RPC's code -32603, which SDKs give to any exception of a tool.
     InternalError,
@@ -186,13 +195,14 @@ pub(crate) enum Rule {
     RateLimit,
     /// A program that a tool ran did not start.
     NotStarted,
-    /// A tool passes on that it made no connection. An earlier step may have succeeded.
+    /// A tool reports that it made no connection. An earlier step may have succeeded.
     RelayedNotSent,
-    /// A tool passes on a 4xx status. An earlier step may have succeeded.
+    /// A tool reports a 4xx status. An earlier step may have succeeded.
     RelayedStatus(u16),
     /// The error follows a report of finished work.
     PartialFailure,
 
+    // `Kind::AmbiguousError`.
     /// A wrapper has replaced the real error, which may have been a timeout.
     HiddenCause,
     /// The client may take it for a success, but it proves none: an undecodable body, 301 or 302.

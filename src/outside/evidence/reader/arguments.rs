@@ -28,8 +28,9 @@ impl<'a> Arguments<'a> {
         Self { value, possible_echoes: OnceCell::new(), words: OnceCell::new(), searched_bytes: Cell::new(0) }
     }
 
-    /// Whether each word of `name` occurs in the name or the value of an argument.
-    pub(super) fn contain_words_of(&self, name: &str) -> bool {
+    /// Whether each word of `text` occurs in the name or the value of an argument. For example, the `timeout` in
+    /// "Invalid timeout" may be an echo if the call sent `{"timeout": -1}`.
+    pub(super) fn contain_words_of(&self, text: &str) -> bool {
         let argument_words = self.words.get_or_init(|| {
             let mut argument_words = HashSet::new();
             self.visit(&mut |part| match part {
@@ -38,8 +39,8 @@ impl<'a> Arguments<'a> {
             });
             argument_words
         });
-        let name_words = words::split(name);
-        !name_words.is_empty() && name_words.iter().all(|word| argument_words.contains(word))
+        let text_words = words::split(text);
+        !text_words.is_empty() && text_words.iter().all(|word| argument_words.contains(word))
     }
 
     /// Blanks out the echoes in one `line` of a response: `Created Login timed out` becomes `Created ''`.

@@ -3,153 +3,99 @@
 //! For example, `[{"type": "text", "text": "{\"error\": \"timed out\"}"}]` is a list of MCP content blocks, around a
 //! string, around JSON that reports a timeout.
 //!
-//! Each part of a response gives a [`Reading`], and `max` keeps the most doubtful. The words "timed out" may be stored
-//! data, as in "Closed issue #12: Login timed out". So `into_guess_unless` marks such a reading as a *guess*, unless
-//! the response says that the call failed.
-//!
-//! Each value is visited once, and [`DEPTH_MAX`] limits how often the same bytes are parsed again.
+//! Each part gives a [`Reading`], which says how the call ended. Readings sort from a success, through a plain error,
+//! to an unknown outcome such as a timeout. If two parts disagree, `max` keeps the worse one.
 
 use serde_json::Value;
 
-use super::arguments::Arguments;
+use super::context::{Context, Origin};
 use super::wrappers::{exceeds_parser_limits, is_content_block, is_result_envelope, is_tool_result, python_to_json};
-use super::{Kind, Reading, Rule, json, text};
+use super::{Reading, json, text, trailing_json};
 use crate::evidence::payload;
 
-/// The limit on nesting. An object, an array and a string that holds JSON each count as one level.
-pub(super) const DEPTH_MAX: usize = 32;
-
-/// Reads one part of a response. It knows the call, and what the wrappers around that part have said.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct ContentReader<'a> {
-    pub(super) tool: Option<&'a str>,
-    pub(super) arguments: &'a Arguments<'a>,
-    pub(super) origin: Origin,
-    /// Whether something around the part, such as `"isError": true`, has flagged it as an error.
-    pub(super) is_inside_error: bool,
-    depth: usize,
+pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
+    match value {
+        Value::String(text) => read_text(text, context),
+        Value::Array(blocks) if !blocks.is_empty() && blocks.iter().all(is_content_block) => {
+            read_blocks(blocks, context)
+        }
+        Value::Object(_) if value["type"] == "text" && is_content_block(value) => {
+            context.descend(|inner| read(&value["text"], inner))
+        }
+        Value::Object(_) if is_tool_result(value) => read_tool_result(value, context),
+        Value::Object(_) if is_result_envelope(value) => context.descend(|inner| read(&value["result"], inner)),
+        _ => json::read(value, context),
+    }
 }
 
-/// Who may have written a text. "Invalid arguments for tool pay" proves that the tool never ran if it comes from an SDK
-/// or the *harness*, the program that runs an agent's tools. From a tool it proves nothing: the tool may have had an
-/// effect, and then passed on the error of another tool that it called.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Origin {
-    /// A service or a tool.
-    Service,
-    /// A text in a log, which the harness or its SDK may have written too.
-    Log,
+/// Reads a text, which may be JSON, a printed Python dictionary or prose.
+pub(super) fn read_text(text: &str, context: Context<'_>) -> Reading {
+    let text = text.trim_start_matches('\u{feff}').trim();
+    if let Some(reading) = read_as_json(text, context).or_else(|| read_as_json(&python_to_json(text)?, context)) {
+        return reading;
+    }
+    let by_wording = text::read(text, context);
+    trailing_json::refine(by_wording, text, context)
 }
 
-impl<'a> ContentReader<'a> {
-    pub(super) const fn new(tool: Option<&'a str>, arguments: &'a Arguments<'a>, origin: Origin) -> Self {
-        Self { tool, arguments, origin, is_inside_error: false, depth: 0 }
-    }
+/// Reads a string inside a service's own JSON. Even in a log, the harness cannot have written such a string.
+pub(super) fn read_string_in_json(text: &str, context: Context<'_>) -> Reading {
+    read_text(text, context.with_origin(Origin::Service))
+}
 
-    pub(super) fn read(self, value: &Value) -> Reading {
-        match value {
-            Value::String(text) => self.read_text(text),
-            Value::Array(blocks) if !blocks.is_empty() && blocks.iter().all(is_content_block) => {
-                self.read_blocks(blocks)
-            }
-            Value::Object(_) if value["type"] == "text" && is_content_block(value) => {
-                self.descend(|inner| inner.read(&value["text"]))
-            }
-            Value::Object(_) if is_tool_result(value) => self.read_tool_result(value),
-            Value::Object(_) if is_result_envelope(value) => self.descend(|inner| inner.read(&value["result"])),
-            _ => json::read(value, self),
+/// `None` if the text is not JSON.
+pub(super) fn read_as_json(text: &str, context: Context<'_>) -> Option<Reading> {
+    if !text.starts_with(['{', '[', '"']) {
+        return None;
+    }
+    match payload::parse(text.as_bytes()) {
+        Some(value) => Some(context.descend(|inner| read(&value, inner))),
+        None => exceeds_parser_limits(text).then(|| context.over_limit()),
+    }
+}
+
+/// Reads both forms of an MCP tool result: its content blocks and its structured content.
+pub(super) fn read_tool_result(result: &Value, context: Context<'_>) -> Reading {
+    let has_error_flag = result["isError"] == true || result["is_error"] == true;
+    let context = if has_error_flag { context.inside_error() } else { context };
+    context.descend(|inner| {
+        let by_blocks = match &result["content"] {
+            Value::Array(blocks) => read_blocks(blocks, inner),
+            _ => inner.read_error_flag_alone(),
+        };
+        match &result["structuredContent"] {
+            Value::Null => by_blocks,
+            structured => by_blocks.max(read(structured, inner)),
         }
+    })
+}
+
+/// Reads only the first and the last text block. Those between them are taken for data.
+fn read_blocks(blocks: &[Value], context: Context<'_>) -> Reading {
+    let mut texts = blocks.iter().filter_map(|block| block["text"].as_str());
+    let Some(first) = texts.next() else { return context.read_error_flag_alone() };
+    context.descend(|inner| match texts.next_back() {
+        Some(last) => read_two_blocks(first, last, inner),
+        None => read_text(first, inner),
+    })
+}
+
+/// A timeout in a block may be data that a successful call has returned. In that case `into_guess` marks the timeout
+/// as a *guess*, for which the guard only warns, and does not ask a person. It leaves a success or a plain error alone.
+fn read_two_blocks(first: &str, last: &str, context: Context<'_>) -> Reading {
+    let by_first = read_text(first, context);
+    let worst = by_first.max(read_text(last, context));
+    if context.is_inside_error {
+        return worst;
     }
 
-    /// Reads a text, which may hold JSON or a Python dictionary.
-    pub(super) fn read_text(self, text: &str) -> Reading {
-        let text = text.trim_start_matches('\u{feff}').trim();
-        if let Some(reading) = self.read_as_json(text).or_else(|| self.read_as_json(&python_to_json(text)?)) {
-            return reading;
-        }
-
-        let by_wording = text::read(text, self);
-        let hides_cause = by_wording.rule == Rule::HiddenCause;
-        if by_wording.kind != Kind::OrdinaryError && !hides_cause {
-            return by_wording;
-        }
-
-        // An error often ends with the body that caused it, as in `API error: {"status": 503}`.
-        let Some(body_start) = text.find('{') else { return by_wording };
-        let Some(by_body) = self.inside_error().read_as_json(&text[body_start..]) else { return by_wording };
-        // In `Error POSTing to endpoint: {"status": 422}`, the body reveals the cause, and so removes the doubt.
-        if hides_cause && matches!(by_body.rule, Rule::RelayedStatus(_)) {
-            return by_body;
-        }
-        by_wording.max(by_body.into_guess_unless(text::reports_error(text, self)))
+    // The Python SDK returns a list as one block for each row. So both blocks may be stored rows, such as
+    // `{"id": 4, "error": "timed out"}`.
+    if first.starts_with('{') && last.starts_with('{') {
+        return worst.into_guess();
     }
 
-    /// `None` if the text is not JSON.
-    fn read_as_json(self, text: &str) -> Option<Reading> {
-        if !text.starts_with(['{', '[', '"']) {
-            return None;
-        }
-        match payload::parse(text.as_bytes()) {
-            Some(value) => Some(self.descend(|inner| inner.read(&value))),
-            None => exceeds_parser_limits(text).then(|| self.over_limit()),
-        }
-    }
-
-    /// Reads both forms of an MCP tool result: its content blocks and its structured content.
-    pub(super) fn read_tool_result(self, result: &Value) -> Reading {
-        let has_error_flag = result["isError"] == true || result["is_error"] == true;
-        self.inside_error_if(has_error_flag).descend(|inner| {
-            let by_blocks = match &result["content"] {
-                Value::Array(blocks) => inner.read_blocks(blocks),
-                _ => inner.default_reading(),
-            };
-            match &result["structuredContent"] {
-                Value::Null => by_blocks,
-                structured => by_blocks.max(inner.read(structured)),
-            }
-        })
-    }
-
-    /// Reads only the first and the last text block, just as only the first and the last line of a text are read.
-    fn read_blocks(self, blocks: &[Value]) -> Reading {
-        let mut texts = blocks.iter().filter_map(|block| block["text"].as_str());
-        let Some(first) = texts.next() else { return self.default_reading() };
-        self.descend(|inner| {
-            let by_first = inner.read_text(first);
-            let Some(last) = texts.next_back() else { return by_first };
-
-            // The Python SDK returns a list as one block for each item. An error in such an item may be stored data.
-            let are_list_items = first.starts_with('{') && last.starts_with('{');
-            let first_reports_error = by_first.kind.is_error() && !by_first.is_guess() && !are_list_items;
-            by_first.max(inner.read_text(last)).into_guess_unless(self.is_inside_error || first_reports_error)
-        })
-    }
-
-    /// Calls `read` with the reader for the next level of nesting, unless that is beyond the limit.
-    pub(super) fn descend(self, read: impl FnOnce(Self) -> Reading) -> Reading {
-        if self.depth < DEPTH_MAX { read(Self { depth: self.depth + 1, ..self }) } else { self.over_limit() }
-    }
-
-    /// A response beyond a limit is ambiguous, because the unread part may report a timeout, for example.
-    fn over_limit(self) -> Reading {
-        Reading::from(Rule::OverLimit).into_guess_unless(self.is_inside_error)
-    }
-
-    pub(super) const fn inside_error(self) -> Self {
-        Self { is_inside_error: true, ..self }
-    }
-
-    pub(super) const fn inside_error_if(self, is_error: bool) -> Self {
-        if is_error { self.inside_error() } else { self }
-    }
-
-    /// The reader for a string inside a tool's own JSON. An SDK's wording in such a string proves no rejection.
-    pub(super) const fn written_by_tool(self) -> Self {
-        Self { origin: Origin::Service, ..self }
-    }
-
-    /// The reading of a part that says nothing itself.
-    pub(super) fn default_reading(self) -> Reading {
-        if self.is_inside_error { Rule::OtherError.into() } else { Rule::NoError.into() }
-    }
+    // After "Payment failed", a last block "Error: timed out" gives the cause. After "Here is the log", it is data.
+    let opens_with_error = by_first.kind.is_error() && !by_first.is_guess();
+    if opens_with_error { worst } else { worst.into_guess() }
 }

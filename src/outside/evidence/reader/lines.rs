@@ -8,7 +8,7 @@ use std::borrow::Cow;
 
 use super::arguments::Arguments;
 
-/// How much of each end of a long line is read, in bytes, unless the line reports an error.
+/// How much of each end of a long line is read, in bytes. Errors have the larger `error::LINE_BYTES_MAX`.
 pub(super) const END_BYTES: usize = 500;
 
 /// The first and the last line of a message, without names and without the text that repeats the call's arguments.
@@ -22,8 +22,8 @@ pub(super) struct Lines {
 
 impl Lines {
     /// Keeps `end_bytes` at each end of a long line.
-    pub(super) fn new(text: &str, arguments: &Arguments<'_>, end_bytes: usize) -> Self {
-        let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+    pub(super) fn new(whole_response: &str, arguments: &Arguments<'_>, end_bytes: usize) -> Self {
+        let mut lines = whole_response.lines().map(str::trim).filter(|line| !line.is_empty());
         let mut first = Cow::Borrowed(lines.next().unwrap_or_default());
         // A bare label, such as `Error:` or `### Error`, belongs to the next line.
         let label = first.trim_matches(['#', ':', ' ']);
@@ -32,7 +32,11 @@ impl Lines {
         }
         let last = lines.rfind(|line| !only_closes_brackets(line)).unwrap_or_default();
 
-        let clean = |line: &str| without_names(&arguments.remove_echoes(keep_ends(line, end_bytes).into_owned(), text));
+        let clean = |line: &str| {
+            let shortened = keep_ends(line, end_bytes).into_owned();
+            let without_echoes = arguments.remove_echoes(shortened, whole_response);
+            without_names(&without_echoes)
+        };
         Self { first: clean(&first), last: clean(last), is_cut: first.len().max(last.len()) > 2 * end_bytes }
     }
 }
@@ -97,10 +101,10 @@ fn is_compact_json(token: &str) -> bool {
 pub(super) enum Quotes<'a> {
     /// Every quotation. In a text that reports no error, a quotation is data: `Ticket "Login timed out" is open`.
     All,
-    /// The quoted names for which the function returns true. A name has no space.
+    /// The quotations without a space for which the function returns true.
     ///
     /// An error may quote its cause, so a quoted phrase stays, and so does a value in JSON: `{"code": "EPIPE"}`.
-    Names(&'a dyn Fn(&str) -> bool),
+    Words(&'a dyn Fn(&str) -> bool),
 }
 
 /// Replaces the selected quotations with `_`, and drops the quotation marks of the others. The name of a JSON member
@@ -128,7 +132,7 @@ pub(super) fn without_quotes(line: &str, selected: Quotes<'_>) -> String {
         let is_member_value = has_json_started && before.trim_end().ends_with(':');
         let is_removed = match selected {
             Quotes::All => !is_member_name,
-            Quotes::Names(is_selected) => {
+            Quotes::Words(is_selected) => {
                 !is_member_name && !is_member_value && !quotation.contains(' ') && is_selected(quotation)
             }
         };

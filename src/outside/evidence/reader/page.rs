@@ -3,7 +3,7 @@
 use super::arguments::Arguments;
 use super::lines::without_long_middle;
 use super::phrases::{self, List, Matches};
-use super::{Rule, error};
+use super::{Rule, explicit_failure};
 
 /// Whether the whole text is a page.
 pub(super) fn is_html(text: &str) -> bool {
@@ -17,7 +17,7 @@ pub(super) fn headlines(text: &str) -> Vec<String> {
     [element_text(text, is_title), element_text(text, is_heading)].into_iter().flatten().collect()
 }
 
-/// The 5xx status of a page that an error quotes. A headline from the call's own arguments does not count.
+/// `Rule::ServerError` if an error quotes a page with a 5xx status. A headline from the call's arguments is ignored.
 pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rule> {
     for headline in headlines(error) {
         if let Some(rule) = read_headline(&headline)
@@ -31,18 +31,19 @@ pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rul
 
 /// Reads "502 Bad Gateway", "shop.test | 524: A timeout occurred" or "Service Unavailable", but not "Top 500 songs".
 fn read_headline(headline: &str) -> Option<Rule> {
-    // In a title, `|` and `-` separate clauses, as a colon does.
-    let matches = Matches::new(&headline.replace(['|', '-'], ":"));
+    // In a title, `|` and `-` separate clauses, as a colon does. That shows whether a number starts a clause.
+    let clauses = Matches::new(&headline.replace(['|', '-'], ":"));
     let number =
-        matches.words.iter().filter_map(|word| phrases::error_status(&word.text)).find(|number| *number >= 500);
-    let failure = error::explicit_failure(&Matches::new(headline));
+        clauses.words.iter().filter_map(|word| phrases::error_status(&word.text)).find(|number| *number >= 500);
+    // Phrases are matched in the original, where a hyphen may be part of a word: "Gateway Time-out".
+    let failure = explicit_failure::find(&Matches::new(headline));
 
     // A reason phrase such as "Service Unavailable" is enough, even without a number.
     if let Some(Rule::ServerError(status)) = failure {
         return Some(Rule::ServerError(number.unwrap_or(status)));
     }
-    // Otherwise the number needs words about a lost outcome, or the place of a status, as in "503 Back soon".
-    let is_status = failure.is_some_and(Rule::is_ambiguous) || matches.has(List::StatusNumber);
+    // Otherwise the number needs words such as "timed out", or must stand where a status would: "503 Back soon".
+    let is_status = failure.is_some_and(Rule::is_ambiguous) || clauses.has(List::StatusNumber);
     if is_status { number.map(Rule::ServerError) } else { None }
 }
 

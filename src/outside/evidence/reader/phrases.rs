@@ -2,6 +2,7 @@
 //!
 //! A text is split into *clauses* at its punctuation, and then into lower-case words. A *phrase* is a sequence of
 //! patterns for such words, and belongs to one [`List`]. Positions are indices of words, not of bytes.
+//! A match may continue into the next clause, except at `..`.
 //!
 //! | In a phrase | Matches |
 //! |---|---|
@@ -184,48 +185,6 @@ enum PhraseEnd {
     EndOfText,
 }
 
-/// Each phrase with its example.
-pub(super) fn entries() -> impl Iterator<Item = (Phrase, &'static str)> {
-    let mut list = None;
-    DATA.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).filter_map(move |line| {
-        if let Some(name) = line.strip_prefix('[') {
-            list = Some(name.trim_end_matches(']').parse().expect("each section is a `List`"));
-            return None;
-        }
-        let (phrase, example) = line.split_once(" | ").expect("each phrase has an example");
-        Some((Phrase::parse(list.expect("each phrase is in a section"), phrase.trim()), example))
-    })
-}
-
-#[derive(Default)]
-struct Index {
-    by_first_word: HashMap<&'static str, Vec<Phrase>>,
-    /// The phrases that start with a wildcard or a status.
-    others: Vec<Phrase>,
-}
-
-static INDEX: LazyLock<Index> = LazyLock::new(|| {
-    let mut index = Index::default();
-    for (phrase, _) in entries() {
-        match phrase.patterns[0] {
-            first if first.contains('*') || first.ends_with("xx") => index.others.push(phrase),
-            first => index.by_first_word.entry(first).or_default().push(phrase),
-        }
-    }
-    index
-});
-
-#[derive(Debug)]
-pub(super) struct Word {
-    pub(super) text: String,
-    pub(super) clause: usize,
-}
-
-pub(super) fn split(text: &str) -> Vec<Word> {
-    let clauses = text.split(CLAUSE_ENDS).enumerate();
-    clauses.flat_map(|(clause, text)| words::split(text).into_iter().map(move |text| Word { text, clause })).collect()
-}
-
 impl Phrase {
     fn parse(list: List, text: &'static str) -> Self {
         let end = if text.ends_with("$$") {
@@ -266,6 +225,48 @@ impl Phrase {
         }
         if fits(pattern, &words.get(at)?.text) { self.match_end(rest, words, at + 1) } else { None }
     }
+}
+
+/// Each phrase with its example.
+pub(super) fn entries() -> impl Iterator<Item = (Phrase, &'static str)> {
+    let mut list = None;
+    DATA.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).filter_map(move |line| {
+        if let Some(name) = line.strip_prefix('[') {
+            list = Some(name.trim_end_matches(']').parse().expect("each section is a `List`"));
+            return None;
+        }
+        let (phrase, example) = line.split_once(" | ").expect("each phrase has an example");
+        Some((Phrase::parse(list.expect("each phrase is in a section"), phrase.trim()), example))
+    })
+}
+
+#[derive(Default)]
+struct Index {
+    by_first_word: HashMap<&'static str, Vec<Phrase>>,
+    /// The phrases that start with a wildcard or a status.
+    others: Vec<Phrase>,
+}
+
+static INDEX: LazyLock<Index> = LazyLock::new(|| {
+    let mut index = Index::default();
+    for (phrase, _) in entries() {
+        match phrase.patterns[0] {
+            first if first.contains('*') || first.ends_with("xx") => index.others.push(phrase),
+            first => index.by_first_word.entry(first).or_default().push(phrase),
+        }
+    }
+    index
+});
+
+#[derive(Debug)]
+pub(super) struct Word {
+    pub(super) text: String,
+    pub(super) clause: usize,
+}
+
+pub(super) fn split(text: &str) -> Vec<Word> {
+    let clauses = text.split(CLAUSE_ENDS).enumerate();
+    clauses.flat_map(|(clause, text)| words::split(text).into_iter().map(move |text| Word { text, clause })).collect()
 }
 
 /// Whether a clause starts or ends before this word.

@@ -7,8 +7,8 @@
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
-use super::content::ContentReader;
-use super::{Kind, Reading, Rule, json};
+use super::context::Context;
+use super::{Kind, Reading, Rule, content, http};
 
 // The codes of JSON-RPC 2.0, section 5.1.
 const PARSE_ERROR: i64 = -32_700;
@@ -25,17 +25,17 @@ const UNSUPPORTED_VERSION: i64 = -32_022;
 /// The server asks the user to visit a URL, and the client to call again afterwards (MCP 2025-11-25).
 const URL_ELICITATION_REQUIRED: i64 = -32_042;
 
-pub(super) fn read(response: &Value, reader: ContentReader<'_>) -> Reading {
+pub(super) fn read(response: &Value, context: Context<'_>) -> Reading {
     let result = &response["result"];
     if !response["error"].is_null() {
-        return read_error(&response["error"], reader.inside_error());
+        return read_error(&response["error"], context.inside_error());
     }
     if task_id(result).is_some() {
         return Rule::TaskHandle.into();
     }
     match result["resultType"].as_str().unwrap_or("complete") {
         "input_required" => Rule::InputRequired.into(),
-        "complete" if result.is_object() => read_result(result, reader),
+        "complete" if result.is_object() => read_result(result, context),
         _ => Rule::Unreadable.into(),
     }
 }
@@ -47,13 +47,14 @@ pub(crate) fn task_id(result: &Value) -> Option<String> {
     task.get("taskId").map(unquoted_text)
 }
 
-fn read_error(error: &Value, reader: ContentReader<'_>) -> Reading {
+fn read_error(error: &Value, context: Context<'_>) -> Reading {
     let message = error["message"].as_str().unwrap_or_default();
-    // Readings are ordered by doubt, so `max` keeps the more doubtful one.
-    let by_message = || reader.read_text(message).max(reader.read(&error["data"]));
+    // `max` keeps the reading that leaves more doubt about whether the call took effect.
+    let by_message = || content::read_text(message, context).max(content::read(&error["data"], context));
     match error["code"].as_i64() {
         Some(URL_ELICITATION_REQUIRED) => Rule::InputRequired.into(),
         // A running tool asked the client for input, and passed on the answer "Elicitation not supported".
+        // The tool may have had an effect by then, so this only sounds like a rejection.
         Some(INVALID_REQUEST) if message.ends_with("not supported") => Rule::WordedRefusal.into(),
         // These codes mean a rejection. But a tool can raise them too, so "upstream timed out" overrules the code.
         Some(
@@ -63,25 +64,25 @@ fn read_error(error: &Value, reader: ContentReader<'_>) -> Reading {
             reading if reading.kind == Kind::AmbiguousError => reading,
             _ => Rule::InvalidRequest.into(),
         },
-        Some(INVALID_PARAMS) if is_input_error(message, reader.tool) => Rule::InvalidRequest.into(),
-        // The Python SDK passes on the text of an exception, and a `TimeoutError` has none.
+        Some(INVALID_PARAMS) if is_input_error(message, context.tool) => Rule::InvalidRequest.into(),
+        // The Python SDK passes on the text of an exception under these codes, and a `TimeoutError` has none.
         Some(0 | INTERNAL_ERROR) if message.trim().is_empty() && error["data"].is_null() => Rule::HiddenCause.into(),
         Some(INTERNAL_ERROR) => by_message().max(Rule::InternalError.into()),
         // Some SDKs use an HTTP status as the code.
-        Some(code) => by_message().max(json::read_http_status(&code.into()).unwrap_or(Rule::OtherError).into()),
+        Some(code) => by_message().max(http::read_status_in_json(&code.into()).unwrap_or(Rule::OtherError).into()),
         None => by_message(),
     }
 }
 
-fn read_result(result: &Value, reader: ContentReader<'_>) -> Reading {
+fn read_result(result: &Value, context: Context<'_>) -> Reading {
     let is_error = result["isError"] == true;
-    if is_error && result["content"][0]["text"].as_str().is_some_and(|text| is_input_error(text, reader.tool)) {
+    if is_error && result["content"][0]["text"].as_str().is_some_and(|text| is_input_error(text, context.tool)) {
         return Rule::InvalidRequest.into();
     }
     if is_error && is_blank(result) {
         return Rule::HiddenCause.into();
     }
-    reader.read_tool_result(result)
+    content::read_tool_result(result, context)
 }
 
 /// Whether a result has only empty text, as SDKs return for an exception without a message.

@@ -1,13 +1,21 @@
 //! Each `read_*` helper puts a text into one form of response, and returns the rule by which it is read.
+//!
+//! Each rule has a kind, and there are three kinds of error:
+//!
+//! | Kind | The call | Rules, for example |
+//! |---|---|---|
+//! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus` |
+//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `WordedRefusal` (only sounds like a rejection) |
+//! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError` |
 
 mod doubts;
 mod limits;
+mod phrase_examples;
 mod wrapped;
 
 use serde_json::json;
 
 use self::ErrorFlag::{Flagged, Unflagged};
-use super::phrases::{self, List};
 use super::*;
 
 const PAY: Call<'static> = Call { tool: Some("pay"), arguments: None };
@@ -42,80 +50,6 @@ fn read_rpc_error(code: i64, message: &str) -> Rule {
 fn read_http(status: u16, body: &str) -> Rule {
     let body = serde_json::from_str(body).unwrap_or_else(|_| body.into());
     read(Input::Http { status, body: Some(&body) }, Call::default()).rule
-}
-
-/// Whether an example from `assets/phrases.txt` is read as the name of its section promises.
-fn is_read_as(list: List, example: &str) -> bool {
-    let with_or_without_flag = |rule| read_flagged(example) == rule && read_unflagged(example) == rule;
-    match list {
-        List::Timeout | List::BareTimeout => with_or_without_flag(Rule::Timeout),
-        List::Wait | List::TimeoutWord => read_flagged(example) == Rule::Timeout,
-        List::Disconnect => with_or_without_flag(Rule::Disconnect),
-        List::Aborted => read_flagged(example) == Rule::Aborted,
-        List::Network | List::Channel | List::Break => read_flagged(example) == Rule::Disconnect,
-        List::Status => matches!(read_unflagged(example), Rule::RelayedStatus(_) | Rule::ServerError(_)),
-        List::StatusNumber => matches!(read_flagged(example), Rule::ServerError(_)),
-        List::ServerError => with_or_without_flag(Rule::ServerError(500)),
-        List::GatewayTimeout => with_or_without_flag(Rule::ServerError(504)),
-        List::Killed => with_or_without_flag(Rule::Killed),
-        List::UnknownOutcome => with_or_without_flag(Rule::UnknownOutcome),
-        List::Uncertainty => read_flagged(example) == Rule::UnknownOutcome,
-        List::UnknownState => read_unflagged(example).kind() == Kind::AmbiguousError,
-        List::InvalidOutput => read_flagged(example) == Rule::InvalidOutput,
-        List::BareWrapper | List::BodyWrapper => read_flagged(example) == Rule::HiddenCause,
-        List::ErrorDetail => read_unflagged(example) == Rule::Timeout,
-        List::Input | List::Position => read_flagged(example).kind() == Kind::OrdinaryError,
-        List::Denial | List::Setting => read_unflagged(example).kind() == Kind::Success,
-        List::ErrorOpening => read_unflagged(example).kind() == Kind::OrdinaryError,
-        List::Confirmation => read_unflagged(example) == Rule::Confirmed,
-        List::Negation => read_flagged(example) < Rule::PartialFailure,
-        List::Running | List::RunningProcess | List::RunningFlag => read_unflagged(example) == Rule::StillRunning,
-        List::ConnectTimeout | List::NotConnected | List::OwnStep => read_flagged(example) == Rule::RelayedNotSent,
-        List::RateLimit => read_flagged(example) == Rule::RateLimit,
-        List::NotStarted => read_flagged(example) == Rule::NotStarted,
-        List::Refusal | List::Attempt | List::Sequence => read_flagged(example) == Rule::WordedRefusal,
-        List::LateFailure => read_flagged(example) == Rule::OtherError,
-        List::NotRun => {
-            read_logged(example, Flagged) == Rule::NotRun && read_flagged(example).kind() == Kind::OrdinaryError
-        }
-        List::InProgress => says_in_progress(example),
-        List::EitherState => !says_in_progress(example),
-        List::Unfinished => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
-        List::Completed => reports_completion(example),
-        List::Settled => read_http(409, example) == Rule::RefusalStatus(409),
-        List::ErrorMember
-        | List::FailureFlag
-        | List::SuccessFlag
-        | List::ExitCodeMember
-        | List::StatusMember
-        | List::FailedState
-        | List::MessageMember => {
-            read_unflagged(example).kind().is_error() && read_http(200, example) == read_unflagged(example)
-        }
-    }
-}
-
-fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
-    // The reader matches each name and string of JSON by itself. Colons make each of them a clause here.
-    let words = phrases::split(&text.replace('"', ":"));
-    (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
-}
-
-#[test]
-fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
-    let mut wrong = Vec::new();
-    for (phrase, example) in phrases::entries() {
-        let occurs = occurs_in(&phrase, example) || occurs_in(&phrase, &lines::without_names(example));
-        if !occurs || !is_read_as(phrase.list, example) {
-            wrong.push(format!(
-                "{:?}: {example}: {:?}, {:?}",
-                phrase.list,
-                read_flagged(example),
-                read_unflagged(example)
-            ));
-        }
-    }
-    assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 #[test]
@@ -176,7 +110,7 @@ fn no_error_that_can_follow_the_tool_is_a_rejection() {
         r#"{"error":{"code":-32601,"message":"Unknown tool: pay"}}"#,
     ] {
         for rule in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message)] {
-            assert!(rule.kind() >= Kind::OrdinaryError, "{message}: {rule:?}");
+            assert!(matches!(rule.kind(), Kind::OrdinaryError | Kind::AmbiguousError), "{message}: {rule:?}");
         }
     }
 }
@@ -198,7 +132,7 @@ fn a_protocol_error_is_read_by_its_code_and_then_by_its_message() {
 }
 
 #[test]
-fn an_error_that_only_mentions_a_lost_outcome_is_ordinary() {
+fn an_error_that_only_resembles_an_ambiguous_one_is_ordinary() {
     for message in [
         "3 tests ran\ntest_pay: Request timed out\n1 failed",
         "1 failed\nFAILED tests/test_net.py::test_connection_reset - assert 1 == 2",
@@ -216,6 +150,7 @@ fn an_error_that_only_mentions_a_lost_outcome_is_ordinary() {
         "Aborting commit due to empty commit message",
         "An unexpected error occurred",
         r#"{"ok":false,"error":"no match","title":"Login timed out","timed_out":false}"#,
+        // A known limit: this is "the request timed out" in Chinese, for which the reader has no phrases.
         "\u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}",
     ] {
         assert_eq!(read_flagged(message).kind(), Kind::OrdinaryError, "{message}");
@@ -223,7 +158,7 @@ fn an_error_that_only_mentions_a_lost_outcome_is_ordinary() {
 }
 
 #[test]
-fn a_lost_outcome_needs_no_flag() {
+fn an_ambiguous_error_needs_no_flag() {
     for (message, expected) in [
         ("An error occurred: Read timed out", Rule::Timeout),
         ("Error:\nRequest timed out\nTry again.", Rule::Timeout),

@@ -1,8 +1,8 @@
 //! Reads a response in free text. Its first and last lines decide whether it is a failure, so a timeout in the middle
 //! of a returned log does not count. Once they show a failure, [`error::read`] may use the whole text to classify it.
 //!
-//! An error is *reported* if the protocol flags it, or if the text opens like an error. In any other text, a timeout is
-//! only a *guess*, because the words may be stored data.
+//! An error is *reported* if it is flagged (`is_inside_error`), or if the text opens like an error. In any other text,
+//! a timeout is only a *guess*, because the words may be stored data.
 //!
 //! | Text without an error flag | [`Opening`] | Reading |
 //! |---|---|---|
@@ -13,10 +13,10 @@
 //! A [`Rule`] names what was recognised, such as a timeout. A [`Reading`] is a rule plus whether it was reported
 //! or guessed. Both are ordered from success to unknown outcome, so `max` picks the worse one.
 
-use super::content::ContentReader;
+use super::context::Context;
 use super::lines::{END_BYTES, Lines, Quotes, only_closes_brackets, without_quotes};
 use super::phrases::{List, Matches};
-use super::{Reading, Rule, error, page};
+use super::{Reading, Rule, error, explicit_failure, page};
 use crate::evidence::words;
 
 /// How many words at the start of a text may label it as an error or a confirmation.
@@ -36,40 +36,41 @@ enum Opening {
     Neutral,
 }
 
-pub(super) fn read(text: &str, reader: ContentReader<'_>) -> Reading {
+pub(super) fn read(text: &str, context: Context<'_>) -> Reading {
     if !page::is_html(text) {
-        return read_message(text, reader);
+        return read_message(text, context);
     }
     // An HTML page is read by its title. If that reports an error, the title or the heading may add a 5xx status.
     let title = page::headlines(text).into_iter().next().unwrap_or_default();
-    let by_title = read_message(&title, reader);
-    match page::server_error(text, reader.arguments) {
-        Some(rule) if reports_error(&title, reader) => by_title.max(rule.into()),
+    let by_title = read_message(&title, context);
+    match page::server_error(text, context.arguments) {
+        Some(rule) if reports_error(&title, context) => by_title.max(rule.into()),
         _ => by_title,
     }
 }
 
-fn read_message(text: &str, reader: ContentReader<'_>) -> Reading {
-    if reader.is_inside_error {
-        return error::read(text, reader).into();
+fn read_message(text: &str, context: Context<'_>) -> Reading {
+    if context.is_inside_error {
+        return error::read(text, context).into();
     }
     // `Lines` removes echoes of the call's arguments, so that the caller's own words are not read as a failure.
-    let lines = Lines::new(text, reader.arguments, END_BYTES);
+    let lines = Lines::new(text, context.arguments, END_BYTES);
     if opening(&lines.first) == Opening::Error {
-        let reading = Reading::from(error::read(text, reader));
+        let reading = Reading::from(error::read(text, context));
         // A data row, such as the table heading `id,status,error`, may open like an error by chance. It is still read
         // as an error, but an unknown outcome is then only a guess.
         return if is_data_row(&lines.first) { reading.into_guess() } else { reading };
     }
-    Reading::from(read_unreported(text, &lines, reader)).into_guess()
+    // `into_guess` marks only an unknown outcome, and leaves a success alone.
+    Reading::from(read_unreported(text, &lines, context)).into_guess()
 }
 
 /// Whether a text is flagged as an error, or starts like one.
-pub(super) fn reports_error(text: &str, reader: ContentReader<'_>) -> bool {
-    if reader.is_inside_error {
+pub(super) fn reports_error(text: &str, context: Context<'_>) -> bool {
+    if context.is_inside_error {
         return true;
     }
-    let first = Lines::new(text, reader.arguments, END_BYTES).first;
+    let first = Lines::new(text, context.arguments, END_BYTES).first;
     opening(&first) == Opening::Error && !is_data_row(&first)
 }
 
@@ -84,23 +85,24 @@ fn is_data_row(line: &str) -> bool {
 }
 
 /// Whether a line starts with a year or a Unix time. It looks at four digits, so `503 Unavailable` does not count.
+/// A shorter line counts if it is empty or has only digits.
 fn starts_with_timestamp(line: &str) -> bool {
     line.bytes().take(4).all(|byte| byte.is_ascii_digit())
 }
 
 /// Reads a text that nothing marks as an error.
-fn read_unreported(text: &str, lines: &Lines, reader: ContentReader<'_>) -> Rule {
+fn read_unreported(text: &str, lines: &Lines, context: Context<'_>) -> Rule {
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
     if let Some(failure) = worst_stated_failure(first_sentence, after_first_sentence, last_line) {
         // A timeout leaves the outcome unknown, whatever else the text says. After a milder failure, such as
-        // "HTTP 404", the whole text is read again as an error message.
-        return if failure.is_ambiguous() { failure } else { error::read(text, reader) };
+        // "HTTP 404", the whole text is read again as an error message, in which a mere hint at a timeout counts too.
+        return if failure.is_ambiguous() { failure } else { error::read(text, context) };
     }
 
     let says_running =
         is_short(first_sentence) && Matches::new(first_sentence).has(List::Running) && !is_checklist(lines);
-    if says_running || has_running_process(text, reader) {
+    if says_running || has_running_process(text, context) {
         return Rule::StillRunning;
     }
     if opening(&lines.first) == Opening::Confirmation { Rule::Confirmed } else { Rule::NoError }
@@ -126,13 +128,13 @@ fn is_listing_or_log(line: &str) -> bool {
 }
 
 /// Whether a line near the start or the end says that the tool's process has not finished.
-fn has_running_process(text: &str, reader: ContentReader<'_>) -> bool {
+fn has_running_process(text: &str, context: Context<'_>) -> bool {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let start: Vec<&str> = lines.by_ref().take(STATE_LINES).collect();
     let outer_lines = start.into_iter().chain(lines.rev().take(STATE_LINES));
 
     outer_lines.filter(|line| !is_listing_or_log(line) && !line.starts_with(MARKUP)).any(|line| {
-        let line = Lines::new(line, reader.arguments, END_BYTES).first;
+        let line = Lines::new(line, context.arguments, END_BYTES).first;
         // "Created ticket: Backup job still running" describes the ticket.
         let describes_object = opening(&line) == Opening::Confirmation;
         let statement = if describes_object { before_colon(&line) } else { &line };
@@ -168,7 +170,7 @@ fn stated_failure(sentence: &str) -> Option<Rule> {
     let mut matches = Matches::new(&without_quotes(statement, Quotes::All));
     // "Request timeout set to 30" reports no timeout.
     matches.remove_overlaps(List::Setting, &[List::Timeout, List::BareTimeout]);
-    let explicit = error::explicit_failure(&matches);
+    let explicit = explicit_failure::find(&matches);
     // `Timeout` lists phrases such as "timed out". `BareTimeout` is the noun nearly alone, as in "Operation timeout".
     let bare_timeout = matches.has(List::BareTimeout).then_some(Rule::Timeout);
     [explicit, bare_timeout].into_iter().flatten().max()

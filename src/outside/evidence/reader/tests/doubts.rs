@@ -1,5 +1,7 @@
 //! If a response reports an error, any mention of a lost outcome makes it ambiguous. If it reports none, words such as
 //! "timed out" may be stored data, so the reading is only a guess.
+//!
+//! An outcome is *lost* if the result never came back, as after a timeout. `Flagged` means `"isError": true`.
 
 use super::*;
 
@@ -125,6 +127,8 @@ fn anything_else_that_reads_like_a_timeout_is_a_guess() {
         assert!(reading.is_guess(), "{text}: {reading:?}");
         assert_reports_lost_outcome(text, Flagged, &Value::Null);
     }
+
+    // Two blocks of JSON are taken for rows of stored data.
     let row = json!({ "type": "text", "text": r#"{"id":4,"error":"gateway timeout"}"# });
     assert!(read(Input::Rpc(&json!({ "result": { "content": [row, row] } })), PAY).is_guess());
 }

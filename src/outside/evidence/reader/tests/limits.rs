@@ -1,7 +1,9 @@
 //! Tests the reader's limits on nesting depth and line length, which bound its time and memory. An error beyond a
 //! limit must be read as an unknown outcome, because the unread part may report a timeout.
+//!
+//! A *flagged* result is marked as an error, as by MCP's `isError`.
 
-use super::super::content::DEPTH_MAX;
+use super::super::context::DEPTH_MAX;
 use super::super::error::LINE_BYTES_MAX;
 use super::*;
 
@@ -60,7 +62,10 @@ fn deep_data_in_a_success_is_not_read() {
 
 #[test]
 fn the_middle_of_a_long_error_is_read_or_doubted() {
-    let around = |middle: &str, bytes: usize| format!("{0}{middle} {0}", "so ".repeat(bytes / 6));
+    let around = |middle: &str, bytes: usize| {
+        let padding = "so ".repeat(bytes / 2 / "so ".len());
+        format!("{padding}{middle} {padding}")
+    };
     assert_eq!(read_flagged(&around("timed out", LINE_BYTES_MAX - 100)), Rule::Timeout);
     assert_eq!(read_flagged(&around("wrong", LINE_BYTES_MAX - 100)), Rule::OtherError);
     assert_eq!(read_flagged(&around("timed out", LINE_BYTES_MAX + 100)), Rule::OverLimit);

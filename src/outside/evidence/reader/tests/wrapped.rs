@@ -5,7 +5,7 @@ use super::*;
 const POSTING: &str = "mcp-remote: Error POSTing to endpoint: ";
 
 #[test]
-fn a_wrapper_without_a_cause_hides_it() {
+fn a_wrapper_that_states_no_cause_is_read_as_hidden_cause() {
     for message in [
         "",
         "Error executing tool pay",
@@ -13,6 +13,7 @@ fn a_wrapper_without_a_cause_hides_it() {
         "Error executing tool billing.set_timeout",
         "Error: MCP error -32603: Error executing tool pay",
         "Error calling tool 'pay': Error executing tool pay",
+        // For an HTTP error, the cause is the status. These have at most a body.
         POSTING,
         "Streamable HTTP error: Error POSTing to endpoint: try again",
         "Error POSTing to endpoint: {\"message\":\"Invalid state\"}",
@@ -66,6 +67,7 @@ fn a_5xx_status_counts_in_the_title_or_the_first_heading_of_a_quoted_page() {
         ("<!DOCTYPE html>\n<title>shop.test | 520: Web server is returning an unknown error</title>\n</html>", 520),
         ("<html><title>Shop</title><h1 class=\"big\"><b>503</b> Back soon</h1></html>", 503),
         ("<html><body><h2>504 Gateway Time-out</h2></body></html>", 504),
+        // A server error without a number is read as 500.
         ("<html><title>Service Unavailable</title></html>", 500),
     ] {
         let bridged = json!({ "error": { "code": -32_001, "message": format!("{POSTING}{page}") } });
@@ -86,6 +88,10 @@ fn any_other_part_of_a_page_is_content() {
             assert_eq!(read(Input::Rpc(&response), PAY).kind, Kind::OrdinaryError, "{response}");
         }
     }
+}
+
+#[test]
+fn an_error_page_is_content_if_it_is_stored_data_or_an_argument() {
     let page = "<html>\n<title>502 Bad Gateway</title>\n</html>";
     assert_eq!(read_unflagged(&json!({ "id": 7, "data": page }).to_string()).kind(), Kind::Success);
     let arguments = json!({ "oldText": page });

@@ -1,0 +1,61 @@
+//! The facts that are passed down while the nested parts of a response are read.
+
+use super::arguments::Arguments;
+use super::{Reading, Rule};
+
+/// The limit on nesting, which bounds how often the same bytes are parsed again. An object, an array and a string that
+/// holds JSON each count as one level.
+pub(super) const DEPTH_MAX: usize = 32;
+
+/// The call, and the surroundings of the part that is being read.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Context<'a> {
+    pub(super) tool: Option<&'a str>,
+    pub(super) arguments: &'a Arguments<'a>,
+    pub(super) origin: Origin,
+    /// Whether something around the part, such as `"isError": true`, has flagged it as an error.
+    pub(super) is_inside_error: bool,
+    depth: usize,
+}
+
+/// Who may have written a text.
+///
+/// From the harness or an SDK, "Invalid arguments for tool pay" proves that the tool never ran. From a tool it proves
+/// nothing: the tool may have had an effect, and then passed on the error of another tool that it called.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// A service or a tool.
+    Service,
+    /// A text in a log, which the harness or its SDK may have written too.
+    Log,
+}
+
+impl<'a> Context<'a> {
+    pub(super) const fn new(tool: Option<&'a str>, arguments: &'a Arguments<'a>, origin: Origin) -> Self {
+        Self { tool, arguments, origin, is_inside_error: false, depth: 0 }
+    }
+
+    pub(super) const fn inside_error(self) -> Self {
+        Self { is_inside_error: true, ..self }
+    }
+
+    pub(super) const fn with_origin(self, origin: Origin) -> Self {
+        Self { origin, ..self }
+    }
+
+    /// Calls `read` with the context for the next level of nesting, unless that is beyond the limit.
+    pub(super) fn descend(self, read: impl FnOnce(Self) -> Reading) -> Reading {
+        if self.depth < DEPTH_MAX { read(Self { depth: self.depth + 1, ..self }) } else { self.over_limit() }
+    }
+
+    /// The result for a part that is too deep or too large to read. That part may report a timeout, so the call's
+    /// outcome is in doubt. If nothing has flagged an error, the doubt is marked as a mere guess.
+    pub(super) fn over_limit(self) -> Reading {
+        Reading::from(Rule::OverLimit).into_guess_unless(self.is_inside_error)
+    }
+
+    /// The result for a part that says nothing itself, such as an empty list.
+    pub(super) fn read_error_flag_alone(self) -> Reading {
+        if self.is_inside_error { Rule::OtherError.into() } else { Rule::NoError.into() }
+    }
+}

@@ -1,0 +1,47 @@
+//! Heuristics for a tool that has done part of its work before it failed.
+//!
+//! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
+//! A *clause* is the words between two punctuation marks, and is identified by its number.
+
+use std::collections::HashSet;
+
+use crate::evidence::reader::lines;
+use crate::evidence::reader::phrases::{List, Matches};
+use crate::evidence::words;
+
+/// Whether a clause before the last reports a finished step, as in "refund issued, but the address is invalid".
+pub(super) fn reports_finished_step(matches: &Matches) -> bool {
+    let Some(last_word) = matches.words.last() else { return false };
+    // "Nothing saved" has a word of confirmation, but confirms nothing.
+    let negative_lists = [List::Negation, List::ErrorOpening, List::Refusal];
+    let negative_clauses: HashSet<_> = negative_lists.into_iter().flat_map(|list| matches.clauses(list)).collect();
+    matches.clauses(List::Confirmation).any(|clause| clause != last_word.clause && !negative_clauses.contains(&clause))
+}
+
+/// Whether an error may be that of a step after the tool's own work, as "could not send the receipt" is for `pay`.
+pub(super) fn blames_later_step(matches: &Matches, tool: Option<&str>) -> bool {
+    let Some(tool) = tool else { return false };
+    let tool_words = words::split(&lines::without_long_middle(tool));
+    // The error may say so itself: "connection refused after charging the card".
+    if matches.has(List::Sequence) {
+        return true;
+    }
+
+    // Otherwise the words after "could not" or "failed to" name the step. A clause such as "could not connect" is about
+    // the tool's own step, and is skipped. So is a clause that has been read already.
+    let mut clauses_to_skip: HashSet<_> = matches.clauses(List::OwnStep).collect();
+    for attempt in matches.ranges(List::Attempt) {
+        let clause = matches.words[attempt.start].clause;
+        if !clauses_to_skip.insert(clause) {
+            continue;
+        }
+        let mut step_words = matches.words[attempt.end..].iter().take_while(|word| word.clause == clause);
+        // It is another step if it shares no word with the tool's name. A lone verb, as in "failed to save", is taken
+        // for the tool's own work.
+        let has_several_words = step_words.clone().count() > 1;
+        if has_several_words && !step_words.any(|word| tool_words.contains(&word.text)) {
+            return true;
+        }
+    }
+    false
+}

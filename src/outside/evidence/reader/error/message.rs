@@ -1,0 +1,45 @@
+//! Finds the known phrases in an error, without being misled by a word in quotation marks.
+//!
+//! A quoted word may be the cause, as in `failed with code 'ETIMEDOUT'`. It may also be mere data, as in
+//! `column "timeout" does not exist`.
+//!
+//! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
+
+use crate::evidence::reader::arguments::Arguments;
+use crate::evidence::reader::lines::{Lines, Quotes, without_quotes};
+use crate::evidence::reader::phrases::{List, Matches};
+
+pub(super) struct Message<'a> {
+    /// The first and the last line of the error.
+    pub(super) text: String,
+    /// The arguments of the call that failed.
+    pub(super) arguments: &'a Arguments<'a>,
+    /// Whether the error refuses the request, as "invalid amount" does and "invalid response" does not.
+    pub(super) is_refusal: bool,
+    /// The phrases that remain if every quoted word is left out.
+    pub(super) unquoted_phrases: Matches,
+    /// The phrases if only quoted data is left out. `None` if that is the same text, which saves a second search.
+    phrases_with_quoted_cause: Option<Matches>,
+}
+
+impl<'a> Message<'a> {
+    pub(super) fn new(lines: &Lines, arguments: &'a Arguments<'a>) -> Self {
+        let text = format!("{}\n{}", lines.first, lines.last);
+        let every_word = |_: &str| true;
+        let unquoted_text = without_quotes(&text, Quotes::Words(&every_word));
+        let unquoted_phrases = Matches::new(&unquoted_text);
+        let is_refusal = unquoted_phrases.has(List::Refusal) && !unquoted_phrases.has(List::LateFailure);
+
+        // A refusal quotes the thing that it refuses, and any error may quote the call's own arguments.
+        let is_data = |word: &str| is_refusal || arguments.contain_words_of(word);
+        let text_without_data = without_quotes(&text, Quotes::Words(&is_data));
+        let may_quote_cause = text_without_data != unquoted_text;
+        let phrases_with_quoted_cause = may_quote_cause.then(|| Matches::new(&text_without_data));
+        Self { text, arguments, is_refusal, unquoted_phrases, phrases_with_quoted_cause }
+    }
+
+    /// Every phrase that may describe the failure.
+    pub(super) fn phrases(&self) -> &Matches {
+        self.phrases_with_quoted_cause.as_ref().unwrap_or(&self.unquoted_phrases)
+    }
+}

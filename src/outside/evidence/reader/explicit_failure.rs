@@ -1,0 +1,56 @@
+//! Finds the failure that a text names outright, such as "HTTP 404" or "timed out".
+//!
+//! A failure is *ambiguous* if the call may have succeeded unseen. A status is *relayed* if a tool quotes it from a
+//! request of its own.
+//!
+//! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
+
+use super::phrases::{self, List, Matches};
+use super::{Rule, http};
+
+/// A client that retried may list several failures, so they are tried in this order:
+///
+/// 1. an ambiguous status, such as 503 or 408;
+/// 2. an ambiguous phrase, such as "timed out";
+/// 3. a status that refuses the request, such as 404;
+/// 4. a phrase for a connection that was never made;
+/// 5. any other error status.
+///
+/// Among the statuses of one step, the highest wins.
+pub(super) fn find(matches: &Matches) -> Option<Rule> {
+    if let Some(ambiguous) = highest_status(matches, Rule::is_ambiguous).or_else(|| ambiguous_phrase(matches)) {
+        return Some(ambiguous);
+    }
+    if let Some(refusal) = highest_status(matches, |rule| matches!(rule, Rule::RelayedStatus(_))) {
+        return Some(refusal);
+    }
+    if matches.has(List::ConnectTimeout) || matches.has(List::NotConnected) {
+        return Some(Rule::RelayedNotSent);
+    }
+    matches.statuses().max().map(http::read_relayed_status)
+}
+
+/// The rule for the highest status in a text, among the statuses whose rule is wanted.
+fn highest_status(matches: &Matches, is_wanted: fn(Rule) -> bool) -> Option<Rule> {
+    let statuses = matches.statuses().filter(|status| is_wanted(http::read_relayed_status(*status)));
+    statuses.max().map(http::read_relayed_status)
+}
+
+/// The first list with a match decides.
+fn ambiguous_phrase(matches: &Matches) -> Option<Rule> {
+    let rules = [
+        (List::GatewayTimeout, Rule::ServerError(504)),
+        (List::Timeout, Rule::Timeout),
+        (List::Disconnect, Rule::Disconnect),
+        (List::ServerError, Rule::ServerError(server_error_status(matches))),
+        (List::Killed, Rule::Killed),
+        (List::UnknownOutcome, Rule::UnknownOutcome),
+    ];
+    rules.into_iter().find(|(list, _)| matches.has(*list)).map(|(_, rule)| rule)
+}
+
+/// The number beside a reason phrase, as in `502 Bad Gateway`, or 500 if there is none.
+fn server_error_status(matches: &Matches) -> u16 {
+    let mut numbers = matches.words.iter().filter_map(|word| phrases::error_status(&word.text));
+    numbers.find(|status| *status >= 500).unwrap_or(500)
+}

@@ -1,0 +1,97 @@
+//! Checks `assets/phrases.txt`. Each section of that file is a [`List`], and each line has a phrase and an example.
+//!
+//! `read_flagged` reads an example as the result of the tool `pay` with `"isError": true`, and `read_unflagged` as a
+//! result without that flag. Both return the [`Rule`] that classifies the result.
+
+use super::super::phrases::{self, List};
+use super::*;
+
+#[test]
+fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
+    let mut wrong = Vec::new();
+    for (phrase, example) in phrases::entries() {
+        // Some phrases match only after paths and the like are simplified, as `HTTP/1.1 503` is to `HTTP 503`.
+        let occurs = occurs_in(&phrase, example) || occurs_in(&phrase, &lines::without_names(example));
+        if !occurs || !has_expected_reading(phrase.list, example) {
+            wrong.push(format!(
+                "{:?}: {example}: {:?}, {:?}",
+                phrase.list,
+                read_flagged(example),
+                read_unflagged(example)
+            ));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
+    // The reader matches each name and string of JSON by itself. Colons make each of them a clause here.
+    let words = phrases::split(&text.replace('"', ":"));
+    (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
+}
+
+fn has_expected_reading(list: List, example: &str) -> bool {
+    let flagged = read_flagged(example);
+    let unflagged = read_unflagged(example);
+    let both_are = |rule| flagged == rule && unflagged == rule;
+    match list {
+        // Failures that are recognised even without the flag.
+        List::Timeout | List::BareTimeout => both_are(Rule::Timeout),
+        List::Disconnect => both_are(Rule::Disconnect),
+        List::ServerError => both_are(Rule::ServerError(500)),
+        List::GatewayTimeout => both_are(Rule::ServerError(504)),
+        List::Killed => both_are(Rule::Killed),
+        List::UnknownOutcome => both_are(Rule::UnknownOutcome),
+        List::Status => matches!(unflagged, Rule::RelayedStatus(_) | Rule::ServerError(_)),
+        List::ErrorOpening => unflagged.kind() == Kind::OrdinaryError,
+
+        // Phrases that classify a flagged error.
+        List::Wait | List::TimeoutWord => flagged == Rule::Timeout,
+        List::Aborted => flagged == Rule::Aborted,
+        List::Network | List::Channel | List::Break => flagged == Rule::Disconnect,
+        List::StatusNumber => matches!(flagged, Rule::ServerError(_)),
+        List::Uncertainty => flagged == Rule::UnknownOutcome,
+        List::InvalidOutput => flagged == Rule::InvalidOutput,
+        List::RateLimit => flagged == Rule::RateLimit,
+        List::NotStarted => flagged == Rule::NotStarted,
+        // "Error executing tool pay" gives no cause.
+        List::BareWrapper | List::BodyWrapper => flagged == Rule::HiddenCause,
+        // "Could not connect to the bank: connection refused" is about the tool's own step, the payment.
+        List::ConnectTimeout | List::NotConnected | List::OwnStep => flagged == Rule::RelayedNotSent,
+        // "Could not send the receipt" (`Attempt`) and "after charging" (`Sequence`) place a refusal in a later step.
+        List::Refusal | List::Attempt | List::Sequence => flagged == Rule::WordedRefusal,
+        // Only a log can show that the harness did not run a call.
+        List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
+
+        // Phrases that cancel another match. "No error found" and "timeout set to 30" are no failures.
+        List::Denial | List::Setting => unflagged.kind() == Kind::Success,
+        // "Missing required argument: timeout" is no timeout, and "line 502" is no status.
+        List::Input | List::Position => flagged.kind() == Kind::OrdinaryError,
+        // "Order not placed, the address is wrong" reports no finished step.
+        List::Negation => flagged != Rule::PartialFailure && !flagged.is_ambiguous(),
+        // "Invalid response" is no refusal of the request.
+        List::LateFailure => flagged == Rule::OtherError,
+
+        // Success and progress.
+        List::Confirmation => unflagged == Rule::Confirmed,
+        List::Running | List::RunningProcess | List::RunningFlag => unflagged == Rule::StillRunning,
+
+        // Responses to a repeated request. `EitherState` is "already processed or in progress".
+        List::InProgress => says_in_progress(example),
+        List::EitherState => !says_in_progress(example),
+        List::Unfinished => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
+        List::Completed => reports_completion(example),
+        List::Settled => read_http(409, example) == Rule::RefusalStatus(409),
+
+        // JSON members. Each example of a detail holds a timeout, as in `{"ok":false,"code":"ETIMEDOUT"}`.
+        List::ErrorDetail => unflagged == Rule::Timeout,
+        List::UnknownState => unflagged.is_ambiguous(),
+        List::ErrorMember
+        | List::FailureFlag
+        | List::SuccessFlag
+        | List::ExitCodeMember
+        | List::StatusMember
+        | List::FailedState
+        | List::MessageMember => unflagged.kind().is_error() && read_http(200, example) == unflagged,
+    }
+}
