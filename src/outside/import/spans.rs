@@ -30,6 +30,7 @@ use super::options::TrackedOptions;
 use super::task::Task;
 
 /// Passes each task in a set of spans to `emit`, with its effects counted, and adds to `limits` and `orphans`.
+/// An orphan is a write at a server whose client span is missing.
 ///
 /// Returns warnings about the whole set.
 pub(super) fn analyze(
@@ -44,7 +45,7 @@ pub(super) fn analyze(
     let mut calls = calls::collect(&tree, &roles);
     let mut warnings = effects::attach(&tree, &roles, &mut calls, options);
 
-    // With `--match`, a task may lack calls only because the user left them out.
+    // An *unsent* task is named in the log, but has no call. With `--match`, the user may have left its calls out.
     if !options.has_match_option() {
         warnings.extend(surroundings::warning_about_unsent_tasks(&tree, &calls.nodes));
     }

@@ -58,7 +58,7 @@ pub(super) struct Transcripts {
     conversation_by_line: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
     declared_session_id: Option<String>,
-    /// The next record's [`Stamp::follows_summary`].
+    /// Whether the agent has replaced earlier messages with a summary, and has made no call since.
     follows_summary: bool,
     runs: Runs,
     unread: UnreadCalls,
@@ -93,6 +93,7 @@ impl Transcripts {
 
         let uuid = record["uuid"].as_str();
         if let Some(uuid) = uuid {
+            // A log may reuse a `uuid`, so a line is a copy only if its message is equal too.
             let is_new_line = self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])));
             if !is_new_line {
                 return Usage::default();
@@ -110,7 +111,8 @@ impl Transcripts {
         let stamp = Stamp {
             line: place.line,
             time,
-            uuid: uuid.map(|uuid| Fingerprint::of((uuid, time))),
+            // This is compared across files. A copy keeps its time, unlike another line that reuses the `uuid`.
+            line_id: uuid.map(|uuid| Fingerprint::of((uuid, time))),
             has_session_id: self.session_id(&record).is_some(),
             follows_summary: self.follows_summary,
         };
@@ -194,7 +196,7 @@ impl Transcripts {
         in_runs.max(self.unread.count()).max(nameless_calls)
     }
 
-    /// How many results lack their call (*orphans*), in conversations that no other file can continue.
+    /// How many calls are known only from their results, in conversations that no other file can continue.
     pub(super) fn calls_with_only_results(&self) -> usize {
         let standalone = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
         standalone.map(|conversation| conversation.unexplained_orphans().count()).sum()
@@ -234,7 +236,7 @@ impl Transcripts {
     }
 
     /// Passes each task of the file with index `file` to `emit`, and adds to `limits`. Returns the number of tool
-    /// calls.
+    /// calls. If several conversations have a copy of a call, `owners` says which one reports it.
     pub(super) fn analyze(
         self,
         file: usize,

@@ -35,7 +35,9 @@ pub(super) struct CallNode {
     pub call: Call,
     /// Identifies what was called, such as the method, path and query. A retry has the route of its first attempt.
     pub route: Fingerprint,
+    /// Whether it reads or writes.
     pub access: Access,
+    /// A hash of the value of `--task-field`.
     pub task_name: Option<Fingerprint>,
     /// The span of its first delivery.
     pub server_span: Option<SpanIndex>,
@@ -128,7 +130,8 @@ pub(super) fn collect(tree: &SpanTree, roles: &[PathRole]) -> Calls {
 struct Builder<'a> {
     tree: &'a SpanTree,
     roles: &'a [PathRole],
-    /// Finds a span's *owner*: its nearest ancestor that is a call, a wrapper, a delivery or an unrelated request.
+    /// Finds a span's *owner*: its nearest ancestor that is a call, a wrapper, a delivery or a request that is not
+    /// imported.
     owners: Nearest<'a>,
     calls: Calls,
     /// The nodes below each wrapper, in sending order.
@@ -164,7 +167,7 @@ impl<'a> Builder<'a> {
             for wrapper in self.wrappers(index) {
                 self.nodes_by_wrapper.entry(wrapper).or_default().push(node);
             }
-            if request.access >= Access::MayWrite && self.has_too_many_wrappers(index) {
+            if matches!(request.access, Access::MayWrite | Access::Create) && self.has_too_many_wrappers(index) {
                 self.calls.limits.push(span.reached_limit(Limit::SpanDepth));
             }
         }

@@ -9,6 +9,7 @@
 //!
 //! A boundary applies only to writes in the same *unit of work*: below the same handler, or else the same topmost span.
 //! If the log has a write but not its handler, the call gets a *stand-in* delivery.
+//! A write's *owner* is the nearest request around it: normally a delivery, or the call if the handler is missing.
 
 mod count;
 mod durability;
@@ -53,7 +54,8 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
         tree,
         roles,
         owners: roles::owners(tree, roles),
-        work_tops: tree.nearest(|index| tree.spans[index].kind.is_server_or_consumer() || tree.parent(index).is_none()),
+        units_of_work: tree
+            .nearest(|index| tree.spans[index].kind.is_server_or_consumer() || tree.parent(index).is_none()),
         stand_ins: HashMap::new(),
         by_trace: None,
         calls,
@@ -102,7 +104,10 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
     }
     if options.has_effect_option() {
         if tree.spans.iter().any(|span| matches!(span.activity, Activity::Effect { .. })) {
-            trust_declared_effects(calls, options);
+            trust_declared_effects(calls);
+            if !options.has_match_option() {
+                hide_calls_without_effect(calls);
+            }
         } else {
             warnings.push("No span matches --effect, so effects are inferred from responses.".to_owned());
         }
@@ -111,16 +116,17 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
 }
 
 /// Marks all effects as observed: with `--effect`, a delivery without a matching span had no effect.
-fn trust_declared_effects(calls: &mut Calls, options: &TrackedOptions) {
-    for node in &mut calls.nodes {
-        // With `--effect "INSERT charges"` and no `--match`, `POST /cart` must not be reported as lacking its charge.
-        // So every delivered call is marked as a read, because reads are dropped later unless they have an effect.
-        if !options.has_match_option() && !node.call.deliveries.is_empty() {
-            node.access = Access::Read;
-        }
-        for delivery in &mut node.call.deliveries {
-            delivery.source = Some(Source::Observed);
-        }
+fn trust_declared_effects(calls: &mut Calls) {
+    for delivery in calls.nodes.iter_mut().flat_map(|node| &mut node.call.deliveries) {
+        delivery.source = Some(Source::Observed);
+    }
+}
+
+/// With `--effect "INSERT charges"`, `POST /cart` must not be reported as lacking its charge. So every delivered call
+/// is marked as a read, because reads are dropped later unless they have an effect.
+fn hide_calls_without_effect(calls: &mut Calls) {
+    for node in calls.nodes.iter_mut().filter(|node| !node.call.deliveries.is_empty()) {
+        node.access = Access::Read;
     }
 }
 
@@ -133,7 +139,7 @@ struct Attributor<'a> {
     /// The nearest span that is a call, a tool or SDK span around calls, a delivery, or a request that is not imported.
     owners: Nearest<'a>,
     /// The span at the top of each span's unit of work.
-    work_tops: Nearest<'a>,
+    units_of_work: Nearest<'a>,
     calls: &'a mut Calls,
     stand_ins: HashMap<NodeIndex, DeliveryRef>,
     /// The nodes of each trace in sending order. Built on first use.
@@ -142,11 +148,11 @@ struct Attributor<'a> {
 
 impl<'a> Attributor<'a> {
     fn work_top(&self, index: SpanIndex) -> &'a Span {
-        &self.tree.spans[self.work_tops.at_or_above(index).unwrap_or(index)]
+        &self.tree.spans[self.units_of_work.at_or_above(index).unwrap_or(index)]
     }
 
     fn handler(&self, index: SpanIndex) -> Option<SpanIndex> {
-        self.work_tops.at_or_above(index).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
+        self.units_of_work.at_or_above(index).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
     }
 
     /// Identifies a span's unit of work. Topmost spans that name the same missing parent are one unit.

@@ -24,9 +24,20 @@ const STEP_ATTRIBUTES: [&str; 7] = [
     "mlflow.spanType",
 ];
 /// The values of those attributes for a tool run, and for a request to a model.
-const TOOL_STEPS: &str = "execute_tool tools/call tool toolcall";
-const MODEL_STEPS: &str = "chat text_completion generate_content embeddings llm embedding chat_model generation \
-    dogenerate dostream doembed";
+const TOOL_STEPS: &[&str] = &["execute_tool", "tools/call", "tool", "toolcall"];
+const MODEL_STEPS: &[&str] = &[
+    "chat",
+    "text_completion",
+    "generate_content",
+    "embeddings",
+    "llm",
+    "embedding",
+    "chat_model",
+    "generation",
+    "dogenerate",
+    "dostream",
+    "doembed",
+];
 
 const TOOL_NAME_ATTRIBUTES: [&str; 4] = ["gen_ai.tool.name", "tool.name", "ai.toolCall.name", "traceloop.entity.name"];
 /// The span event whose `content` holds a tool's arguments. Readers store it as an attribute of this name.
@@ -37,11 +48,11 @@ const RESULT_ENDINGS: [&str; 5] = ["result", "tool_response", "output.value", "o
 const CONVERSATION_ATTRIBUTES: [&str; 3] = ["gen_ai.conversation.id", "langfuse.session.id", "conversation.id"];
 
 impl SpanRecord {
-    fn is_step(&self, steps: &str) -> bool {
+    fn is_step(&self, steps: &[&str]) -> bool {
         STEP_ATTRIBUTES.iter().filter_map(|name| self.string_attribute(&[name])).any(|kind| {
-            // MLflow puts the kind in quotes, and the AI SDK after a dot.
+            // MLflow puts the kind in quotes, and the AI SDK after a dot, as in `ai.toolCall`.
             let kind = kind.trim_matches('"').rsplit('.').next().unwrap_or_default();
-            steps.split_ascii_whitespace().any(|step| step.eq_ignore_ascii_case(kind))
+            steps.iter().any(|step| step.eq_ignore_ascii_case(kind))
         })
     }
 
@@ -63,7 +74,7 @@ impl SpanRecord {
         self.string_attribute(&CONVERSATION_ATTRIBUTES)
     }
 
-    /// The value of an attribute whose name has the first ending that occurs. Of several such names, the shortest wins.
+    /// Tries the endings in order. If several attribute names have the same ending, the shortest wins.
     fn attribute_ending_with(&self, endings: &[&str]) -> Option<&Value> {
         endings.iter().find_map(|ending| {
             let matching = self.attributes.iter().filter(|(name, _)| ends_with_ignoring_case(name, ending));

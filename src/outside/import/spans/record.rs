@@ -181,9 +181,8 @@ impl SpanRecord {
     pub(super) fn error_message(&self) -> String {
         let names = ["error.type", "exception.type", "exception.message", "error.message"];
         let mut parts: Vec<Cow<'_, str>> = Vec::new();
-        for part in
-            names.iter().filter_map(|name| self.attribute_as_text(&[name])).chain([self.message.as_str().into()])
-        {
+        let attributes = names.iter().filter_map(|name| self.attribute_as_text(&[name]));
+        for part in attributes.chain([self.message.as_str().into()]) {
             if !part.is_empty() && part.parse::<i32>().is_err() && !parts.contains(&part) {
                 parts.push(part);
             }
@@ -218,8 +217,8 @@ impl SpanRecord {
     /// The outcome of a span without status codes, such as a tool run, from its error message and its result.
     fn outcome_from_texts(&self) -> Option<Outcome> {
         let message = self.error_message();
-        let by_result = self.tool_result().map(|result| failure::of_unflagged_result(&result.text));
-        let failure_in_result = by_result.filter(|outcome| !outcome.is_success());
+        let outcome_in_result = self.tool_result().map(|result| failure::of_unflagged_result(&result.text));
+        let failure_in_result = outcome_in_result.filter(|outcome| !outcome.is_success());
         if !self.has_failed && message.is_empty() {
             return Some(failure_in_result.unwrap_or(Outcome::SUCCESS));
         }
@@ -228,6 +227,7 @@ impl SpanRecord {
             // A message such as "tool error" names no cause, but the result may.
             Some(Outcome::Failed) => Some(failure_in_result.unwrap_or(Outcome::Failed)),
             Some(outcome) => Some(outcome),
+            // A message such as "Error" does not even show that a response arrived.
             None => failure_in_result,
         }
     }

@@ -1,4 +1,4 @@
-//! The request details in a client or server span.
+//! The request details in a client's or server's span of a distributed trace.
 //!
 //! A [`Request`] has the same form for HTTP, RPC, a message and a tool: what was called, with which key and arguments,
 //! and how it ended. Its *route* identifies what was called, so a retry has the route of its first attempt.
@@ -103,6 +103,7 @@ impl Request {
         let CallDetails { operation, tool_kind, access, payload, is_command, mut limits } = call;
 
         // The key may be in an attribute, the payload or the query. The first that is known wins.
+        // The query is parsed like a payload, so that the same rules find its key and hash its parameters.
         let query = Payload::new(&operation, query_parameters(record), options);
         let mut key = attributes::idempotency_key(record, options);
         key.fill_from(&payload.key);
@@ -113,11 +114,11 @@ impl Request {
             _ => strings.intern(operation.trim_start_matches('/')),
         };
         let parameters = query.arguments.as_deref();
-        let whole_query = parameters.and_then(|parameters| parameters.payload);
-        let query_without_ids = parameters.and_then(Arguments::payload_without_ids);
+        let query_fingerprints = parameters.and_then(|parameters| parameters.payload);
+        let query_fingerprints_without_ids = parameters.and_then(Arguments::payload_without_ids);
 
         let ending = Ending::of(record);
-        if access >= Access::MayWrite && ending.is_too_deep {
+        if matches!(access, Access::MayWrite | Access::Create) && ending.is_too_deep {
             limits.push(Limit::ResultDepth);
         }
         let arguments = payload.arguments.or_else(|| attributes::as_arguments(record, &key, options, &mut limits));
@@ -126,8 +127,8 @@ impl Request {
             protocol,
             tool_kind,
             operation: strings.intern(&operation),
-            route: route(&target, whole_query),
-            route_without_ids: query_without_ids.map(|query| route(&target, Some(query))),
+            route: route(&target, query_fingerprints),
+            route_without_ids: query_fingerprints_without_ids.map(|query| route(&target, Some(query))),
             target,
             host: record.host().map(Fingerprint::of),
             access: if inclusion == Inclusion::Matched { matched_access(access, record, options) } else { access },
@@ -186,7 +187,8 @@ impl CallDetails {
         let is_key_hidden = input.is_none() && !options.has_key_option();
         let mut tool_call = ToolUses::of_call(&record.operation(), input.unwrap_or_default(), options);
 
-        // A span is one call, so only the first write of a command is judged.
+        // `uses` has one item for each write in a shell command, or else a single item. A span is one call, so only the
+        // first is judged.
         let mut limits = Vec::from_iter(tool_call.limits);
         if tool_call.uses.len() > 1 {
             limits.push(Limit::WritesInSpan);

@@ -1,4 +1,5 @@
-//! Decides which spans are calls and deliveries, and which only wrap or forward them.
+//! Decides which spans are calls, which are their arrivals at a service (*deliveries*), and which only wrap or forward
+//! them.
 //!
 //! A *handler* is a server's or consumer's span, and a *hop* is a handler or a client span that may write. A call
 //! through a gateway has these spans, each the parent of the next:
@@ -91,8 +92,10 @@ fn handler_role(request: &Request, caller: Option<&Request>, upstream: PathRole,
     }
 
     let is_below_call = matches!(upstream, PathRole::Call | PathRole::Wrapper | PathRole::Proxy);
-    // The server's side of an imported request is needed even if `--match` names only the client's span.
+    // The server's side of an imported request is needed even if `--match` names only the client's span. A tool run
+    // is not a request, so a handler below it is not its server's side.
     let answers_call = is_below_call && caller.is_some_and(|caller| caller.protocol != Protocol::Tool);
+    // A request `is_selected` if `--match` names it. Without that option, all are, except requests to a model.
     let is_imported = request.is_selected || answers_call;
     if request.is_read_by_method() || !is_imported {
         PathRole::Unrelated
@@ -112,18 +115,18 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
         _ => false,
     });
     // With `--match`, the user has named the calls, so none is dropped for being under a model or of unknown protocol.
-    let uses_conventions = !options.has_match_option();
+    let has_match_option = options.has_match_option();
 
     let mut roles = vec![PathRole::None; tree.spans.len()];
     for (index, span) in tree.spans.iter().enumerate() {
         let Activity::Client(request) = &span.activity else { continue };
-        let is_for_model = uses_conventions
+        let is_for_model = !has_match_option
             && steps.at_or_above(index).is_some_and(|step| matches!(tree.spans[step].activity, Activity::Model));
         if request.is_selected && !request.is_read_by_method() && !is_for_model {
             roles[index] = PathRole::Call;
         }
     }
-    if uses_conventions {
+    if !has_match_option {
         unmark_unknown_protocols(tree, &steps, &mut roles);
     }
     roles

@@ -108,6 +108,7 @@ impl Span {
             activity: activity(record, options, strings),
             start: record.start,
             end: record.end,
+            // A span that never ended has no outcome. It counts as a lost connection, which leaves its effect open.
             failure: has_failed.then(|| record.outcome().unwrap_or(Outcome::Reset)),
             annotations: (annotations != Annotations::default()).then(|| Box::new(annotations)),
             format: source.format,
@@ -123,6 +124,7 @@ impl Span {
 
     /// The span's share of the memory that an import may use.
     pub(in crate::import) fn usage(&self) -> Usage {
+        // Memory is measured in ordinary spans. A HAR entry or a tool run weighs as much as a call in a transcript.
         let records = if self.format == Format::Har || self.tool_request().is_some() { CALL_WEIGHT } else { 1 };
         let span_names = [&*self.trace, &*self.service];
         let Some(request) = self.request() else {
@@ -172,9 +174,11 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
     Annotations {
         task: named_task.map(|name| Fingerprint::of(spelling::unified(&name))).or(exported_task),
         conversation: record.conversation().map(Fingerprint::of),
+        // Only the status before any colon is read, such as `completed`.
         report: record
             .string_attribute(&["retryscope.report"])
             .and_then(|report| Report::named(report.split(':').next()?)),
+        // An export that may lack effects has the outcome `not known, REASON`.
         has_complete_ledger: !options.has_effect_option()
             && record
                 .string_attribute(&["retryscope.outcome"])
@@ -215,6 +219,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
         }
     }
 
+    // The server's side of a model request gets here too. It is excluded from the import, unless `--match` names it.
     let inclusion = if is_matched {
         Inclusion::Matched
     } else if !options.has_match_option() && !calls_model {

@@ -2,7 +2,8 @@
 //!
 //! The statement is split into words but not parsed, so the same rules serve every SQL dialect, and operation names
 //! such as `orders.insertOne`. The verb decides, and some clauses refine it: `UPDATE a SET n = 1` is an overwrite, but
-//! `UPDATE a SET n = n + 1` is an increment, which is not safe to repeat.
+//! `UPDATE a SET n = n + 1` is an increment, which is not safe to repeat. A write of unknown kind, such as a procedure
+//! call, also counts as an overwrite, because running it twice proves no duplicate.
 
 use crate::evidence::{Fingerprint, words};
 use crate::import::access::Access;
@@ -51,6 +52,7 @@ pub(in crate::import) fn classify(script: &str) -> Option<Statement> {
         Statement::Write(kind) => Some(kind),
         Statement::Read | Statement::Transaction(_) => None,
     });
+    // The order is `Overwrite < Increment < Insert`.
     write_kinds.max().map(Statement::Write).or_else(|| statements.next())
 }
 

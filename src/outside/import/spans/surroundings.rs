@@ -72,7 +72,7 @@ impl<'a> Surroundings<'a> {
         }
     }
 
-    pub(super) fn task_name(&self, span: SpanIndex) -> Option<Fingerprint> {
+    pub(super) fn task_name_hash(&self, span: SpanIndex) -> Option<Fingerprint> {
         self.tree.spans[self.tasks.at_or_above(span)?].annotations.as_ref()?.task
     }
 
@@ -93,13 +93,13 @@ impl<'a> Surroundings<'a> {
             return 0;
         }
 
-        let by_path = request.target.strip_prefix("POST ").map(Collection::Path);
-        let by_tool = match self.tree.spans[node.outermost_span].tool_request() {
+        let path_collection = request.target.strip_prefix("POST ").map(Collection::Path);
+        let tool_collection = match self.tree.spans[node.outermost_span].tool_request() {
             // A refund may undo a charge, but not an earlier refund.
             Some(tool) if !access::undoes(&tool.operation) => Some(Collection::AllTools),
             _ => None,
         };
-        let collections = by_path.into_iter().chain(by_tool);
+        let collections = path_collection.into_iter().chain(tool_collection);
         let times = collections.filter_map(|collection| self.deletions.get(&collection_id(span, collection)));
         times.map(|times| times.partition_point(|at| *at <= node.call.sent_at)).sum()
     }
@@ -133,6 +133,7 @@ impl<'a> Surroundings<'a> {
     /// The client's reads of the same resource, from its first call until its report.
     pub(super) fn lookups(&self, nodes: &[CallNode], report: Option<TimedReport>) -> Vec<Lookup> {
         let (Some(first), Some(last)) = (nodes.first(), nodes.last()) else { return Vec::new() };
+        // Only a failed call needs a lookup.
         if nodes.iter().all(|node| node.call.succeeded()) {
             return Vec::new();
         }
@@ -154,7 +155,7 @@ impl<'a> Surroundings<'a> {
             // A tool has no path to compare, so any tool that reads may be a lookup.
             let is_related = span.service == call_span.service
                 && (resource(request) == call_span.request().and_then(resource) || request.protocol == Protocol::Tool)
-                && self.task_name(*index) == self.task_name(first.span);
+                && self.task_name_hash(*index) == self.task_name_hash(first.span);
             if is_related {
                 lookups.push(lookup(span, request, nodes));
             }

@@ -33,7 +33,8 @@ use crate::import::{count, downstream};
 /// The calls at one depth.
 #[derive(Default)]
 struct Level {
-    /// In sending order. Each node's `outer_delivery` points into the nodes of the level above.
+    /// In sending order. A node's `outer_delivery` is the arrival of the call, one level above, that its service was
+    /// handling.
     nodes: Vec<CallNode>,
     /// For each node, its task within this level.
     memberships: Vec<Membership>,
@@ -131,8 +132,8 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
     let mut ancestors_first: Vec<NodeIndex> = (0..nodes.len()).collect();
     ancestors_first.sort_unstable_by_key(|node| top_down_rank[nodes[*node].outermost_span]);
 
-    // In this order, an outer call's depth is set before it is read. The exception is a call that was matched to its
-    // server by content instead of by ancestry. Such a call is never nested, so the initial 0 is right.
+    // In this order, an outer call's depth is set before it is read. The exception is an outer call that was matched to
+    // its server by content instead of by ancestry. That outer call is never nested itself, so the initial 0 is right.
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
         depths[node] = nodes[node].outer_delivery.map_or(0, |outer| depths[outer.node] + 1);
@@ -229,9 +230,10 @@ impl Builder<'_> {
     ///
     /// Some libraries record request headers only when a response arrives, so a timed-out call seems to have no key.
     fn doubt_absent_keys(&self, nodes: &mut [CallNode]) {
-        let mut keyed = nodes.iter().filter(|node| node.call.key.text().is_some());
-        // There is no doubt if no call has a key, or if a key was recorded even without a response.
-        if keyed.clone().next().is_none() || keyed.any(|node| node.call.status().is_none()) {
+        let has_key = |node: &CallNode| node.call.key.text().is_some();
+        let client_uses_keys = nodes.iter().any(has_key);
+        let records_keys_without_response = nodes.iter().any(|node| has_key(node) && node.call.status().is_none());
+        if !client_uses_keys || records_keys_without_response {
             return;
         }
 

@@ -28,16 +28,16 @@ pub(super) struct SpanTree {
 /// For each span, the nearest span of some kind among itself and its ancestors.
 pub(super) struct Nearest<'a> {
     tree: &'a SpanTree,
-    spans: Vec<Option<SpanIndex>>,
+    by_span: Vec<Option<SpanIndex>>,
 }
 
 impl Nearest<'_> {
     pub(super) fn at_or_above(&self, index: SpanIndex) -> Option<SpanIndex> {
-        self.spans[index]
+        self.by_span[index]
     }
 
     pub(super) fn above(&self, index: SpanIndex) -> Option<SpanIndex> {
-        self.spans[self.tree.parent(index)?]
+        self.by_span[self.tree.parent(index)?]
     }
 }
 
@@ -59,12 +59,12 @@ impl SpanTree {
     }
 
     pub(super) fn nearest(&self, is_wanted: impl Fn(SpanIndex) -> bool) -> Nearest<'_> {
-        let mut spans = vec![None; self.spans.len()];
+        let mut by_span = vec![None; self.spans.len()];
         for &index in &self.top_down {
-            spans[index] =
-                if is_wanted(index) { Some(index) } else { self.parent(index).and_then(|parent| spans[parent]) };
+            by_span[index] =
+                if is_wanted(index) { Some(index) } else { self.parent(index).and_then(|parent| by_span[parent]) };
         }
-        Nearest { tree: self, spans }
+        Nearest { tree: self, by_span }
     }
 }
 
@@ -125,7 +125,7 @@ fn resolve_parents(spans: &[Span]) -> Vec<Option<SpanIndex>> {
 /// run had such a request, it may be a coincidence, and nothing is adopted.
 fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
     struct Adoption {
-        tool: SpanIndex,
+        tool_run: SpanIndex,
         request: SpanIndex,
     }
 
@@ -145,18 +145,18 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
             && request.protocol == Protocol::Http
             && !request.is_read_by_method()
             && let Some(recent) = recent_tools.get(&*span.service)
-            && let Some(tool) = likely_sender(span, recent, spans)
+            && let Some(tool_run) = likely_sender(span, recent, spans)
         {
-            let adoption = Adoption { tool, request: index };
-            candidates.entry((tool_in_trace(&spans[tool]), request.route)).or_default().push(adoption);
+            let adoption = Adoption { tool_run, request: index };
+            candidates.entry((tool_in_trace(&spans[tool_run]), request.route)).or_default().push(adoption);
         }
     }
 
     for ((tool, _), adoptions) in candidates {
-        let runs_with_request = adoptions.chunk_by(|first, second| first.tool == second.tool).count();
+        let runs_with_request = adoptions.chunk_by(|first, second| first.tool_run == second.tool_run).count();
         if runs_with_request == run_counts[&tool] {
             for adoption in adoptions {
-                parents[adoption.request] = Some(adoption.tool);
+                parents[adoption.request] = Some(adoption.tool_run);
             }
         }
     }

@@ -75,6 +75,7 @@ fn started_item(item: &Value) -> Vec<Entry> {
     Vec::from_iter(item_call(item))
 }
 
+/// Gives the call as well as its result. If the start was logged too, the conversation merges the two calls by id.
 fn completed_item(item: &Value) -> Vec<Entry> {
     if item["type"] == "agent_message" {
         return vec![Entry::AssistantMessage(content::message_text(item))];
@@ -89,6 +90,7 @@ fn completed_item(item: &Value) -> Vec<Entry> {
 fn item_call(item: &Value) -> Option<Entry> {
     let id = &item["id"];
     Some(match item["type"].as_str()? {
+        // A command's item names no tool, so it gets the name of one of Codex's shell tools. Reports show that name.
         "command_execution" => call_entry(id, "shell", &json!({ "command": item["command"] })),
         "CommandExecution" if is_poll(item) => return None,
         "CommandExecution" => call_entry(id, "exec_command", &json!({ "command": item["command"] })),

@@ -81,6 +81,7 @@ impl ToolResult {
         }
 
         let is_block = |block: &Value| block["type"].is_string() || block["text"].is_string();
+        // The text comes from `output` and not from the parsed `value`, so that it keeps its original spelling.
         self.text = match output {
             Value::Null => String::new(),
             Value::Array(blocks) if blocks.iter().all(is_block) && !message_text(output).is_empty() => {
@@ -152,6 +153,7 @@ fn envelope_content(output: &Value) -> Option<&Value> {
     let is_mcp_result = output["content"].is_array() || members.contains_key("isError");
     let is_tool_message = members.contains_key("tool_call_id");
     let is_envelope = has_no_other_data || is_codex_command || is_mcp_result || is_tool_message;
+    // LangChain puts a message's fields in `kwargs`.
     if is_envelope { ["output", "content", "kwargs"].iter().find_map(|name| members.get(*name)) } else { None }
 }
 

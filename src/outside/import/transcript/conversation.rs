@@ -51,7 +51,8 @@ use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Lookup, excerpt};
 use crate::import::tool_kind::ToolKind;
 
-/// Without timestamps, steps serve as nanoseconds. This gap lets a request arrive between its call and its result.
+/// Without timestamps, steps serve as nanoseconds. The gap leaves room for the trace to show a call's arrival at the
+/// service, between the call and its result.
 const STEPS_PER_ENTRY: u64 = 10;
 
 #[derive(Debug, Default)]
@@ -67,7 +68,8 @@ pub(super) struct Conversation {
     turn: usize,
 
     // What the agent did and said.
-    /// One item for each tool call: a hash by which to recognise the call in a copy of the session, if there is one.
+    /// One item for each tool call: a hash by which to recognise the call in a copy of the session. `None` if a
+    /// different call could look the same.
     pub call_identities: Vec<Option<Fingerprint>>,
     writes: Vec<Write>,
     reads: Vec<Read>,
@@ -121,9 +123,9 @@ struct Write {
     place_in_command: Option<command::PlaceInCommand>,
     /// How far its result confirms the work. Only a success sets this.
     receipt: Receipt,
-    /// If a script such as `exec "tools.pay(...)"` was running at this write's event, the script's `tool_call_index`.
+    /// Codex only: the `tool_call_index` of the script that made this call, such as `exec "tools.pay(...)"`.
     parent_script: Option<usize>,
-    /// Whether this write was guessed from the source of such a script, and events show what the script really did.
+    /// Whether this write was guessed from the source of such a script, whose real calls are in the log too.
     is_also_logged_directly: bool,
     /// The value of `--task-field`.
     task_name: Option<Fingerprint>,

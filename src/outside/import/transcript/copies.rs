@@ -13,6 +13,7 @@ pub(super) struct ConversationId {
 }
 
 /// For each call, its *owner*: the longest conversation that has it. Only the owner counts and judges the call.
+/// The key is the call's *identity*: a hash that is equal in all its copies.
 #[derive(Debug, Default)]
 pub(in crate::import) struct Owners(HashMap<Fingerprint, Owner>);
 

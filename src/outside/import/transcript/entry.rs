@@ -40,7 +40,7 @@ pub(super) enum LoggedAs {
     /// The model's request.
     Request,
     /// The model's request, in a format that logs a message again whenever it changes.
-    RepeatableRequest,
+    RequestSnapshot,
     /// The harness's report of a call that the model or one of its scripts made.
     HarnessEvent,
 }
@@ -67,9 +67,9 @@ impl ToolCall {
     /// `None` if another call could look the same.
     pub(super) fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
         // A random id is unique by itself. A counter such as `call_1` also needs the id of its line. So does any id in
-        // a log without a session, because benchmarks reuse even long ids.
+        // a log without a session, because logs of agent benchmarks reuse even long ids.
         let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
-        let line_id = if is_id_unique { None } else { Some(stamp.uuid?) };
+        let line_id = if is_id_unique { None } else { Some(stamp.line_id?) };
         Some(Fingerprint::of((line_id, &self.id, &self.name, &self.input)))
     }
 }
@@ -112,10 +112,11 @@ pub(super) struct ParsedRecord {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Stamp {
     pub line: usize,
+    /// In nanoseconds.
     pub time: Option<u64>,
     /// A hash of the line's `uuid` field and its time.
-    pub uuid: Option<Fingerprint>,
-    /// Whether the log names a session. A benchmark's trajectories do not, and they reuse call ids.
+    pub line_id: Option<Fingerprint>,
+    /// Whether the log names a session. Logs of agent benchmarks do not, and they reuse call ids.
     pub has_session_id: bool,
     /// Whether a summary has replaced earlier messages, with no call since. That explains a result without a call.
     pub follows_summary: bool,

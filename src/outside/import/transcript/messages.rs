@@ -67,6 +67,7 @@ pub(super) fn parse(record: &Value) -> Option<ParsedRecord> {
 }
 
 fn parse_message(message: &Value) -> Option<ParsedRecord> {
+    // `keyword` trims spaces and punctuation.
     let role = keyword(message["role"].as_str().or(message["type"].as_str())?).to_lowercase();
     let content = message.get("content").or(message.get("parts")).unwrap_or(&Value::Null);
     let mut parsed = ParsedRecord { format: None, entries: Vec::new() };
@@ -122,11 +123,10 @@ fn parse_message(message: &Value) -> Option<ParsedRecord> {
 /// Some agents return a result as the user's text: `[tool_name for 'a.txt'] Result: ...`.
 fn result_in_text(text: &str) -> Option<Entry> {
     let (_, after_label) = text.strip_prefix('[')?.split_once("] Result:")?;
+    // Agents such as Cline append the state of the editor, which is not part of the result.
     let output = after_label.split("<environment_details>").next().unwrap_or(after_label).trim();
-    Some(Entry::Result(ToolResult {
-        is_for_latest_call: true,
-        ..ToolResult::from_output(&Value::Null, &output.into())
-    }))
+    let no_id = Value::Null;
+    Some(Entry::Result(ToolResult { is_for_latest_call: true, ..ToolResult::from_output(&no_id, &output.into()) }))
 }
 
 fn add_openai_calls(message: &Value, parsed: &mut ParsedRecord) {
@@ -152,7 +152,7 @@ fn add_gemini_cli_calls(message: &Value, parsed: &mut ParsedRecord) {
             id: content::identifier(&id),
             name: content::identifier(&call["name"]),
             input: call["args"].clone(),
-            logged_as: if message["id"].is_string() { LoggedAs::RepeatableRequest } else { LoggedAs::Request },
+            logged_as: if message["id"].is_string() { LoggedAs::RequestSnapshot } else { LoggedAs::Request },
         };
         parsed.entries.push(Entry::Call(logged));
 

@@ -2,7 +2,7 @@
 //!
 //! If the call is in none of the logs, the import warns, because the agent may have repeated it unseen. But if a
 //! session is resumed, one file may end with the call and the next start with its result. [`CallIndex`] finds such a
-//! call in another conversation.
+//! call in another conversation. All conversations of one session have its id as their `id`.
 
 use std::collections::HashMap;
 
@@ -22,7 +22,8 @@ pub(super) struct Orphan {
     pub has_time: bool,
 }
 
-/// Whether a line says that earlier messages were replaced with a summary, or are in another file.
+/// Whether a line says that earlier messages were replaced with a summary, or are in another file. An orphan is
+/// expected after such a line.
 pub(super) fn is_summary(record: &Value) -> bool {
     const TYPES: [&str; 4] = ["summary", "compacted", "session.resume", "session.compaction_complete"];
     record["isCompactSummary"] == true
@@ -61,6 +62,7 @@ impl CallIndex {
     /// Whether a conversation other than the orphan's own has its call.
     pub(super) fn has_call_elsewhere(&self, conversation: &Conversation, orphan: &Orphan) -> bool {
         let Some(&count) = lookup_key(conversation, orphan).and_then(|key| self.0.get(&key)) else { return false };
+        // A later call in the orphan's own conversation may use the same id, and does not count.
         if conversation.has_call(&orphan.id) { count > 1 } else { count > 0 }
     }
 }

@@ -32,7 +32,7 @@ enum RunKind {
     MarkedTool,
     /// A general span that is named like a write, such as `create_order`.
     WriteSpan,
-    /// Any other general span that could be a tool.
+    /// Any other general span that could be a tool. [`Runs::tool_names`] needs more evidence for this kind.
     FunctionSpan,
     Model,
     Other,
@@ -62,7 +62,7 @@ pub(super) struct Runs {
     /// `LangSmith` sends a run in two parts, `post` and `patch`, with the same id.
     index_by_id: HashMap<String, usize>,
     /// The ids of the calls that models asked for, by the tool's name.
-    requested_call_ids: HashMap<String, HashSet<String>>,
+    call_ids_by_requested_tool: HashMap<String, HashSet<String>>,
 }
 
 impl Runs {
@@ -89,7 +89,7 @@ impl Runs {
         match (run.kind, output) {
             (RunKind::Model, Some(output)) => {
                 for (name, id) in unread::requested_calls(&output) {
-                    self.requested_call_ids.entry(name).or_default().insert(id);
+                    self.call_ids_by_requested_tool.entry(name).or_default().insert(id);
                 }
                 run.output = JsonText::of(&reply_text(&output).into());
             }
@@ -101,6 +101,7 @@ impl Runs {
         let names = [&record["id"], &run.name, &run.trace].into_iter().filter_map(Value::as_str);
         let error_bytes = run.status_message.to_string().len();
         let text_bytes = run.input.0.len() + run.output.0.len() + error_bytes + memory::excess_name_bytes(names);
+        // `records` is a unit of memory, and one run takes `RUN_WEIGHT` of them.
         let mut usage = Usage { records: RUN_WEIGHT, text_bytes };
 
         // Nested runs belong to their parent's trace. A parent without a trace id lends them its own id.
@@ -136,7 +137,7 @@ impl Runs {
         let names = self.tool_names();
         let is_traced = |tool: &str| names.iter().any(|name| is_named_after(name, tool));
         // A framework runs nothing for `final_result` or `final_answer`.
-        self.requested_call_ids
+        self.call_ids_by_requested_tool
             .iter()
             .filter(|(tool, _)| !is_traced(tool) && !tool.starts_with("final_"))
             .map(|(_, ids)| ids.len())
@@ -151,7 +152,8 @@ impl Runs {
     }
 
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
-        // If `pay` has marked runs, a general span named `pay` is dropped. Otherwise such spans are the tool's calls.
+        // If `pay` has marked runs, a general span named `pay` is dropped, so that no call counts twice. Otherwise such
+        // spans are the tool's calls.
         let marked = self.marked_tool_names();
         let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
         self.all
@@ -167,7 +169,8 @@ impl Runs {
     fn conversation(&self, trace: &str, mut slots: Vec<EntrySlot>, options: &TrackedOptions) -> Conversation {
         // Exports list the newest run first, so the order in the file cannot be used.
         slots.sort_by_key(|slot| (slot.time, slot.run_start));
-        let mut conversation = Conversation::new(trace, 0);
+        let unused_container = 0;
+        let mut conversation = Conversation::new(trace, unused_container);
         for slot in slots {
             let run = &self.all[slot.run_index];
             let time = if slot.kind == EntryKind::Call { run.start } else { run.end };

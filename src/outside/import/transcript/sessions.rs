@@ -41,7 +41,9 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
 /// A hash of the session, the tool and the arguments, without those that a retry may change, such as a note.
 fn identity(task: &Task, call: &Call) -> Fingerprint {
     let essential_arguments = call.payload_ignoring_caller_ids().map(|payload| payload.essential);
-    Fingerprint::of((&task.trace_id, &task.operation, essential_arguments))
+    let session = &task.trace_id;
+    let tool = &task.operation;
+    Fingerprint::of((session, tool, essential_arguments))
 }
 
 /// Whether `later` starts in another conversation, soon enough after the end of `earlier` to be its retry.
@@ -56,7 +58,8 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     earlier.calls.append(&mut later.calls);
     earlier.lookups.append(&mut later.lookups);
 
-    // Calls with the same `part` certainly belong together.
+    // Two effects prove a duplicate only if their calls have the same `part` number. The same payload after a failure
+    // counts as a certain retry, so all calls get one number.
     let part = earlier.calls[0].part;
     for call in &mut earlier.calls {
         call.part = part;
@@ -66,6 +69,7 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     }
 
     earlier.last_message = later.last_message;
+    // The earlier count and its notes covered only some of the calls, so discard them and count again.
     earlier.effect_source = None;
     earlier.notes.clear();
     count::count_effects_unless_read(&mut earlier, Coverage::default());

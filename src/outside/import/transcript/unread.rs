@@ -1,7 +1,7 @@
 //! Counts the tool calls that no reader understood, so that none is dropped silently.
 //!
-//! Each record is searched for objects that look like a tool call. If it has more than the readers found, the others
-//! are *unread*, unless a call with the same id is read from another record.
+//! Each record (one JSON line or message) is searched for objects that look like a tool call. If it has more than the
+//! readers found, the others are *unread*, unless a call with the same id is read from another record.
 //!
 //! An object looks like a call in one of two ways:
 //!
@@ -74,8 +74,8 @@ impl UnreadCalls {
             }
         }
 
-        // Lookalikes prove nothing in a known format, which also describes its calls in other lines, or in a tool's
-        // result, which may hold any data.
+        // Lookalikes prove nothing in a known format, which also describes its calls in other lines.
+        // Nor do they in a tool's result, which may hold any data.
         let is_known_format = parsed.is_some_and(|parsed| parsed.format.is_some());
         let has_result = entries.iter().any(|entry| matches!(entry, Entry::Result(_)));
         let search = if is_known_format || has_result { Search::DECLARED } else { Search::WITH_LOOKALIKES };
@@ -83,7 +83,7 @@ impl UnreadCalls {
     }
 
     /// Searches a part of the file that no reader was given. `member` is `{key: value}`. Its declared calls are
-    /// unread. A wider search finds the objects that only count if no call at all is read.
+    /// unread. Its lookalikes go to `possible_calls`, which count only if no call at all is read.
     pub(super) fn add_skipped(&mut self, member: &Value) {
         self.add_calls(&find_calls(member, Search::DECLARED), 0);
         self.possible_calls += find_calls(member, Search::OUTSIDE_RECORDS).len();

@@ -49,7 +49,7 @@ impl Builder<'_> {
             }
 
             let has_untried_callers = candidates.len() > CALLERS_MAX;
-            if has_untried_callers && request.access >= Access::MayWrite {
+            if has_untried_callers && matches!(request.access, Access::MayWrite | Access::Create) {
                 self.calls.limits.push(span.reached_limit(Limit::Callers));
             }
             let caller = self.add_call_without_client(index, span, request);
@@ -59,6 +59,7 @@ impl Builder<'_> {
 
     /// The call above a server's or proxy's span.
     fn caller_by_ancestry(&self, server: SpanIndex) -> Option<NodeIndex> {
+        // A span's *owner* is the nearest call, tool or SDK span, or server span above it, skipping proxies.
         let owner = self.owners.above(server)?;
         if let Some(&node) = self.calls.node_by_span.get(&owner) {
             return Some(node);
@@ -111,7 +112,8 @@ impl Builder<'_> {
     /// Adds a call of which the log has only the server's span.
     fn add_call_without_client(&mut self, index: SpanIndex, span: &Span, request: &Request) -> NodeIndex {
         let mut node = CallNode::new(index, span, request);
-        // These spans are taken for reads, so that they become tasks only if the log shows their effects.
+        // Consumed messages and inner spans of unknown protocol are taken for reads, so that they become tasks only if
+        // the log shows their effects.
         let is_unknown_inner_span = request.protocol == Protocol::Unknown && !span.is_root();
         if request.protocol == Protocol::Message || is_unknown_inner_span {
             node.access = Access::Read;

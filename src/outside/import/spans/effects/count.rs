@@ -43,7 +43,9 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Deli
             WriteSpan::Statement(kind) if Some(kind) == counted_kind => {
                 delivery.write_count += 1;
                 let job_id = write.handler.map(|handler| tree.spans[handler].job_id());
-                let last_commit = jobs.entry(job_id).or_default().runs.entry(write.handler).or_default();
+                let job = jobs.entry(job_id).or_default();
+                // A run that never commits gets an entry too, and counts as an uncertain effect below.
+                let last_commit = job.runs.entry(write.handler).or_default();
                 if is_committed && last_commit.is_none_or(|at| at < write.at) {
                     *last_commit = Some(write.at);
                 }

@@ -8,6 +8,7 @@ use crate::import::spans::sql::Boundary;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TimedBoundary {
+    /// In nanoseconds.
     pub at: u64,
     pub boundary: Boundary,
 }
@@ -30,7 +31,7 @@ pub(super) enum WorkOutcome {
 impl Durability {
     /// `boundaries` are those of the same work and database, in time order.
     pub(super) fn of_write(boundaries: &[TimedBoundary], written_at: u64, work: WorkOutcome) -> Self {
-        /// Keeps the time linear in a request with very many savepoints. A write before more of them is uncertain.
+        /// If more boundaries than this are needed for a decision, the result is `Unknown`. That keeps the time linear.
         const FOLLOWING_MAX: usize = 200;
 
         // At one instant, a transaction opens before the write and closes after it.

@@ -1,4 +1,4 @@
-//! Sorts a span's attributes into three kinds.
+//! Normalises the spelling of a span's attributes, and sorts them into three kinds.
 //!
 //! - The idempotency key, such as `http.request.header.idempotency-key`.
 //! - *Technical* attributes, such as `net.peer.port`, which say how the call was made.
@@ -76,7 +76,7 @@ pub(super) fn as_arguments(
         return None;
     }
 
-    // The attributes that tell calls apart are kept first, and only the loss of one of those is reported.
+    // The attributes that tell calls apart (*labels*) are kept first, and only the loss of one of those is reported.
     if attributes.len() > ATTRIBUTES_MAX {
         let (identifying, others): (Vec<_>, Vec<_>) =
             attributes.into_iter().partition(|(name, _)| LabelKind::from_attribute_name(name).is_some());

@@ -24,13 +24,14 @@ struct Work {
 
 impl Work {
     const fn only_forwards(self) -> bool {
-        // If the backend is not traced, a proxy's retries show only as its outgoing calls. A handler with several of
-        // those is not taken for a proxy, because a proxy's calls are not imported.
+        // If the backend is not traced, several outgoing calls may be retries. The handler then counts as a service, so
+        // that those calls are imported.
         !self.does_more_than_forward && (self.reaches_backend || self.outgoing_calls == 1)
     }
 }
 
-/// For each span, whether it only forwards. `hops` finds the nearest handler or call.
+/// Whether each handler only forwards, by span index. Other entries mean nothing. `hops` finds the nearest handler or
+/// call.
 pub(super) fn find_forwarders(tree: &SpanTree, roles: &[PathRole], hops: &Nearest<'_>) -> Vec<bool> {
     let handlers = tree.nearest(|index| is_handler(&tree.spans[index]));
     let mut work = vec![Work::default(); tree.spans.len()];

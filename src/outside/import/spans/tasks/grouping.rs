@@ -79,7 +79,7 @@ impl Builder<'_> {
 
     fn task_name(&self, node: &CallNode) -> Option<Fingerprint> {
         // The server's span may be the only one with the attribute.
-        self.surroundings.task_name(node.span).or_else(|| self.surroundings.task_name(node.server_span?))
+        self.surroundings.task_name_hash(node.span).or_else(|| self.surroundings.task_name_hash(node.server_span?))
     }
 
     /// What made the call. After a failure, this decides whether the next such call in another trace is taken for its

@@ -58,7 +58,7 @@ impl Conversation {
         let waiting = self.classify_and_store(&name, named_arguments(input), stamp, format, options);
         match logged_as {
             LoggedAs::HarnessEvent => self.note_event(&id, name_hash, &waiting),
-            LoggedAs::Request | LoggedAs::RepeatableRequest => self.note_request(&id),
+            LoggedAs::Request | LoggedAs::RequestSnapshot => self.note_request(&id),
         }
         self.waiting_calls.entry(id).or_default().push(waiting);
     }

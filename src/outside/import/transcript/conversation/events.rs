@@ -27,15 +27,15 @@ pub(super) struct Events {
 impl Conversation {
     /// Whether an earlier record has logged the same call. A known id does not prove that, because ids may be reused.
     pub(super) fn is_already_logged(&self, call: &ToolCall) -> bool {
-        // The map has every id so far. The list is empty once all calls with that id have their results.
+        // `waiting_calls` keeps every id so far. `unfinished_calls` is empty once all calls with that id have ended.
         let Some(unfinished_calls) = self.waiting_calls.get(&call.id) else { return false };
         let recent_event_tool = self.events.recent_tools.get(&self.event_key(&call.id));
 
         match call.logged_as {
             // `event a: pay`, and now `request a: pay`.
             LoggedAs::Request => recent_event_tool == Some(&Fingerprint::of(&call.name)),
-            // This format logs a request again whenever its message changes.
-            LoggedAs::RepeatableRequest => true,
+            // Gemini CLI logs a request again whenever its message changes.
+            LoggedAs::RequestSnapshot => true,
             LoggedAs::HarnessEvent => {
                 // `request a`, and now `event a`.
                 let follows_request = !self.events.unrequested_ids.contains(&Fingerprint::of(&call.id));
@@ -61,19 +61,20 @@ impl Conversation {
         self.events.unrequested_ids.insert(Fingerprint::of(id));
         self.events.recent_tools.insert(self.event_key(id), tool);
 
-        let WaitingCall::Writes(logged_writes) = event else { return };
+        let WaitingCall::Writes(logged_range) = event else { return };
+        // The model waits either for the script itself, or for a `Poll`: a call that asks for more of its output.
         let request = self.waiting_calls.get(&self.events.latest_request_id).and_then(|waiting| waiting.last());
-        let Some(WaitingCall::Writes(guessed_writes) | WaitingCall::Poll(guessed_writes)) = request else { return };
-        let is_script = self.writes[guessed_writes.start].is_command();
+        let Some(WaitingCall::Writes(guessed_range) | WaitingCall::Poll(guessed_range)) = request else { return };
+        let is_script = self.writes[guessed_range.start].is_command();
         if !is_script {
             return;
         }
 
-        let script = self.writes[guessed_writes.start].tool_call_index;
-        for write in &mut self.writes[guessed_writes.clone()] {
+        let script = self.writes[guessed_range.start].tool_call_index;
+        for write in &mut self.writes[guessed_range.clone()] {
             write.is_also_logged_directly = true;
         }
-        for write in &mut self.writes[logged_writes.clone()] {
+        for write in &mut self.writes[logged_range.clone()] {
             write.parent_script = Some(script);
         }
     }

@@ -18,6 +18,7 @@ impl Write {
         if result.was_denied_by_user {
             return Outcome::REJECTED;
         }
+        // A write in a shell command is judged by that command's output. An agent may poll a long command for more.
         if let Some(place_in_command) = &self.place_in_command {
             // The first result sets `end`. A later one answers a poll, and lacks what the command printed before.
             let is_first_result = self.call.end.is_none();

@@ -66,12 +66,14 @@ impl Runs {
     /// |---|---|---|
     /// | `WriteSpan` | Counts if it failed | Counts |
     /// | `FunctionSpan` | Does not count | Counts if it failed, and looks like a function call |
+    ///
+    /// This heuristic favours failed spans, because a failure may lead to a retry, and so to a duplicate.
     pub(super) fn tool_names(&self) -> HashSet<&str> {
         let mut names = self.marked_tool_names();
         let export_marks_tools = !names.is_empty();
 
         let unmarked_requested_tools: Vec<&String> = self
-            .requested_call_ids
+            .call_ids_by_requested_tool
             .keys()
             .filter(|tool| !names.iter().any(|name| is_named_after(name, tool)))
             .collect();
