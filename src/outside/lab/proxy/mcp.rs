@@ -3,10 +3,12 @@
 //! This file is independent of the transport. [`stdio`], `http` (Streamable HTTP) and `legacy` (HTTP+SSE) each pass a
 //! tool call to `Interceptor::intercept`, with a function that sends it to the server.
 //!
-//! A *delivery* is one forwarding of a tool call, and a fault can cause none or several. For example, under
-//! `redelivery` the server gets the call with id 7, and a copy with a fresh id. The client gets one response, with id
-//! 7. A *scope* is the session or caller within which such JSON-RPC request ids are unique.
+//! The engine decides when and how often the call is sent, and `delivery` does the sending. For example, under
+//! `redelivery` the server gets the call twice, and the client gets one response.
+//!
+//! Two clients may both use the JSON-RPC request id 7. So an id always comes with its *scope*: the session or caller.
 
+mod delivery;
 pub(super) mod http;
 mod http_count;
 mod legacy;
@@ -15,36 +17,28 @@ pub(in crate::lab) mod stdio;
 mod summary;
 
 use std::collections::{HashMap, HashSet};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock, Weak};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use hyper::StatusCode;
 use hyper::header::HeaderMap;
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::runtime::Handle;
-use tokio::sync::{RwLock, mpsc, watch};
-use tokio::time::{sleep, timeout};
+use tokio::sync::mpsc;
 
+use self::delivery::{Delivery, Exchange, TrackedCall};
 use self::resume::Resumption;
 pub use self::summary::executions;
 use super::meter::Meter;
-use crate::evidence::{self, Fingerprint, Outcome, payload};
+use crate::evidence::{Fingerprint, payload};
 use crate::http::ApiError;
 use crate::http::key::truncate_key;
 use crate::lab::engine::call::{Call, KeyKind};
-use crate::lab::engine::{CallEnd, CallHooks, Engine, Ticket};
+use crate::lab::engine::{CallEnd, CallHooks, Dispatch, Engine};
 use crate::lab::error_format::mcp::failed_call_response;
 use crate::mcp::message::Message;
-use crate::mcp::pending;
 
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
-/// How long to wait for the response to a cancelled call. Many servers finish such a call anyway, and their response is
-/// evidence of its effect.
-const CANCELLED_TIMEOUT: Duration = Duration::from_secs(10);
-/// Once the run is ending, a cancelled call gets only this much longer.
-const CANCELLED_GRACE: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const READ_ONLY_TOOLS_MAX: usize = 10_000;
 
@@ -63,17 +57,6 @@ struct Interceptor {
     resumption: Resumption,
 }
 
-#[derive(Debug, Default)]
-struct TrackedCall {
-    /// The engine's id for the call. Set when the engine accepts the call.
-    ticket: Arc<OnceLock<Ticket>>,
-    is_cancelled: watch::Sender<bool>,
-    was_delivered: AtomicBool,
-    /// Read-locked by each delivery that is held back while the lab counts effects. A cancellation waits for the write
-    /// lock, so that it does not reach the server before the call that it cancels.
-    waiting_to_send: Arc<RwLock<()>>,
-}
-
 /// What the client gets for an intercepted call. `R` is the transport's type for a response.
 enum Interception<R> {
     /// The server's own response.
@@ -84,20 +67,6 @@ enum Interception<R> {
     Lost,
     /// The client cancelled the call, or a new run started.
     Abandoned,
-}
-
-/// The result of one delivery.
-struct Exchange<R> {
-    /// What the response shows about the effect. After a timeout, for example, the outcome is ambiguous.
-    evidence: evidence::Response,
-    /// The response for the client, if there is a usable one.
-    response: Option<R>,
-}
-
-impl<R> Exchange<R> {
-    const fn unanswered() -> Self {
-        Self { evidence: evidence::Response::new(Outcome::Ambiguous), response: None }
-    }
 }
 
 impl Interceptor {
@@ -111,7 +80,8 @@ impl Interceptor {
         }
     }
 
-    /// Runs a tool call through the fault plan. `send_with_id` delivers it once, under the given request id.
+    /// Runs a tool call through the fault plan. `send_with_id` takes a request id, and returns a future that sends
+    /// the call under that id when it is awaited.
     async fn intercept<R, F>(
         &self,
         scope: Fingerprint,
@@ -127,13 +97,11 @@ impl Interceptor {
         let tracked = self.track(scope, request.id());
         self.resumption.remember_call(scope, request.id(), Arc::clone(&tracked.ticket));
         let (responses, mut server_responses) = mpsc::unbounded_channel();
-        let hooks = self.delivery_hooks(Arc::clone(&tracked), request.id().clone(), send_with_id, responses);
+        let hooks = self.delivery_hooks(Arc::clone(&tracked), send_with_id, responses);
 
-        let key_name = self.engine.options().key.as_deref();
-        let mut call = Call::mcp_tool(request.tool().unwrap_or_default(), request.arguments(), headers, key_name);
-        apply_meta_key(request, &mut call, key_name);
+        let call = describe_call(request, headers, self.engine.options().key.as_deref());
 
-        let run_at_start = self.engine.run();
+        let run_number = self.engine.run();
         let result = tokio::select! {
             biased;
             result = self.engine.submit(call, hooks) => result,
@@ -148,26 +116,25 @@ impl Interceptor {
                 Err(_) => Interception::Error(ApiError::from_service(simulated_response)),
             },
             // The engine ended the call without a response, either by a fault or because a new run began.
-            Ok(CallEnd::ResetConnection) if self.engine.run() == run_at_start => Interception::Lost,
+            Ok(CallEnd::ResetConnection) if self.engine.run() == run_number => Interception::Lost,
             Ok(CallEnd::ResetConnection) => Interception::Abandoned,
             Err(error) => Interception::Error(error.into()),
         }
     }
 
     fn track(&self, scope: Fingerprint, id: &Value) -> Arc<TrackedCall> {
-        let call = Arc::default();
+        let call = Arc::new(TrackedCall::new(self.engine.clone(), id.clone()));
         let mut calls = self.calls.lock();
         calls.retain(|_, call| call.strong_count() > 0);
         calls.insert(Fingerprint::of((scope, id)), Arc::downgrade(&call));
         call
     }
 
-    /// The hooks through which the engine starts each delivery. Unless a fault replaces it, the server's response goes
-    /// to `responses`, as `None` if there is no usable one.
+    /// The engine calls the `work` hook each time that the call should reach the server. Its `Dispatch` identifies
+    /// that delivery.
     fn delivery_hooks<R, F>(
         &self,
         call: Arc<TrackedCall>,
-        id: Value,
         send_with_id: impl Fn(Value) -> F + Send + 'static,
         responses: mpsc::UnboundedSender<Option<R>>,
     ) -> CallHooks
@@ -176,34 +143,13 @@ impl Interceptor {
         F: Future<Output = Exchange<R>> + Send + 'static,
     {
         let ticket = Arc::clone(&call.ticket);
-        let engine = self.engine.clone();
         let meter = Arc::clone(&self.meter);
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
-        let deliver = move |dispatch| {
-            // The first delivery keeps the client's request id, so that the client can still cancel it. A call that is
-            // already cancelled gets a fresh id. So does each copy, because servers confuse requests that share an id.
-            let is_first = !call.was_delivered.swap(true, Ordering::Relaxed);
-            let keeps_client_id = is_first && !*call.is_cancelled.borrow();
-            let unsent_exchange = send_with_id(if keeps_client_id { id.clone() } else { pending::fresh_id() });
-
-            let cancellation_blocker = Arc::clone(&call.waiting_to_send).try_read_owned();
-            let cancellation_timeout = Arc::clone(&call).cancellation_timeout(engine.clone());
-            let exchange_with_timeout = async move {
-                // The meter runs this block after it has counted. The call is sent now, so a cancellation may follow.
-                drop(cancellation_blocker);
-                let Exchange { evidence, response } = tokio::select! {
-                    result = timeout(RESPONSE_TIMEOUT, unsent_exchange) => result.unwrap_or(Exchange::unanswered()),
-                    () = cancellation_timeout, if keeps_client_id => Exchange::unanswered(),
-                };
-                (evidence, response)
-            };
-
-            let meter = Arc::clone(&meter);
-            let responses = responses.clone();
-            runtime.spawn(async move {
-                meter.deliver(dispatch, exchange_with_timeout, |response| _ = responses.send(response)).await;
-            });
+        let deliver = move |dispatch: Dispatch| {
+            let delivery = Delivery::new(Arc::clone(&call));
+            let unsent_request = send_with_id(delivery.request_id());
+            runtime.spawn(delivery.run(Arc::clone(&meter), dispatch, unsent_request, responses.clone()));
         };
         CallHooks { ticket, work: Some(Box::new(deliver)), ..CallHooks::default() }
     }
@@ -227,8 +173,9 @@ impl Interceptor {
         }
     }
 
-    /// Inspects a client message that is not intercepted. If it cancels a tool call, this records the cancellation.
-    async fn before_pass_through(&self, scope: Fingerprint, message: &Message) {
+    /// Inspects a client message that is not intercepted. If it cancels a tool call, this waits until the call has
+    /// been sent. It also warns if the message hides a tool call.
+    async fn watch_for_cancellation(&self, scope: Fingerprint, message: &Message) {
         if message.hides_tool_call() {
             self.engine.warn_unknown(NOT_INTERCEPTED);
         }
@@ -236,12 +183,7 @@ impl Interceptor {
         let Some(cancelled_id) = message.cancelled_id() else { return };
         let call = self.calls.lock().remove(&Fingerprint::of((scope, cancelled_id)));
         let Some(call) = call.and_then(|call| call.upgrade()) else { return };
-        if let Some(ticket) = call.ticket.get() {
-            self.engine.cancel(*ticket);
-        }
-        call.is_cancelled.send_replace(true);
-        // Hold the cancellation back until the call itself has been sent.
-        _ = timeout(CANCELLED_TIMEOUT, call.waiting_to_send.write()).await;
+        call.cancel().await;
     }
 
     /// The JSON-RPC response that reports an error in the style of `--errors`.
@@ -250,34 +192,24 @@ impl Interceptor {
     }
 }
 
-impl TrackedCall {
-    async fn cancelled(&self) {
-        _ = self.is_cancelled.subscribe().wait_for(|is_cancelled| *is_cancelled).await;
-    }
+/// Describes a tool call for the engine. `task_field` is the value of `--key`: the field that identifies a task, such
+/// as `order_id`.
+fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str>) -> Call {
+    let mut call = Call::mcp_tool(request.tool().unwrap_or_default(), request.arguments(), headers, task_field);
 
-    /// Completes when a response to the cancelled call is no longer worth waiting for.
-    async fn cancellation_timeout(self: Arc<Self>, engine: Engine) {
-        self.cancelled().await;
-        let started = Instant::now();
-        while started.elapsed() + CANCELLED_GRACE < CANCELLED_TIMEOUT && !engine.is_closing() {
-            sleep(POLL_INTERVAL).await;
-        }
-        sleep(CANCELLED_GRACE).await;
-    }
-}
-
-/// A harness may send the idempotency key or the `--key` field in `_meta`, out of the model's reach.
-fn apply_meta_key(request: &Message, call: &mut Call, key_name: Option<&str>) {
+    // That covers the arguments and headers. But a harness may put the idempotency key or the task's name in `_meta`,
+    // out of the model's reach. Add those to the identity, by which the lab groups calls into tasks.
     let meta_key = payload::find_key(request.meta());
-    let task_name = key_name.and_then(|name| payload::find_field(request.meta(), name));
-    // The identity holds the features by which the lab groups calls into tasks.
-    call.identity = call.identity.with_key(meta_key.as_deref()).with_name(task_name.as_deref());
+    let meta_task_name = task_field.and_then(|field| payload::find_field(request.meta(), field));
+    call.identity = call.identity.with_key(meta_key.as_deref()).with_name(meta_task_name.as_deref());
 
     if meta_key.is_some() {
         call.key_kind = KeyKind::Idempotency;
     }
+    // A call has room for one key. If it has none anywhere, the task's name takes that place.
     let argument_or_header_key = call.key.take();
-    call.key = meta_key.or(argument_or_header_key).or(task_name).as_deref().map(truncate_key);
+    call.key = meta_key.or(argument_or_header_key).or(meta_task_name).as_deref().map(truncate_key);
+    call
 }
 
 fn no_response() -> ApiError {

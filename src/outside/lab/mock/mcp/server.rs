@@ -175,7 +175,7 @@ impl McpServer {
         let ticket = Arc::clone(&call.in_flight.ticket);
         let hooks = CallHooks { ticket, in_hand: on_arrival, cut: on_lost_response, work: None };
 
-        let run_at_start = self.engine.run();
+        let run_number = self.engine.run();
         let result = tokio::select! {
             // A request that was received is submitted, even if its cancellation has already followed.
             biased;
@@ -184,7 +184,7 @@ impl McpServer {
         };
         let Some(result) = result else {
             // The engine ended the call without a response.
-            return if self.engine.run() == run_at_start { CallOutcome::Lost } else { CallOutcome::Superseded };
+            return if self.engine.run() == run_number { CallOutcome::Lost } else { CallOutcome::Superseded };
         };
 
         let message = match &result {

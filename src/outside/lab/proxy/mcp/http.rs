@@ -90,7 +90,7 @@ pub(in crate::lab::proxy) async fn handle(
         };
     }
 
-    interceptor.before_pass_through(request_id_scope(&request.head), &message).await;
+    interceptor.watch_for_cancellation(request_id_scope(&request.head), &message).await;
     let reply = proxy.forwarder.pass_through(&request.head, Full::new(request.body)).await?;
     if message.json["method"] == "initialize" {
         // The new session must not be refused, even if it has the id of one that `--lost session` has ended.

@@ -30,7 +30,7 @@ impl Engine {
         self.set_baseline(fault_free.baseline.clone());
 
         let LabResult { charges: effects, verdict, cut_off, .. } = fault_free.result;
-        let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.has_tested_nothing;
+        let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.has_tested_nothing();
         // Only the count of a run that passed shows how many effects the client intends.
         self.expect_by_default(if has_passed {
             Expectation::FaultFree(effects)
@@ -58,7 +58,6 @@ impl RunSummary {
         let shortfall = Shortfall::FailsWithoutFault;
         self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
         self.shortfall = Some(shortfall);
-        self.has_tested_nothing = true;
         if let Some(passes) = &mut self.passes_at_most_once {
             *passes = false;
         }

@@ -1,7 +1,7 @@
 //! Puts the summary of a lab run into words, as lines for the terminal and as cells for a table of runs.
 //!
 //! For example, a run with `--expect 1` and `--count` gets the line `Evidence: --expect 1, effects counted.` before its
-//! result. Each `expected` parameter is the scenario's `expect`, which helps to decide whether the run fails.
+//! result.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
@@ -14,18 +14,18 @@ use crate::lab::report::suite::SuiteResult;
 
 impl RunSummary {
     /// The evidence, any failure under `--strict`, the result, and the advice for a failed run.
-    pub fn text(&self, expected: Option<&Expect>) -> String {
+    pub fn text(&self, scenario_expect: Option<&Expect>) -> String {
         let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
         text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
         text.extend(self.request_facts.lines().map(|line| line + ".\n"));
-        text.extend(self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n")));
-        text + &self.result.line() + &self.advice_text(expected)
+        text.extend(self.strict_failure(scenario_expect).map(|failure| format!("Failed {failure}.\n")));
+        text + &self.result.line() + &self.advice_text(scenario_expect)
     }
 
     /// The lines "Usual cause" and "Fix" if the run fails, and otherwise nothing.
-    pub fn advice_text(&self, expected: Option<&Expect>) -> String {
+    pub fn advice_text(&self, scenario_expect: Option<&Expect>) -> String {
         match &self.advice {
-            Some(advice) if self.failure(expected).is_some() => advice.text(),
+            Some(advice) if self.failure(scenario_expect).is_some() => advice.text(),
             _ => String::new(),
         }
     }
@@ -67,7 +67,7 @@ impl RunSummary {
             if let Some(defect) = self.request_facts.retry_defect() {
                 return defect.kind().label();
             }
-            if self.has_tested_nothing {
+            if self.has_tested_nothing() {
                 return "untested";
             }
         }

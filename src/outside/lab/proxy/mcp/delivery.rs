@@ -1,0 +1,140 @@
+//! Forwards a tool call to a real MCP server, and lets the client cancel it.
+//!
+//! A *delivery* is one forwarding of the call, and a fault can cause none or several. Each has these steps:
+//!
+//! 1. The meter counts the server's effects, if it needs a fresh count.
+//! 2. The call is sent, and the server responds.
+//! 3. The meter counts again, and passes the response on.
+//!
+//! The client may cancel during step 1. Its cancellation would then overtake the call, and name a request that the
+//! server does not know yet. So a cancellation waits until step 2 begins.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+use tokio::sync::{OwnedRwLockReadGuard, RwLock, mpsc, watch};
+use tokio::time::{sleep, timeout};
+
+use super::POLL_INTERVAL;
+use crate::evidence::{self, Outcome};
+use crate::lab::engine::{Dispatch, Engine, Ticket};
+use crate::lab::proxy::meter::Meter;
+use crate::mcp::pending;
+
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
+/// How long to wait for the response to a cancelled call. Many servers finish such a call anyway, and their response is
+/// evidence of its effect.
+const CANCELLED_TIMEOUT: Duration = Duration::from_secs(10);
+/// Once the run is ending, a cancelled call gets only this much longer.
+const CANCELLED_GRACE: Duration = Duration::from_secs(1);
+
+/// The state that a call's deliveries and its cancellation share.
+#[derive(Debug)]
+pub(super) struct TrackedCall {
+    engine: Engine,
+    /// The JSON-RPC request id that the client chose.
+    client_id: Value,
+    /// The engine's id for the call. Set when the engine accepts the call.
+    pub(super) ticket: Arc<OnceLock<Ticket>>,
+    is_cancelled: watch::Sender<bool>,
+    was_delivered: AtomicBool,
+    /// Read-locked by each delivery until it is sent. A cancellation waits for them all by taking the write lock.
+    unsent_deliveries: Arc<RwLock<()>>,
+}
+
+impl TrackedCall {
+    pub(super) fn new(engine: Engine, client_id: Value) -> Self {
+        Self {
+            engine,
+            client_id,
+            ticket: Arc::default(),
+            is_cancelled: watch::Sender::default(),
+            was_delivered: AtomicBool::default(),
+            unsent_deliveries: Arc::default(),
+        }
+    }
+
+    /// Records the client's cancellation, and waits until it may be forwarded to the server.
+    pub(super) async fn cancel(&self) {
+        if let Some(ticket) = self.ticket.get() {
+            self.engine.cancel(*ticket);
+        }
+        self.is_cancelled.send_replace(true);
+        _ = timeout(CANCELLED_TIMEOUT, self.unsent_deliveries.write()).await;
+    }
+
+    pub(super) async fn cancelled(&self) {
+        _ = self.is_cancelled.subscribe().wait_for(|is_cancelled| *is_cancelled).await;
+    }
+
+    /// Completes when the call has been cancelled, and its response is no longer worth waiting for.
+    async fn cancellation_timeout(&self) {
+        self.cancelled().await;
+        let started = Instant::now();
+        while started.elapsed() + CANCELLED_GRACE < CANCELLED_TIMEOUT && !self.engine.is_closing() {
+            sleep(POLL_INTERVAL).await;
+        }
+        sleep(CANCELLED_GRACE).await;
+    }
+}
+
+pub(super) struct Delivery {
+    call: Arc<TrackedCall>,
+    /// True for the first delivery, unless the client had cancelled before it began.
+    is_cancellable: bool,
+    /// Makes a cancellation wait. `None` if one has already asked for the lock, and so came before this delivery.
+    unsent_guard: Option<OwnedRwLockReadGuard<()>>,
+}
+
+impl Delivery {
+    pub(super) fn new(call: Arc<TrackedCall>) -> Self {
+        let is_first = !call.was_delivered.swap(true, Ordering::Relaxed);
+        let is_cancellable = is_first && !*call.is_cancelled.borrow();
+        let unsent_guard = Arc::clone(&call.unsent_deliveries).try_read_owned().ok();
+        Self { call, is_cancellable, unsent_guard }
+    }
+
+    /// A cancellation names the client's id, so the cancellable delivery keeps that id. Any other gets a fresh one,
+    /// because servers confuse requests that share an id.
+    pub(super) fn request_id(&self) -> Value {
+        if self.is_cancellable { self.call.client_id.clone() } else { pending::fresh_id() }
+    }
+
+    /// Takes all three steps. The server's response goes to `responses`, unless a fault replaces it.
+    pub(super) async fn run<R>(
+        self,
+        meter: Arc<Meter>,
+        dispatch: Dispatch,
+        unsent_request: impl Future<Output = Exchange<R>>,
+        responses: mpsc::UnboundedSender<Option<R>>,
+    ) {
+        // Nothing is sent until the meter awaits this future, between its two counts.
+        let exchange = self.send(unsent_request);
+        meter.deliver(dispatch, exchange, |response| _ = responses.send(response)).await;
+    }
+
+    async fn send<R>(self, unsent_request: impl Future<Output = Exchange<R>>) -> (evidence::Response, Option<R>) {
+        drop(self.unsent_guard);
+        let Exchange { evidence, response } = tokio::select! {
+            result = timeout(RESPONSE_TIMEOUT, unsent_request) => result.unwrap_or(Exchange::unanswered()),
+            () = self.call.cancellation_timeout(), if self.is_cancellable => Exchange::unanswered(),
+        };
+        (evidence, response)
+    }
+}
+
+/// The result of one delivery. `R` is the transport's type for a response.
+pub(super) struct Exchange<R> {
+    /// What the response shows about the effect. After a timeout, for example, the outcome is ambiguous.
+    pub(super) evidence: evidence::Response,
+    /// The response for the client, if there is a usable one.
+    pub(super) response: Option<R>,
+}
+
+impl<R> Exchange<R> {
+    pub(super) const fn unanswered() -> Self {
+        Self { evidence: evidence::Response::new(Outcome::Ambiguous), response: None }
+    }
+}
