@@ -30,8 +30,15 @@ pub struct Counter(Method);
 
 #[derive(Clone)]
 enum Method {
-    Http { client: Client, query: Box<Count> },
-    Command { command: String, pointer: String },
+    Http {
+        client: Client,
+        query: Box<Count>,
+    },
+    Command {
+        command: String,
+        pointer: String,
+    },
+    /// Such as a call to an MCP tool.
     Custom(Arc<dyn Fn() -> CountFuture + Send + Sync>),
 }
 
@@ -77,7 +84,7 @@ impl Counter {
         Self(Method::Command { command: command.to_owned(), pointer: pointer.to_owned() })
     }
 
-    /// Counts with a function, which is not called before the client's first write.
+    /// Counts with a function, which is not called before the first write of the client under test.
     pub fn custom<F>(count: impl Fn() -> F + Send + Sync + 'static) -> Self
     where
         F: Future<Output = Result<u64, String>> + Send + 'static,

@@ -2,19 +2,20 @@
 //!
 //! A verdict needs two facts: which requests are the same task, and how many effects each task had. Each is either
 //! observed or inferred ([`Source`]). If another plausible reading gives another verdict, the verdict is unknown and a
-//! [`Doubt`] names the option that settles it.
+//! [`Doubt`] names the option that settles it. Word lists and similarity may raise a doubt, but never remove one.
 //!
 //! - [`fields`] and [`payload`] read names and bodies. `json_size` limits what is parsed, and `spelling` unifies
 //!   Unicode.
 //! - `json_text` reads and edits JSON without changing the spelling of the rest.
 //! - `reader` decides whether a response is a success, a rejection or an error that may have followed an effect.
 //! - [`Identity`] and [`Response`] reduce one request and one response to fingerprints.
-//!   Word lists and similarity may raise a doubt, but never remove one.
+//! - `caller` finds who sent a request, `outline` finds likenesses between requests, and `tasks` groups them.
 //! - [`estimate`] bounds the effects of one task from its responses.
 //! - [`Ledger`] follows a whole run: it groups calls into tasks, attributes counted effects, and gives an
 //!   [`Assessment`].
 //! - `secrets` masks credentials before they are shown or saved.
 //! - `history` groups the calls of a finished log, which may hold a day of unrelated traffic, into tasks.
+//! - `arguments` and `caller_ids` compare the arguments of logged calls, and `words` splits their names.
 
 pub(crate) mod arguments;
 mod assessment;

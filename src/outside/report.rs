@@ -1,7 +1,7 @@
 //! Formats results for people and programs, with one module per output.
 //!
-//! Every report is a pure function from finished runs to text. User text is sanitised on input. Task arguments must
-//! stay exact, so they are only written in full as JSON, which [`json`] escapes.
+//! Every report is a pure function from finished runs to text. User text is sanitised on input. Task arguments are
+//! not, because they must stay exact. Only the [`json`] output, which escapes them, has them in full.
 
 pub mod advise;
 mod assumptions;

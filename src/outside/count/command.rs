@@ -37,6 +37,7 @@ impl fmt::Display for CommandError {
 impl std::error::Error for CommandError {}
 
 /// Runs a command and reads the count in its standard output. Dropping the future kills the command and its children.
+/// `pointer` is a JSON Pointer into that output, such as `/total`. An empty one selects the whole output.
 pub(super) async fn count(command: &str, pointer: &str) -> Result<u64, CommandError> {
     let mut command = shell(command);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());

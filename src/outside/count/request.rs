@@ -79,6 +79,7 @@ impl Count {
             headers.insert(ACCEPT, format!("application/json, {}", sse::MEDIA_TYPE).parse().expect("valid ASCII"));
         }
         for replacements in [&self.headers, overrides] {
+            // Extending with a `HeaderMap` replaces the values of a name. Extending with pairs would append to them.
             headers.extend(replacements.iter().cloned().collect::<HeaderMap>());
         }
         Ok(request)

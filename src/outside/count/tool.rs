@@ -79,6 +79,7 @@ impl CountTool {
             return Err(ToolError::Failed(problem));
         }
 
+        // The structured content, or else the text, parsed if it is JSON.
         let output = response.output();
         // If the output is just the list of content blocks, its length is not a reliable count. Two blocks may be two
         // rows, or a heading and a table.

@@ -1,4 +1,4 @@
-//! What a logged call asked for: its payload or, if that was not recorded, the attributes that hint at it.
+//! What a logged call asked for: its payload or, if that was not recorded, the attributes of its OpenTelemetry span.
 //!
 //! A model may *reword* a call when it retries: its prose changes, but its ids and amounts do not. "Order 17 has
 //! shipped" may become "Order 17 is on its way", but not "Order 18 has shipped". A *label* is an attribute that helps
@@ -80,7 +80,7 @@ pub(crate) struct Arguments {
     shown_json: StoredJson,
     /// What is compared, if that differs from what is shown: a part of the payload, or its normalised Unicode spelling.
     compared_json: Option<StoredJson>,
-    /// `None` if the arguments are only span attributes.
+    /// Hashes of the payload, from exact to tolerant of rewording. `None` if the arguments are only span attributes.
     pub payload: Option<Fingerprints>,
     pub labels: Box<[Label]>,
     /// The payload without the IDs that the caller made up, such as `client_order_id`. `None` if it has no such ID.
@@ -143,7 +143,8 @@ impl Arguments {
         }
     }
 
-    /// Compares by `identity` instead of the whole payload. For a shell command, it omits options such as `--timeout`.
+    /// Compares by `identity` instead of the whole payload. For a shell command, `identity` omits options such as
+    /// `--timeout`.
     pub(crate) fn identified_by(self, tool_or_route: &str, identity: &Value) -> Self {
         let unified = spelling::unified_value(identity);
         let identity = unified.as_ref().unwrap_or(identity);

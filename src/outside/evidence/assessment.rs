@@ -1,4 +1,4 @@
-//! A verdict, its sources, and the reasons why it may be unknown.
+//! The verdict on an observed run, its sources, and the reasons why it may be unknown. A *call* is a write request.
 
 use std::collections::BTreeSet;
 

@@ -10,7 +10,8 @@ use serde_json::{Map, Value};
 use super::payload::Fingerprint;
 use super::{fields, words};
 
-/// The parameters that prove one request in Digest (RFC 7616) and Hawk, beside nonces, timestamps and signatures.
+/// The parameters of Digest (RFC 7616) and Hawk that change with each request, other than nonces, timestamps and
+/// signatures.
 const PROOF_PARAMETERS: &str = "response cnonce nc mac hash sig";
 /// The length of a 128-bit digest in Base64.
 const DIGEST_CHARS_MIN: usize = 22;

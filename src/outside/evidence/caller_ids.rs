@@ -1,7 +1,7 @@
 //! Recognises the IDs that a caller makes up, such as `client_order_id`.
 //!
-//! Such an ID works like an idempotency key, so a new one does not prove a new operation. The ID of something that
-//! exists does: `create_refund` with another `order_id` refunds another order.
+//! Such an ID works like an idempotency key, so a new one does not prove a new operation. A different ID of an
+//! existing object does prove one: `create_refund` with another `order_id` refunds another order.
 //!
 //! | The field | Example | Made up if |
 //! |---|---|---|
@@ -9,7 +9,8 @@
 //! | is named as the caller's own | `newClientOrderId` | the call does not act on an existing object of that kind |
 //! | names what the call creates | `order_id` in `place_order` | its value looks random |
 //!
-//! These are guesses. They may link a retry to a failed call, but a repeated value never counts as protection.
+//! These are guesses. They may link a retry to a failed call, but a repeated value never counts as protection against
+//! duplicates.
 
 use serde_json::Value;
 

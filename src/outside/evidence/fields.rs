@@ -4,6 +4,7 @@
 fn normalized(name: &str) -> String {
     let name = name.strip_prefix("x-").or_else(|| name.strip_prefix("X-")).unwrap_or(name);
     let mut letters = name.to_ascii_lowercase();
+    // This test is only a fast path.
     if !letters.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         letters.retain(char::is_alphanumeric);
     }
@@ -118,7 +119,7 @@ pub fn is_credential(name: &str) -> bool {
     PARTS.iter().any(|part| letters.contains(part)) && !is_key(name)
 }
 
-/// Whether a header other than `Cookie` says who is calling.
+/// Whether a header says who is calling. `Cookie` is handled separately, since only session cookies do.
 pub(crate) fn identifies_caller(name: &str) -> bool {
     const ENDINGS: [&str; 9] =
         ["apikey", "authtoken", "accesstoken", "user", "username", "tenant", "account", "customer", "organization"];
@@ -129,6 +130,7 @@ pub(crate) fn identifies_caller(name: &str) -> bool {
 }
 
 /// Whether a header marks a replayed response, as `Idempotent-Replayed: true` does.
+/// `?1` is true in a structured field (RFC 8941).
 pub fn marks_replay(name: &str, value: &str) -> bool {
     retryscope_core::model::key::names_replay(name)
         && ["true", "1", "yes", "?1"].contains(&value.trim().to_lowercase().as_str())

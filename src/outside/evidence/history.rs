@@ -20,7 +20,8 @@ use super::arguments::{Arguments, LabelKind};
 use super::payload::Fingerprints;
 use super::{Fingerprint, Source};
 
-/// How long after a failure a call with the same payload in another trace counts as its retry, in nanoseconds.
+/// How long after a failure a call with the same payload in another OpenTelemetry trace counts as its retry, in
+/// nanoseconds.
 pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600_000_000_000;
 
 /// The facts about one call that decide which task it belongs to. Times are nanoseconds.
@@ -40,7 +41,7 @@ pub(crate) struct LoggedCall<'a> {
     pub rerun: Option<Fingerprint>,
     pub key: Option<Fingerprint>,
     pub arguments: Option<&'a Arguments>,
-    /// The conversation, or else the trace.
+    /// The conversation, or else the OpenTelemetry trace.
     pub scope: Fingerprint,
     /// The stretch of work that the call belongs to, such as an agent's work on one prompt. A repeat after a success is
     /// the same task only within one turn. `None` if such a repeat is always a new task.
@@ -240,6 +241,7 @@ impl History<'_> {
             let services = [("client", call.client), ("server", call.server)];
             for service in services.into_iter().filter(|(_, service)| service.is_some()) {
                 let lookup = Fingerprint::of((service, call.route, call.name, key));
+                // `insert` returns the previous call with this key. Prefer one that also has the same content.
                 let with_same_content =
                     latest_by_key_and_content.insert(Fingerprint::of((lookup, call.content())), index);
                 let with_same_key = latest_by_key.insert(lookup, index);
@@ -302,6 +304,7 @@ impl History<'_> {
             if let Some(&earlier) = failed.get(&lookup)
                 && self.may_be_retry(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
+                // Within one scope, there is no time limit.
                 && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
             {
                 failed.remove(&lookup);

@@ -1,7 +1,14 @@
 //! The parts of a request that decide which task it belongs to.
 //!
 //! A retry need not equal its first attempt. It may have a new `timestamp` (a *volatile* field) or a reworded `note`
-//! (*free text*). So a request gets several hashes, or *fingerprints*, which ignore different parts of it.
+//! (*free text*). So a request gets several hashes, or *fingerprints*, which ignore different parts of it:
+//!
+//! | Fingerprint | Covers | Ignores volatile fields, and also |
+//! |---|---|---|
+//! | `payload.stable` | Payload | |
+//! | `payload.essential` | Payload | Free text |
+//! | `outline.content` | Route and payload | The current time, in any field |
+//! | `outline.without_run_ids` | Route and payload | The current time, and UUIDs in fields such as `run_id` |
 
 use serde_json::Value;
 
@@ -19,7 +26,7 @@ pub struct Identity {
     pub(super) key: Option<Fingerprint>,
     pub(super) name: Option<TaskName>,
     pub(super) payload: Fingerprints,
-    /// Coarser features, such as the names of the payload's fields.
+    /// Further fingerprints, such as that of the names of the payload's fields.
     pub(super) outline: Outline,
     /// Whether the user has said that its route writes.
     pub(super) is_declared_write: bool,
@@ -28,7 +35,7 @@ pub struct Identity {
 /// A value that all attempts at a task share, and no other task has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum TaskName {
-    /// The value of the field that `--key` selects, such as an order number.
+    /// The value of the field that `lab --key` selects, such as an order number. It need not be an idempotency key.
     Field(Fingerprint),
     /// The customer, in the mock payment API.
     Customer(Fingerprint),

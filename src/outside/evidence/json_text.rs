@@ -54,6 +54,8 @@ pub(crate) fn read(json: &str, depth: usize) -> Value {
 
 /// Writes a value that was [`read`] from `original`, compactly and with its members sorted. A number that has not been
 /// replaced since keeps its spelling. `original` is empty for a value that was added.
+///
+/// This is for showing a body after its secrets are masked, so it need not keep the original layout.
 pub(crate) fn write_like(value: &Value, original: &str) -> String {
     match value {
         Value::Object(fields) => {

@@ -145,12 +145,12 @@ fn is_present_unix_time(text: &str, now_unix_s: u64) -> bool {
     TICKS_PER_SECOND.into_iter().any(|per_second| is_within_skew(ticks / per_second, now_unix_s))
 }
 
-/// Whether a time without an offset is the present in some time zone, as 17:36:59 is at 12:07 UTC.
+/// Whether a time without an offset is the present in some time zone, as 17:36:59 is at 12:07 UTC (+5:30).
 fn is_present_local_time(text: &str, now_unix_s: u64) -> bool {
     let parse = |format| NaiveDateTime::parse_and_remainder(text, format).ok();
     let Some((time, _)) = parse("%Y-%m-%dT%H:%M:%S").or_else(|| parse("%Y-%m-%d %H:%M:%S")) else { return false };
     let Ok(unix_s) = u64::try_from(time.and_utc().timestamp()) else { return false };
-    // A whole minute, such as 14:00:00, is taken for an appointment.
+    // A whole minute, such as 14:00:00, is taken for an appointment, and not for a clock reading.
     if unix_s % 60 == 0 {
         return false;
     }

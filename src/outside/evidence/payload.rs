@@ -1,4 +1,4 @@
-//! Reads, fingerprints and compares request and response bodies.
+//! Parses request and response bodies, even with broken Unicode, and fingerprints, searches and compares them.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -63,6 +63,7 @@ const UNICODE_ESCAPE_BYTES: usize = 6;
 
 /// Keeps a pair such as `\uD83D\uDE00`, and replaces either half on its own with `\uFFFD`.
 fn replace_lone_surrogates(json: &str) -> String {
+    // Each replacement is as long as the escape that it replaces, so offsets in `json` stay valid in the copy.
     let mut repaired = json.to_owned();
     let mut read_until = 0;
     for (start, _) in json.match_indices('\\') {

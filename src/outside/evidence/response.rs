@@ -110,8 +110,8 @@ impl Response {
         Self { id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
     }
 
-    /// Counts each unkeyed success as an effect even if the results are identical, for tools whose executions are
-    /// counted.
+    /// Counts each unkeyed success as an effect even if the results are identical, as for a tool that always returns
+    /// "OK".
     pub const fn as_execution(self) -> Self {
         Self { counts_every_success: true, ..self }
     }
@@ -293,7 +293,8 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
             Outcome::Success => {
                 let is_distinct = first_success.is_none_or(|first| response.is_distinct_from(first));
                 first_success.get_or_insert(response);
-                // Any success may be an effect, but only a new object proves one.
+                // Any success may be an effect, but only a new object proves one. With the ids 1, 2 and 2, the third
+                // differs from the first, so the set is needed to see that it is not new.
                 if is_distinct && objects.insert(response.object_fingerprint()) {
                     range.min += 1;
                 }

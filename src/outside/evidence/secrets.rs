@@ -5,8 +5,8 @@
 //! credentials in them.
 //!
 //! A [`Masker`] reads its input twice. The first [`Pass`] collects the secrets, and the second replaces them, also
-//! where nothing marks them. Such a quotation is an *echo*. In `{"hint": "it is hunter22", "password": "hunter22"}`,
-//! the hint has an echo, which comes before the place that shows it to be a secret.
+//! where nothing marks them. An unmarked occurrence is an *echo*. In `{"hint": "it is hunter22", "password":
+//! "hunter22"}`, the hint has an echo, which comes before the place that shows it to be a secret.
 
 mod declared;
 mod echoes;
@@ -36,7 +36,8 @@ pub(crate) struct Masker {
     declared: Option<DeclaredSecrets>,
     /// The secrets of the earlier inputs of [`Masker::mask_and_remember`].
     remembered: KnownSecrets,
-    /// How many secrets had been remembered at the first input with each idempotency key.
+    /// How many secrets had been remembered at the first input with each idempotency key. A retry uses only those, so
+    /// that it is masked like its first attempt.
     remembered_count_by_key: HashMap<Fingerprint, usize>,
 }
 

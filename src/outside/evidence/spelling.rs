@@ -24,7 +24,7 @@ pub(crate) fn unify_in_place(text: &mut String) {
 
 /// The value with every name and string unified. `None` if that changes nothing.
 pub(crate) fn unified_value(value: &Value) -> Option<Value> {
-    (!is_unified_value(value)).then(|| unify(value))
+    (!is_unified_value(value)).then(|| unify_json(value))
 }
 
 fn is_unified_value(value: &Value) -> bool {
@@ -36,11 +36,11 @@ fn is_unified_value(value: &Value) -> bool {
     }
 }
 
-fn unify(value: &Value) -> Value {
+fn unify_json(value: &Value) -> Value {
     match value {
         Value::String(text) => unified(text).into(),
-        Value::Array(items) => items.iter().map(unify).collect(),
-        Value::Object(members) => members.iter().map(|(name, value)| (unified(name), unify(value))).collect(),
+        Value::Array(items) => items.iter().map(unify_json).collect(),
+        Value::Object(members) => members.iter().map(|(name, value)| (unified(name), unify_json(value))).collect(),
         scalar => scalar.clone(),
     }
 }

@@ -11,8 +11,9 @@ use tokio::time::timeout;
 use super::{ApiError, BODY_TIMEOUT};
 
 const KIB: usize = 1024;
+const MIB: usize = 1024 * KIB;
 const BODY_MIB_MAX: usize = 128;
-const BODY_BYTES_MAX: usize = BODY_MIB_MAX * KIB * KIB;
+const BODY_BYTES_MAX: usize = BODY_MIB_MAX * MIB;
 const TOTAL_MIB_MAX: usize = 512;
 
 /// Clones share the budget, which has one permit per KiB.
@@ -21,7 +22,7 @@ pub(crate) struct RequestBuffer(Arc<Semaphore>);
 
 impl Default for RequestBuffer {
     fn default() -> Self {
-        Self(Arc::new(Semaphore::new(TOTAL_MIB_MAX * KIB)))
+        Self(Arc::new(Semaphore::new(TOTAL_MIB_MAX * MIB / KIB)))
     }
 }
 

@@ -1,4 +1,4 @@
-//! An HTTP/1.1 client with TLS, shared by the proxies, the counter and the probe.
+//! An HTTP/1.1 client with TLS, shared by the proxies, `--count` and the probe.
 //!
 //! Every request gets its own connection. A pooled one could be closed by the server just as a request is sent, leaving
 //! it unknown whether the request arrived.
@@ -166,7 +166,7 @@ pub fn header_pairs(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
     headers.iter().filter_map(|(name, value)| Some((name.as_str(), std::str::from_utf8(value.as_bytes()).ok()?)))
 }
 
-/// Decompresses and classifies a response.
+/// Decompresses a response, and classifies it as a success, a replay, a rejection and so on.
 pub fn classify(response: &Response<Bytes>) -> evidence::Response {
     let body = encoding::decode(response.headers(), response.body());
     evidence::Response::http(response.status().as_u16(), header_pairs(response.headers()), body.as_deref())

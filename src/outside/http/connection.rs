@@ -1,5 +1,5 @@
 //! A client's connection, with two things that hyper's server lacks: interim responses, and telling a half-close from a
-//! disconnect.
+//! disconnect. It can also wait for a [`Flush`], in order to send half a body and then fail.
 //!
 //! An *interim* response has a 1xx status. In a *half-close*, a client shuts down its sending side after the request,
 //! and still waits for the response.
@@ -173,6 +173,7 @@ fn poll_until_idle<F: Future + Unpin>(future: F) -> Poll<F::Output> {
 
     let flag = Arc::new(WakeFlag(AtomicBool::new(true)));
     let waker = Waker::from(Arc::clone(&flag));
+    // Once a task has used up its budget, Tokio makes even a ready future return `Pending`. Turn that off.
     let mut future = tokio::task::unconstrained(future);
     let mut result = Poll::Pending;
     while result.is_pending() && flag.0.swap(false, Ordering::Relaxed) {

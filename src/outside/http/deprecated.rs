@@ -9,6 +9,8 @@ use super::client::{Client, ClientError, buffer};
 impl Client {
     /// Connects, sends a request and buffers the response.
     pub async fn fetch(&self, request: Request<Bytes>, bytes_max: usize) -> Result<Response<Bytes>, ClientError> {
-        buffer(self.send_on(self.connect().await?, request.map(Full::new)).await?, bytes_max).await
+        let connection = self.connect().await?;
+        let response = self.send_on(connection, request.map(Full::new)).await?;
+        buffer(response, bytes_max).await
     }
 }

@@ -48,6 +48,7 @@ impl ApiError {
     }
 }
 
+/// `Full` means that the run can record no more, because it has reached a limit or has ended.
 impl From<Full> for ApiError {
     fn from(full: Full) -> Self {
         Self::other(StatusCode::INSUFFICIENT_STORAGE, full.to_string())

@@ -63,6 +63,7 @@ fn insert(fields: &mut Map<String, Value>, path: &[&str], value: String) {
     if rest.is_empty() {
         fields.insert(name, Value::from(value));
     } else if let Value::Object(inner) = fields.entry(name).or_insert_with(|| Value::Object(Map::new())) {
+        // This is skipped if the name already holds a string, so `a=1&a[b]=2` loses its second field.
         insert(inner, rest, value);
     }
 }

@@ -9,7 +9,7 @@ pub const KEY: HeaderName = HeaderName::from_static("idempotency-key");
 /// The longest key, as at Stripe.
 pub const KEY_BYTES_MAX: usize = 255;
 
-/// Shortens a key to [`KEY_BYTES_MAX`] characters before it is stored. An upstream may accept longer ones.
+/// Shortens a key to [`KEY_BYTES_MAX`] characters (not bytes) before it is stored. An upstream may accept longer ones.
 pub fn truncate_key(key: &str) -> String {
     key.chars().take(KEY_BYTES_MAX).collect()
 }

@@ -1,4 +1,4 @@
-//! Accepts connections, with limits on their number and idle time.
+//! Accepts connections, with a limit on their number. Each server applies [`HEAD_TIMEOUT`] itself.
 
 use std::convert::Infallible;
 use std::io;
@@ -29,7 +29,7 @@ connection: close\r\n\r\ntoo many connections\n";
 
 /// Listens with a backlog as large as the connection limit. The standard library's is only 128.
 pub fn listen(address: SocketAddr) -> io::Result<StdListener> {
-    // Each connection may need a second one to the upstream.
+    // A proxy opens a second connection for each one that it accepts.
     net::raise_open_file_limit(2 * CONNECTIONS_MAX as u64 + SPARE_FILE_DESCRIPTORS);
     let listen = async {
         let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };

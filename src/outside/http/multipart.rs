@@ -16,7 +16,8 @@ use hyper::header::{CONTENT_TYPE, HeaderMap};
 use mailparse::{MailHeaderMap as _, parse_content_disposition, parse_content_type, parse_headers};
 use memchr::memmem;
 
-/// The parameters of a longer header are not read, because the parser's time grows with the square of their number.
+/// The parameters of a header longer than this are not read, because the parser's time grows with the square of their
+/// number.
 const HEADER_BYTES_MAX: usize = 4 * 1024;
 
 pub(crate) struct Multipart<'a> {
@@ -70,7 +71,7 @@ impl<'a> Part<'a> {
         let (head, content) = piece.split_at(content_start);
 
         // The line ending before the next delimiter is not content. If the sender uses bare line feeds, as the first
-        // delimiter's line shows, a carriage return before that line feed is content.
+        // delimiter's line shows, a carriage return before that line feed is content: `tea\r\n` holds `tea\r`.
         let delimiter_line = piece.split_inclusive(|byte| *byte == b'\n').next()?;
         let has_crlf = delimiter_line.ends_with(b"\r\n") && content.ends_with(b"\r\n");
         let line_ending: &[u8] = if has_crlf { b"\r\n" } else { b"\n" };

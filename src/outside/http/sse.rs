@@ -47,6 +47,7 @@ impl Event {
 
     /// The event's bytes, for use as the last event of a stream. Completes a final CRLF whose LF had not arrived yet.
     pub(crate) fn into_final_bytes(mut self) -> Bytes {
+        // The end of the last line, and half of the blank line after it.
         if self.raw.ends_with(b"\r\n\r") {
             self.raw.push(b'\n');
         }
@@ -178,6 +179,7 @@ impl<B: Body<Data = Bytes> + Unpin> EventReader<B> {
     async fn next_chunk(&mut self) -> Option<Bytes> {
         let frame = self.body.frame().await?;
         self.is_broken |= frame.is_err();
+        // Trailers become an empty chunk.
         Some(frame.ok()?.into_data().unwrap_or_default())
     }
 }

@@ -55,7 +55,7 @@ impl Message {
         }
     }
 
-    /// Whether the message alone shows that it is MCP, and not another JSON-RPC protocol.
+    /// Whether the message is JSON-RPC with only MCP's methods. A response has no method, so any response passes.
     pub(crate) fn is_mcp(&self) -> bool {
         self.items().all(is_mcp_item)
     }
@@ -148,7 +148,7 @@ fn parse_leniently(text: &str) -> Value {
 
     // Each field is parsed on its own, so that deep nesting in the result does not hide the id.
     let Some(fields) = raw_fields(text) else { return Value::Null };
-    fields.into_iter().map(|(name, raw)| (name, parse_json(raw.get()))).collect()
+    fields.into_iter().map(|(name, raw)| (name, parse_json(raw.get()).unwrap_or(Value::Null))).collect()
 }
 
 fn parse_json(text: &str) -> Option<Value> {

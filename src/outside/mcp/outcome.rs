@@ -10,7 +10,7 @@ use crate::evidence::{self, Outcome};
 use crate::http::client::header_pairs;
 
 impl Message {
-    /// Classifies the response to a tool call.
+    /// Classifies the response to a tool call, without knowing the call's tool or arguments.
     pub(crate) fn evidence(&self) -> evidence::Response {
         let result = &self.json["result"];
         let outcome = match Outcome::of(reader::read(Input::Rpc(&self.json), Call::default())) {
@@ -32,6 +32,7 @@ pub(crate) fn classify_http_response(
     headers: &HeaderMap,
     message: Option<&Message>,
 ) -> evidence::Response {
+    // The body `{}` says nothing, so this judges by the status and the headers alone.
     let mut by_http = evidence::Response::http(status.as_u16(), header_pairs(headers), Some(b"{}"));
     if !status.is_success() {
         // MCP 2026-07-28 sends "invalid params" under status 400, even if the tool has run.
@@ -75,6 +76,8 @@ mod tests {
             (r#"{"result":{"resultType":"future"}}"#, Outcome::Unreadable),
             (r#"{"result":{"text":"\ud800"}}"#, Outcome::Success),
             (r#"{"result":{"size":1e400}}"#, Outcome::Unreadable),
+            // -32602 is "invalid params", -32042 a request for the user's input, -32022 "unsupported version", and
+            // -32603 "internal error".
             (r#"{"error":{"code":-32602}}"#, Outcome::Ambiguous),
             (r#"{"error":{"code":-32602,"message":"Unknown tool: pay"}}"#, Outcome::Rejected),
             (r#"{"error":{"code":-32000,"message":"HTTP 409"}}"#, Outcome::Ambiguous),

@@ -42,7 +42,9 @@ pub(crate) enum ErrorCode {
     Internal = -32_603,
     /// Not in the specification; the official SDKs use it.
     SessionNotFound = -32_001,
+    /// From MCP 2026-07-28.
     HeaderMismatch = -32_020,
+    /// From MCP 2026-07-28.
     UnsupportedVersion = -32_022,
 }
 
@@ -54,7 +56,7 @@ pub(crate) fn result(id: &Value, result: &Value) -> Value {
     json!({ "jsonrpc": "2.0", "id": id, "result": result })
 }
 
-/// A failed tool result. Valid in every revision: 2026-07-28 requires `resultType`, and earlier ones ignore it.
+/// A failed tool result. Valid in every MCP revision: 2026-07-28 requires `resultType`, and earlier ones ignore it.
 pub(crate) fn tool_error(id: &Value, message: &str) -> Value {
     let content = json!([{ "type": "text", "text": message }]);
     result(id, &json!({ "content": content, "isError": true, "resultType": "complete" }))
@@ -66,7 +68,7 @@ pub(crate) fn too_many_calls(id: &Value) -> Value {
 
 /// Untrusted text, made safe to display and cut to `columns`.
 pub(crate) fn excerpt(text: &str, columns: usize) -> String {
-    // Only the start of a long text is worth cleaning and measuring.
+    // Only the start of a long text is worth cleaning and measuring. Take extra, as some characters have no width.
     let start: String = text.chars().take(columns * 2).collect();
     fit(&Text::new(&start), columns, "...")
 }

@@ -11,21 +11,21 @@ use super::outline::Length;
 
 /// The CI commands that test the recommended policy, joined by `&&`. They leave out the faults against which only the
 /// service can protect.
-pub fn ci_line(advice: &Advice, file: &str) -> String {
-    spec::ci_line(&advice.into(), file)
+pub fn ci_line(advice: &Advice, scenario_path: &str) -> String {
+    spec::ci_line(&advice.into(), scenario_path)
 }
 
 /// The verdict, its example, the fix, the checklist, the recipe, the answers and the CI commands.
-pub fn text(advice: &Advice, file: &str) -> String {
-    spec::text(&advice.into(), file, Length::Full)
+pub fn text(advice: &Advice, scenario_path: &str) -> String {
+    spec::text(&advice.into(), scenario_path, Length::Full)
 }
 
-/// The same as Markdown, plus the counterexample and the recommended contents of the scenario `file`.
-pub fn markdown(advice: &Advice, file: &str) -> String {
-    spec::markdown(&advice.into(), file)
+/// The same as Markdown, plus the counterexample and the recommended contents of the scenario file.
+pub fn markdown(advice: &Advice, scenario_path: &str) -> String {
+    spec::markdown(&advice.into(), scenario_path)
 }
 
 /// The advice as JSON. `assumed` means that the user gave no answers.
-pub fn json(advice: &Advice, file: &str, assumed: bool) -> String {
-    spec::json(&advice.into(), file, assumed)
+pub fn json(advice: &Advice, scenario_path: &str, assumed: bool) -> String {
+    spec::json(&advice.into(), scenario_path, assumed)
 }

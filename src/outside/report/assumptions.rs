@@ -1,8 +1,8 @@
 //! The assumptions behind a verdict of `explore` or `advise`, as text and as JSON.
 //!
 //! A retry policy is safe only under assumptions, such as "every retry arrives within the 24 h for which keys are
-//! kept". An assumption has *failed* if a run of the safety check has broken it. The others are only *named*, for the
-//! user to verify. A *witness* is a run in which an assumption does not hold.
+//! kept". An assumption has *failed* if a run of the safety check has broken it. The others are only *relied on*, and
+//! are for the user to verify. A *witness* is a run in which an assumption does not hold.
 
 use retryscope_core::internal::assumption::{Assumption, Assumptions, FailedAssumption, harm_of, proviso};
 use retryscope_core::internal::spec::HasSpec as _;
@@ -14,15 +14,15 @@ use super::outline::{Cut, Outline};
 
 /// Adds a `claim` such as "Safe", with the assumptions on which it depends: "Safe, if A." Several assumptions become a
 /// list, unless the report is too long for that.
-pub(super) fn add_claim(report: &mut Outline, claim: &str, named: &[Assumption]) {
-    let sentence = format!("{claim}{}.", proviso(named));
-    if named.len() < 2 {
+pub(super) fn add_claim(report: &mut Outline, claim: &str, relied_on: &[Assumption]) {
+    let sentence = format!("{claim}{}.", proviso(relied_on));
+    if relied_on.len() < 2 {
         report.line(sentence);
         return;
     }
     let heading = format!("{claim}, if all of these hold:");
-    let items = named.iter().map(|assumption| format!("  {}", assumption.sentence()));
-    report.lines(std::iter::once(heading).chain(items)).shortened(Cut::Lists, [sentence]);
+    let items = relied_on.iter().map(|assumption| format!("  {}", assumption.sentence()));
+    report.lines(std::iter::once(heading).chain(items)).or_after_cut(Cut::Lists, [sentence]);
 }
 
 /// Adds the assumptions that have failed. The full report has the run that breaks each.
@@ -31,14 +31,14 @@ pub(super) fn add_failed(report: &mut Outline, assumptions: &Assumptions) {
         let harm = failure.spec().settings().task.effect().substitute_nouns(harm_of(failure));
         format!("It wrongly assumes that {}.\n  If {}, it can {harm}.", assumption.clause, failure.describe())
     });
-    report.lines(with_witnesses).shortened(Cut::Details, assumptions.describe_failed());
+    report.lines(with_witnesses).or_after_cut(Cut::Details, assumptions.describe_failed());
 }
 
 /// The field `assumptions`, which begins with the failed ones.
 pub(super) fn json(assumptions: &Assumptions) -> Value {
     let failed = assumptions.failed.iter().map(|failed| assumption_json(&failed.assumption, Some(&failed.failure)));
-    let named = assumptions.relied_on.iter().map(|assumption| assumption_json(assumption, None));
-    failed.chain(named).collect()
+    let relied_on = assumptions.relied_on.iter().map(|assumption| assumption_json(assumption, None));
+    failed.chain(relied_on).collect()
 }
 
 /// `failure` is the run of the safety check that has broken the assumption, if there is one.

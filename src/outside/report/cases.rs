@@ -1,5 +1,5 @@
-//! The output of `retryscope cases`. A *case* is a built-in scenario with a description, given here as its name and
-//! run.
+//! The output of `retryscope cases`. A *case* is a built-in scenario with a description. It is passed as a
+//! pair: its name on the command line, and its run.
 
 use retryscope_core::model::Text;
 use retryscope_core::trace::Trace;

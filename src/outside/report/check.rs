@@ -46,7 +46,8 @@ impl CheckResult {
 
     pub(crate) fn of_file(file: Text, mut run: Trace, CheckOptions { strict, states_horizon }: CheckOptions) -> Self {
         let mut why = Vec::new();
-        if !record::is_complete(&run) {
+        let is_recording_complete = record::is_complete(&run);
+        if !is_recording_complete {
             why.push("the record stops before the end of the run".to_owned());
             // The missing part of the recording may have further effects.
             run.amend(|observed| observed.ledger_known = false);
@@ -86,6 +87,7 @@ impl CheckResult {
     fn facts(&self) -> String {
         let mut clauses = self.task_clauses();
         clauses.extend(self.agent_clauses());
+        // One task and one agent give two clauses.
         let has_several_tasks_or_agents = clauses.len() > 2;
         clauses.join(if has_several_tasks_or_agents { "; " } else { ", " })
     }
@@ -100,6 +102,7 @@ impl CheckResult {
         }
     }
 
+    /// Each agent's report. `flagged` adds `(WRONG: …)` if the ledger contradicts it.
     fn agent_clauses(&self) -> Vec<String> {
         match self.run.agent_results().as_slice() {
             [_] if self.run.misses_report() => vec!["no report observed".to_owned()],
@@ -138,6 +141,7 @@ impl CheckResult {
         if !wrong_counts.is_empty() {
             reasons.push("expected exactly-once");
         }
+        // `why` has the same sentences about counts. Keep only its other reasons, such as an incomplete recording.
         reasons.extend(self.why.iter().filter(|reason| !wrong_counts.contains(reason)).map(String::as_str));
         reasons
     }

@@ -1,4 +1,4 @@
-//! Names from earlier releases, re-exported at their original paths, and the released wording of `summary`.
+//! Type names from earlier releases, and the wording that the summary of runs keeps from those releases.
 
 pub(super) mod stable_wording;
 

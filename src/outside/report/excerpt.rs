@@ -6,7 +6,7 @@
 //! ```text
 //! 00:00  Attempt 1 starts with no idempotency key and a 30 s timeout.       the start
 //! 00:02  The service charges acme $49.00 for request 1: ch_1. …             Proof
-//! 00:30  Attempt 1 times out. …                                             Timeout, the first to go
+//! 00:30  Attempt 1 times out. …                                             Timeout, dropped first
 //! 00:31  Attempt 2 starts with no idempotency key and a 30 s timeout.       Attempt
 //! 00:33  The service charges acme $49.00 for request 2: ch_2. …             Proof
 //! 00:35  The agent reports: completed.                                      LastReport
@@ -63,8 +63,8 @@ pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
     let harm_alone = proof.last().map(|event| format!("  {}  {}", event.at, screen_sentence(run, event)));
     report
         .lines(timeline(run, &proof, MOMENTS_MAX))
-        .shortened(Cut::MinorMoments, timeline(run, &proof, MOMENTS_MIN))
-        .shortened(Cut::Moments, harm_alone);
+        .or_after_cut(Cut::MinorTimelineLines, timeline(run, &proof, MOMENTS_MIN))
+        .or_after_cut(Cut::Timeline, harm_alone);
 }
 
 /// At most two events that prove the outcome. The last is the one that does the harm.
@@ -96,7 +96,7 @@ fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     proof
 }
 
-/// Whether the event can make an agent believe in an effect.
+/// Whether the event can make an agent believe in an effect. `Remembered` is a cached success.
 const fn suggests_effect(event: &Event) -> bool {
     matches!(event.what, EventKind::Replayed { .. } | EventKind::Read { found: Some(_), .. } | EventKind::Remembered)
 }
@@ -106,6 +106,7 @@ fn timeline(run: &Trace, proof: &[&Event], moments_max: usize) -> Vec<String> {
     let mut moments = Vec::from_iter(importance_by_moment(run, proof));
     let is_shortened = moments.len() > moments_max;
     moments.sort_by_key(|&(at, importance)| {
+        // The start sorts first, so it is always kept.
         let is_after_start = at != Time::ZERO;
         (is_after_start, importance)
     });

@@ -53,6 +53,7 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
 
     report.blank();
     add_bounds(&mut report, search);
+    // `details` adds lines that are printed only with `--details`.
     report.details(plans_per_outcome(search));
     add_extra_runs(&mut report, search, failure.is_some());
     report.details([String::new()]);
@@ -65,7 +66,8 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
     } else {
         report.line(summary);
     }
-    fix::add_footer(&mut report, client_fix, "the ordinary events, and the number of plans per outcome");
+    let shown_only_with_details = "the ordinary events, and the number of plans per outcome";
+    fix::add_footer(&mut report, client_fix, shown_only_with_details);
     report.text(length)
 }
 
@@ -126,6 +128,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     if !is_complete(search) {
         report.line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
     } else if assumed.never_works() {
+        // The service refuses this client's requests, but no run has failed the search.
         report.line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_WORKS}."));
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
@@ -288,6 +291,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         "complete": search.is_done(),
         "plans": findings.plans(),
         "plansByFaults": findings.by_faults[..used_length],
+        // The redundant plans, in which a fault has no effect.
         "leftOut": findings.idle,
         "tooLong": findings.too_long,
         "outcomes": object_by_outcome(|kind| findings.counts.of(kind)),

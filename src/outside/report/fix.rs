@@ -10,7 +10,8 @@
 //! `retryscope starter` writes tested code for this recipe. …            the footer
 //! ```
 //!
-//! The [`Outline`] chooses the report's length later. `shortened(cut, lines)` only offers it a shorter form of a part.
+//! The [`Outline`] chooses the report's length later. `or_after_cut(cut, lines)` only offers it a shorter form of a
+//! part. A `Cut` is a stage of shortening: `Details` comes first, and `Lists` later.
 
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::{Changes, FixLine};
@@ -46,7 +47,7 @@ pub(super) fn add_changes(report: &mut Outline, changes: &Changes, remarks: Vec<
     if has_client_steps { ClientFix::Needed } else { ClientFix::NotNeeded }
 }
 
-/// Whether the client's changes are enough for a failing run of their file, as a sentence.
+/// Whether the client's changes are enough for a failing run of the user's scenario, as a sentence.
 pub(super) fn sufficiency_remark(changes: &Changes, failing: &RunSpec) -> String {
     let verb = if changes.client_corrects(failing) { "That corrects" } else { "That alone does not correct" };
     format!("{verb} this run.")
@@ -58,7 +59,7 @@ pub(super) fn add_snippet(report: &mut Outline, changes: &Changes) {
     let Some(snippet) = snippet(changes) else { return };
     report.line("Fix: paste this into the scenario file, in place of the old value.");
     let one_line = format!("  {}", snippet.lines().map(str::trim).collect::<Vec<_>>().join(" "));
-    report.line(snippet).shortened(Cut::Lists, [one_line]);
+    report.line(snippet).or_after_cut(Cut::Lists, [one_line]);
     // Unlike `blank()`, this line is never cut, because it marks the end of the text to paste.
     report.line("");
 }
@@ -70,11 +71,11 @@ pub(super) fn add_instructions(report: &mut Outline, mut lines: Vec<FixLine>, ch
     // A short report does not list the material arguments, because the snippet shows them too.
     let material_remark = changes.and_then(Changes::material_remark);
     lines.retain(|line| Some(line) != material_remark.as_ref());
-    part.shortened(Cut::Details, with_bullet(&lines, "- "));
+    part.or_after_cut(Cut::Details, with_bullet(&lines, "- "));
 
     // Each heading or remark starts a paragraph, which the steps after it join.
     let paragraphs = lines.chunk_by(|_, next| matches!(next, FixLine::Step(_)));
-    part.shortened(Cut::Lists, paragraphs.map(|paragraph| with_bullet(paragraph, "").join(" ")));
+    part.or_after_cut(Cut::Lists, paragraphs.map(|paragraph| with_bullet(paragraph, "").join(" ")));
 }
 
 /// The text of each line, with `bullet` before each step.
@@ -82,7 +83,7 @@ fn with_bullet(lines: &[FixLine], bullet: &str) -> Vec<String> {
     lines.iter().map(|line| line.clone().into_text(bullet)).collect()
 }
 
-/// Adds the end of a report. It says where to find code for the client's fix, and in a short report that `--details`
+/// Adds the end of a report. It says where to find code for the client's fix. A short report also says that `--details`
 /// adds the content described by `omitted`.
 pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, omitted: &str) {
     let details_hint = format!("--details adds {omitted}.");

@@ -19,7 +19,7 @@ pub(super) fn narration(trace: &Trace, event: &Event) -> (Actor, String) {
 }
 
 /// Like [`narration`], but with the names that the screens give to messages.
-pub(super) fn narration_for_people(trace: &Trace, event: &Event) -> (Actor, String) {
+pub(super) fn narration_with_screen_names(trace: &Trace, event: &Event) -> (Actor, String) {
     replacement_narration(trace, event)
         .unwrap_or_else(|| (story::who(trace, event), names::screen_sentence(trace, event)))
 }

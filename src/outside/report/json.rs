@@ -239,7 +239,7 @@ pub(super) fn object_by_outcome<T: Into<Value>>(value_of: impl Fn(OutcomeKind) -
     OutcomeKind::ALL.into_iter().map(|kind| (kind.name(), value_of(kind))).collect()
 }
 
-/// The charges of the first task. An observed run lists one task, which stands for all of them.
+/// The charges of the first task. An observed run lists one task, whose count is the sum over all its tasks.
 pub(super) fn first_task_charges(run: &Trace) -> u32 {
     run.tally().charged_each(run.scenario())[0]
 }
@@ -294,7 +294,7 @@ fn charge_json(trace: &Trace, charge: &Charge) -> Value {
     fields
 }
 
-/// One event. `message` is the message id and `text` is the narration.
+/// One event. `text` is its narration.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct EventJson {

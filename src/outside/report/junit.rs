@@ -9,10 +9,10 @@ use super::build_string;
 /// One test case.
 #[derive(Clone, Debug)]
 pub struct Case {
-    /// Its name, already sanitised.
+    /// Its name, without control characters.
     pub name: String,
     pub found: Found,
-    /// The `system-out` text, already sanitised.
+    /// The `system-out` text, without control characters.
     pub out: String,
     /// The `system-err` text. Omitted if empty.
     pub err: String,

@@ -10,7 +10,8 @@ use retryscope_core::trace::{Trace, Verdict};
 use super::summary::{answered, footer_lines, notable_outcome, setup_lines};
 use super::{build_string, truncated_name};
 
-/// The same as [`summary::text`](super::summary::text), as one table of runs and one of the key-reuse check.
+/// The same as [`summary::text`](super::summary::text), as one table of runs and one of the key-reuse check, which
+/// sends one key with two amounts.
 pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {
     build_string(|out| write(out, runs, key_reuse))
 }

@@ -56,6 +56,7 @@ pub struct Row {
 }
 
 impl Row {
+    /// A row whose probabilities come from enumeration, and not from sampling. They are exact up to `odds.error`.
     pub fn exact(strategy: &Strategy, odds: Odds) -> Self {
         Self {
             strategy: strategy.name.clone(),
@@ -133,6 +134,7 @@ pub(crate) fn text_with_setup(odds: &OddsReport<'_>, setup: Option<&Setup>) -> S
         if odds.assumed {
             writeln!(out, "These are assumptions, not measurements. Supply your own with --odds FILE.")?;
         }
+        // The circumstances that could not be simulated.
         for clause in setup.iter().flat_map(|setup| &setup.left_out) {
             writeln!(out, "PARTIAL: {clause}.")?;
         }
@@ -216,9 +218,11 @@ pub fn json(odds: &OddsReport<'_>) -> String {
 }
 
 pub(crate) fn json_with_setup(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
-    let [call_faults, lookup_faults] = [false, true].map(|of_lookup| {
+    let possible_faults = |of_lookup| {
         odds.chances.likely(of_lookup).map(|(kind, probability)| (kind.name(), probability)).collect::<Value>()
-    });
+    };
+    let call_faults = possible_faults(false);
+    let lookup_faults = possible_faults(true);
     let mut document = json!({
         "contract": odds.contract,
         "chances": {

@@ -5,7 +5,7 @@
 //! For example, this part has three lines in the full report, and one line once lists have to be cut:
 //!
 //! ```text
-//! report.lines(["Safe, if:", "  A", "  B"]).shortened(Cut::Lists, ["Safe, if A, and if B."]);
+//! report.lines(["Safe, if:", "  A", "  B"]).or_after_cut(Cut::Lists, ["Safe, if A, and if B."]);
 //! ```
 
 use strum::VariantArray;
@@ -16,9 +16,9 @@ const LINES_MAX: usize = 30;
 /// How much of a report to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Length {
-    /// At most 30 lines, of which the command itself prints some, such as warnings.
+    /// At most 30 lines.
     Short {
-        /// The number of those lines.
+        /// Lines that the command prints outside the report, such as warnings. They count towards the 30.
         other_lines: usize,
     },
     /// Everything, as with `--details`.
@@ -38,13 +38,13 @@ pub(super) enum Cut {
     /// Leaves out the lines that need `--details`. Every short report makes this cut.
     Details,
     /// The timeline of the example run loses its least important lines.
-    MinorMoments,
+    MinorTimelineLines,
     /// Blank lines go.
     Spacing,
     /// Each list becomes one line.
     Lists,
     /// The timeline keeps only the line that shows the harm, such as the second charge.
-    Moments,
+    Timeline,
 }
 
 /// A report whose length has not been chosen yet.
@@ -59,7 +59,7 @@ pub(super) struct Part {
 
 impl Part {
     /// Sets the lines that replace this part once `cut` is made. Several calls must follow the order of [`Cut`].
-    pub(super) fn shortened(&mut self, cut: Cut, lines: impl IntoIterator<Item = String>) -> &mut Self {
+    pub(super) fn or_after_cut(&mut self, cut: Cut, lines: impl IntoIterator<Item = String>) -> &mut Self {
         self.shorter.push((cut, lines.into_iter().collect()));
         self
     }
@@ -85,17 +85,17 @@ impl Outline {
     }
 
     pub(super) fn blank(&mut self) {
-        self.line("").shortened(Cut::Spacing, []);
+        self.line("").or_after_cut(Cut::Spacing, []);
     }
 
     /// Adds lines that only the full report has.
     pub(super) fn details(&mut self, lines: impl IntoIterator<Item = String>) {
-        self.lines(lines).shortened(Cut::Details, []);
+        self.lines(lines).or_after_cut(Cut::Details, []);
     }
 
     /// Adds a line that only the short report has.
     pub(super) fn instead_of_details(&mut self, line: impl Into<String>) {
-        self.lines([]).shortened(Cut::Details, [line.into()]);
+        self.lines([]).or_after_cut(Cut::Details, [line.into()]);
     }
 
     /// The report as text. If a short report is too long even after every cut, it is returned in that shortest form.

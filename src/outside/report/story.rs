@@ -23,7 +23,7 @@ use retryscope_core::trace::story::Actor;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, OutcomeKind, Trace, Verdict};
 
-use super::gateway::narration_for_people;
+use super::gateway::narration_with_screen_names;
 use super::{build_string, truncated_name};
 
 /// How a story shows the order of its events.
@@ -117,7 +117,7 @@ pub fn line(trace: &Trace, event: &Event) -> String {
 }
 
 fn narration(trace: &Trace, event: &Event) -> String {
-    let (actor, sentence) = narration_for_people(trace, event);
+    let (actor, sentence) = narration_with_screen_names(trace, event);
     let actor = match actor {
         Actor::Wire => "network",
         Actor::World => "run",
@@ -127,14 +127,19 @@ fn narration(trace: &Trace, event: &Event) -> String {
 }
 
 fn write_ledger(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
-    let counts = run.tally().charged_each(run.scenario()).into_iter().zip(run.scenario().tasks());
-    let counts = counts.map(|(charges, task)| task.effect().counted(charges) + &task_suffix(run, "for", &task.id));
+    let charges_by_task = run.tally().charged_each(run.scenario()).into_iter().zip(run.scenario().tasks());
+    let describe_counts = || {
+        charges_by_task
+            .map(|(charges, task)| task.effect().counted(charges) + &task_suffix(run, "for", &task.id))
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
     if run.knows_ledger() {
-        writeln!(out, "Ledger: {}.", counts.collect::<Vec<_>>().join(", "))?;
+        writeln!(out, "Ledger: {}.", describe_counts())?;
     } else if run.ledger().is_empty() {
         writeln!(out, "Ledger: not known. It was not observed.")?;
     } else {
-        writeln!(out, "Ledger: at least {}.", counts.collect::<Vec<_>>().join(", "))?;
+        writeln!(out, "Ledger: at least {}.", describe_counts())?;
     }
     for charge in run.ledger() {
         writeln!(out, "{}", ledger_entry(run, charge, order))?;
@@ -159,8 +164,8 @@ fn write_reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result
 fn write_verdicts(out: &mut impl Write, run: &Trace) -> fmt::Result {
     // A recording of a real client can have more tasks than it lists. One verdict then covers all of them.
     let (each_task, some_task) = if run.has_more_tasks() { ("each task", "a task") } else { ("the task", "the task") };
-    let task_with_other_arguments =
-        caveat::charge_with_unintended_arguments(run).map(|id| run.task_of(run.ledger()[id.index()].agent));
+    let unintended_charge = caveat::charge_with_unintended_arguments(run);
+    let task_with_other_arguments = unintended_charge.map(|id| run.task_of(run.ledger()[id.index()].agent));
 
     for task in run.task_results() {
         let has_other_arguments = task_with_other_arguments.is_some_and(|other| other.id == *task.id);

@@ -50,6 +50,7 @@ fn write_line(out: &mut String, line: &Line) -> std::fmt::Result {
     if let Some((version_1, repository)) = line.measured {
         write!(out, "   version 1: {version_1}, repository: {repository}")?;
     }
+    // The probability that a delayed request arrives within the agent's wait, by formula instead of simulation.
     if let Some(share) = line.closed_form {
         write!(out, "   P(arrived by then): {:.1}", share * 100.0)?;
     }
@@ -70,9 +71,10 @@ fn part_json(part: &Part) -> Value {
 }
 
 fn line_json(line: &Line) -> Value {
-    let Line { what, exactly_once, duplicate, missing, error, closed_form, measured } = line;
+    let Line { what, exactly_once, duplicate, missing, error: error_bound, closed_form, measured } = line;
     let paper =
         measured.map(|(version_1, repository)| json!({ "version1Percent": version_1, "recountPercent": repository }));
-    let model = json!({ "exactlyOnce": exactly_once, "duplicate": duplicate, "missing": missing, "error": error });
+    let model =
+        json!({ "exactlyOnce": exactly_once, "duplicate": duplicate, "missing": missing, "error": error_bound });
     json!({ "condition": what, "model": model, "paper": paper, "landedByThen": closed_form })
 }

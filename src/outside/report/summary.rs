@@ -94,7 +94,8 @@ pub(super) fn setup_lines(runs: &[Trace]) -> Vec<String> {
         lines.push(format!("Contract {}: {promise}.", contract.name));
     }
     if let Some(source) = &contract.source {
-        lines.push(format!("Read {} at {}", source.read, source.address));
+        let date_read = &source.read;
+        lines.push(format!("Read {date_read} at {}", source.address));
         lines.extend(source.unsaid.iter().map(|assumption| format!("Not said there: {assumption}.")));
     }
     let circumstances = run.spec().setup().circumstances;
@@ -143,13 +144,14 @@ const fn total_label(kind: OutcomeKind) -> &'static str {
 
 fn strategy_line(run: &Trace) -> String {
     let strategy = &run.scenario().strategy;
-    // `words` and `phrase` both describe how the agent chooses its idempotency key. Scripts compare this line, so a
-    // plain scenario keeps the wording of earlier releases, `words`. A run is more than a plain scenario if it has a
-    // circumstance, or a `pinned` or `hashed` key. Such a run gets the newer wording, `phrase`.
-    let key = if run.spec().is_scenario_only() { strategy.key.words() } else { run.spec().key().phrase() };
+    // Scripts compare this line, so it keeps the wording of earlier releases, unless the run has a circumstance, or a
+    // `pinned` or `hashed` key.
+    let keeps_released_wording = run.spec().is_scenario_only();
+    let key = if keeps_released_wording { strategy.key.words() } else { run.spec().key().phrase() };
     format!("{}: {key}, {}", truncated_name(&strategy.title()), strategy.verify.words())
 }
 
+/// "Mind," is the released prefix of a warning.
 fn warning_lines(run: &Trace) -> Vec<String> {
     let title = truncated_name(&run.scenario().strategy.title());
     run.spec()

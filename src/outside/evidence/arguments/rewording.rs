@@ -23,7 +23,8 @@ const LONG_TEXT_WORDS: usize = 25;
 pub(super) fn may_be_rewording(first: &Map<String, Value>, second: &Map<String, Value>) -> bool {
     let mut comparison = Comparison::default();
     comparison.compare_objects(first, second);
-    // Long payloads are shortened before they get here. If two then look equal, a dropped field may hide a conflict.
+    // Long payloads are shortened before they get here. If two then look equal, a dropped field may hide a conflict. So
+    // a visible change is required.
     comparison.has_change && comparison.has_match && !comparison.has_conflict
 }
 
@@ -107,10 +108,11 @@ impl Comparison {
 }
 
 fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
-    // A client may generate an id for each attempt, unless the id refers to something that exists.
-    let is_generated = first != second
-        && [first, second].into_iter().all(is_uuid)
-        && !matches!(LabelKind::from_attribute_name(name), Some(LabelKind::Object | LabelKind::Detail));
+    // A client may generate an id for each attempt, unless the id refers to something that exists, as `order_id` does.
+    let names_existing_object =
+        || matches!(LabelKind::from_attribute_name(name), Some(LabelKind::Object | LabelKind::Detail));
+    let is_generated = first != second && [first, second].into_iter().all(is_uuid) && !names_existing_object();
+    // The roles other than `Argument` are idempotency keys, volatile fields such as `timestamp`, and free text.
     is_generated || is_retry_setting(name) || fields::role(name) != fields::Role::Argument
 }
 

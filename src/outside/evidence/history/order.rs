@@ -15,7 +15,7 @@
 //!
 //! Links sort in that order, so `min` gives the stronger of two, and `max` the weaker. Calls are numbered in sending
 //! order. A call's *labels* are its logged attributes, such as `order.id`. A call is *anonymous* if the log has no
-//! key, payload, labels or server for it, only something like "`POST /orders` timed out".
+//! key, payload, labels or server-side entry for it, only something like "`POST /orders` timed out".
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};
@@ -38,7 +38,8 @@ const SLOW_FACTOR: u64 = 5;
 /// No client is assumed to give up sooner than this.
 const CLIENT_TIMEOUT_MIN_NS: u64 = SECOND_NS;
 
-/// Each scope is searched twice, so that a weak link cannot take a call for which another rule finds a stronger one.
+/// Each scope is searched twice, and the parent module matches equal payloads across scopes in between. With a single
+/// pass, a weak link could take a call that has such a better match.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Pass {
     CertainLinks,
@@ -121,9 +122,9 @@ impl History<'_> {
     pub(super) fn link_by_order_across_scopes(&mut self) {
         let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            // A `Contained` call is only retried in its own scope. A call with a task name is already linked by that
-            // name.
-            if call.origin != Origin::Contained && call.name.is_none() {
+            let may_be_retried_in_other_scope = call.origin != Origin::Contained;
+            let is_linked_by_task_name = call.name.is_some();
+            if may_be_retried_in_other_scope && !is_linked_by_task_name {
                 routes.entry(call.route).or_default().push(index);
             }
         }
@@ -139,8 +140,8 @@ impl History<'_> {
                 let (compared, beyond_limit) = following.split_at(following.len().min(CANDIDATES_MAX));
                 self.link_to_following(index, compared);
 
-                // A retry with equal content was already looked up by its hash, however many calls lay between. So the
-                // limit only matters if no content was logged.
+                // A retry with equal content was found by `link_by_payload_across_scopes`, however many calls lay
+                // between. So the limit only matters if no content was logged.
                 self.is_search_incomplete[index] |= call.content().is_none()
                     && beyond_limit.first().is_some_and(|later| is_in_retry_window(call, &self.calls[*later]));
             }
@@ -197,7 +198,7 @@ impl History<'_> {
             return may_be_resent.then_some(Link::Possible);
         }
 
-        // A retry is expected in a new trace if each call starts its own, or if a failed job has run again.
+        // A retry is expected in a new trace if each call starts its own (`Root`), or if a failed `Job` has run again.
         let by_origin = match (first.origin, second.origin) {
             (Origin::Root, Origin::Root) => Link::Order,
             (Origin::Job { name, has_failed }, Origin::Job { name: other, .. }) if name == other && has_failed => {
@@ -255,7 +256,8 @@ fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool 
 fn is_anonymous(call: &LoggedCall<'_>) -> bool {
     let has_content =
         call.arguments.is_some_and(|arguments| arguments.payload.is_some() || !arguments.labels.is_empty());
-    call.server.is_none() && call.key.is_none() && !has_content
+    let is_logged_by_server = call.server.is_some();
+    !is_logged_by_server && call.key.is_none() && !has_content
 }
 
 fn is_near_outage(sorted_outage_times: &[u64], time: u64) -> bool {
@@ -263,6 +265,7 @@ fn is_near_outage(sorted_outage_times: &[u64], time: u64) -> bool {
     sorted_outage_times.get(first).is_some_and(|other| other.abs_diff(time) <= ORDER_WINDOW_NS)
 }
 
+/// Whether the payloads differ in more than free text and fields such as `timestamp`.
 fn has_other_payload(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> bool {
     let essential_payload = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.essential);
     known_to_differ(essential_payload(first), essential_payload(second))

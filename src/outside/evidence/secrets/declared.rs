@@ -12,7 +12,7 @@ use crate::evidence::fields;
 
 /// Masking shorter values would garble ordinary text.
 const SECRET_BYTES_MIN: usize = 4;
-/// Any other header may be a credential under a name that we do not know.
+/// Headers that are never secret. Any other may be a credential under a name that we do not know.
 const PUBLIC_HEADERS: [&str; 5] = ["accept", "accept-encoding", "content-type", "host", "user-agent"];
 
 #[derive(Clone, Debug, Default)]
@@ -88,7 +88,7 @@ impl DeclaredSecrets {
     }
 }
 
-/// Whether a field is named like a secret, or only has a word such as `auth` or `token` anywhere in its name.
+/// Whether a field is named like a secret, or merely has a word such as `auth` or `token` anywhere in its name.
 pub(super) fn may_be_secret(name: &str) -> bool {
     names::is_secret(name) || fields::is_credential(name)
 }

@@ -7,7 +7,8 @@ use std::cmp::Reverse;
 use super::{MASK_START, shapes};
 use crate::evidence::Fingerprint;
 
-/// How many secrets are collected from one input, and remembered from earlier ones. This keeps the time linear.
+/// How many secrets are collected from one input, such as a request, and remembered from earlier ones. This keeps the
+/// time linear.
 const SECRETS_MAX: usize = 64;
 /// How many parts of one secret, such as the cookies in a header, are looked for.
 const PARTS_MAX: usize = 8;
@@ -42,13 +43,13 @@ impl KnownSecrets {
         }
     }
 
-    /// Adds the secrets of an input to those of earlier ones.
+    /// Adds the secrets of an input to those of earlier ones: `remembered.remember(&input)`.
     pub(super) fn remember(&mut self, input: &Self) {
         input.0.iter().filter(|secret| secret.len() <= REMEMBERED_BYTES_MAX).for_each(|secret| self.add(secret));
     }
 
-    /// Adds the first `count` of the remembered secrets to those of an input. A retry passes the same `count` as its
-    /// first attempt, so that both are masked alike even if more secrets were found between them.
+    /// Adds the first `count` of the remembered secrets to `self`, the secrets of one input. A retry passes the same
+    /// `count` as its first attempt, so that both are masked alike even if more secrets were found between them.
     pub(super) fn add_oldest(&mut self, remembered: &Self, count: usize) {
         self.0.extend_from_slice(&remembered.0[..count]);
     }
@@ -68,7 +69,7 @@ impl KnownSecrets {
 /// What a result or a message may quote of a secret: all of it, the password of a login, or the value of a cookie.
 fn quotable_parts(secret: &str) -> impl Iterator<Item = &str> {
     let password = secret.split_once(':').map(|(_, password)| password);
-    let pieces = secret.split([':', ';', '=', ',', ' ', '"', '\'']).filter(|piece| shapes::looks_random(piece));
+    let pieces = secret.split([':', ';', '=', ',', ' ', '"', '\'']).filter(|piece| shapes::looks_like_password(piece));
     [secret].into_iter().chain(password).chain(pieces).take(PARTS_MAX).filter(|part| can_be_masked_everywhere(part))
 }
 

@@ -51,6 +51,7 @@ const DESCRIPTIONS: &str = "name type count file path url stdin";
 const SESSION_PARAMETERS: &str = "sessionid sessioncrd tempauth";
 /// Programs, and the option through which they take a secret although its name does not say so.
 const PASSWORD_OPTIONS: [(&str, &str); 5] = [
+    // `login` is a subcommand, as in `docker login -p VALUE`.
     ("mysql mariadb mysqldump mysqladmin sshpass mongo mongosh login", "-p"),
     ("sqlcmd mosquitto_pub", "-P"),
     ("redis-cli", "-a"),
@@ -92,22 +93,22 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
 
     // These hold no secret, whatever their other words are: `sort_key`, "Please enter your password" and `token_type`.
     let ends_with_key = singular(last) == "key";
-    let is_public_key = ends_with_key
+    let is_non_secret_key = ends_with_key
         && adjacent_pairs(&words).next_back().is_some_and(|(kind, _)| words::list_contains(PUBLIC_KEY_KINDS, kind));
     let is_sentence = name.contains(' ') && words.len() > 3;
-    if is_public_key || is_sentence || words::list_contains(DESCRIPTIONS, last) {
+    if is_non_secret_key || is_sentence || words::list_contains(DESCRIPTIONS, last) {
         return Secrecy::None;
     }
 
     // A key is a secret in a variable (`STRIPE_KEY`), a header or an option (`--stripe-key`).
     // In a field such as `stripe_key`, the value decides.
     let is_configured_key = name.ends_with("KEY") || (last == "key" && name.contains('-'));
-    let is_qualified_key = ends_with_key && words.len() > 1;
-    let names_secret = is_configured_key
+    let has_secret_name = is_configured_key
         || last == "session"
         || words.iter().any(|word| is_secret_word(word))
         || adjacent_pairs(&words).any(|(kind, noun)| is_credential_pair(kind, noun));
-    let by_words = if names_secret {
+    let is_qualified_key = ends_with_key && words.len() > 1;
+    let by_words = if has_secret_name {
         Secrecy::Always
     } else if is_qualified_key || words::list_contains("keys tokens assertion", last) || is_upload_session(&words) {
         Secrecy::IfGenerated
@@ -168,7 +169,7 @@ pub(super) fn is_card(name: &str) -> bool {
 /// Whether an option of curl or `HTTPie` takes `user:password`. Other programs use the same letters, so the caller
 /// must check that the value has a colon.
 pub(super) fn takes_login(option: &str) -> bool {
-    // `-u` alone, or as the last of several short options, as in `-sSu`.
+    // `-u` alone, or as the last of several short options, as in `-sSu`. The limit on their number is a heuristic.
     let is_cluster = option.len() <= 6 && option.starts_with('-') && !option.starts_with("--") && option.ends_with('u');
     is_cluster || matches!(option, "-U" | "-a" | "--user" | "--proxy-user")
 }

@@ -1,4 +1,4 @@
-//! One of the two passes over a masker's input. The caller hands each part of the input to the method for its form:
+//! One of the two passes over a masker's input. The caller hands each part of the input to the method for its kind:
 //! text, key, form or JSON value. In the first pass, these methods only collect secrets. In the second, they mask them.
 //!
 //! For example, the first pass over `{"hint": "it is hunter22", "password": "hunter22"}` collects `hunter22`, and the
@@ -132,7 +132,7 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// Keeps a scheme such as `Bearer` and a placeholder, unless the masker is strict.
+    /// Keeps a scheme such as `Bearer` and a placeholder such as `$TOKEN`, unless the masker is strict.
     fn mask_credential(&mut self, text: &mut String) {
         let secret = if self.masker.is_strict() { Some(text.as_str()) } else { scan::credential(text) };
         if let Some(masked) = self.mask_slices(text, Vec::from_iter(secret)) {
@@ -215,7 +215,7 @@ impl<'a> Pass<'a> {
     }
 
     /// Whether a slice of `text` is only a part of a quoted idempotency key, as `welcome:ann` is of
-    /// `welcome:ann@shop.test`.
+    /// `welcome:ann@shop.test`. That part looks like `user:password`, but is no secret.
     fn is_inside_idempotency_key(&self, text: &str, part: &str) -> bool {
         let start = scan::offset(text, part);
         self.idempotency_keys.iter().filter(|key| key.len() > part.len()).any(|key| {

@@ -79,6 +79,7 @@ const fn is_word_letter(letter: char) -> bool {
 
 struct Scanner<'a> {
     text: &'a str,
+    /// Which options take a secret. That depends on the program that the text has named, as `-p` does on `mysql`.
     options: CommandOptions,
     /// Whether the current word is in a path that may hold a credential, such as `/hooks/…` or `/reset-password/…`.
     is_in_access_path: bool,
@@ -164,13 +165,13 @@ fn next_argument(after_option: &str) -> Option<&str> {
 fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
     let word = before_slash.rsplit(|letter| !is_word_letter(letter)).next().unwrap_or_default();
     // Without its host, Slack's webhook is known only by the ids of its team and its bot: `/services/T01/B02/TOKEN`.
-    let is_slack =
-        word == "services" && after_slash.starts_with('T') && until(after_slash, char::is_lowercase).contains("/B");
+    let uppercase_ids = || until(after_slash, char::is_lowercase);
+    let is_slack = word == "services" && after_slash.starts_with('T') && uppercase_ids().contains("/B");
     let words = words::split(word);
     is_slack || words.iter().any(|word| word.contains("hook") || words::list_contains(ACCESS_WORDS, word))
 }
 
-/// Whether a part of a path is no name of a route, a file or an object.
+/// Whether a part of a path looks like a token, and not like a route, a file or an object id.
 fn is_path_token(word: &str) -> bool {
     let word = word.trim_end_matches('.');
     word.len() >= TOKEN_BYTES_MIN
@@ -189,6 +190,7 @@ fn named_secret<'a>(before: &str, word: &str, after: &'a str) -> Option<&'a str>
     let secrecy = if is_secret_in_context(before, word) { Secrecy::Always } else { names::secrecy(word) };
     match secrecy {
         Secrecy::None => None,
+        // A name such as `stripe_key` holds a secret only if its value looks generated.
         Secrecy::IfGenerated => {
             value_after_name(before, until_token_limit(after)).filter(|value| secrecy.covers(value))
         }

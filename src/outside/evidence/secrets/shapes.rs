@@ -9,7 +9,7 @@ const OBJECT_ID_BYTES_MAX: usize = 32;
 const BASE64_BYTES_MIN: usize = 32;
 
 /// A loose test for a password, which `hunter22` passes: long enough, with both letters and digits.
-pub(super) fn looks_random(word: &str) -> bool {
+pub(super) fn looks_like_password(word: &str) -> bool {
     word.len() >= PASSWORD_BYTES_MIN
         && word.contains(|letter: char| letter.is_ascii_digit())
         && word.contains(char::is_alphabetic)

@@ -1,4 +1,4 @@
-//! The headers in which revision 2026-07-28 repeats parts of a tool call, so that gateways can route it (SEP-2243).
+//! The headers in which MCP 2026-07-28 repeats parts of a tool call, so that gateways can route it (SEP-2243).
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -16,6 +16,7 @@ pub(super) fn add_parameters(headers: &mut HeaderMap, schema: &Value, arguments:
             Value::Null | Value::Array(_) => {}
             Value::Bool(_) | Value::Number(_) | Value::String(_) => {
                 if let Some(name) = header_name(property_schema) {
+                    // This fails only if the map is full, and the header is then left out.
                     _ = headers.try_insert(name, encode(&unquoted_text(argument)));
                 }
             }

@@ -23,7 +23,7 @@ use crate::report::{assumptions, build_string, contract_label, excerpt, fix, sto
 const RECIPE_INTRODUCTION: &str = "The recipe in outline, which is not complete code:";
 
 /// The verdict with its assumptions, its example, the fix and the CI commands. The full text also has the checklist,
-/// the recipe and the answers.
+/// the recipe and the user's answers to the questions of `advise`.
 pub fn text(advice: &SpecAdvice, file: &str, length: Length) -> String {
     let mut report = Outline::default();
     add_verdict(&mut report, advice);
@@ -32,8 +32,9 @@ pub fn text(advice: &SpecAdvice, file: &str, length: Length) -> String {
     report.blank();
     let own_fault = if advice.spec().base_scenario().fault.plan.is_empty() { "" } else { ", and the file's own fault" };
     report.line(format!("Bounds: {}{own_fault}.", advice.describe_bounds()));
-    // If a new policy is enough, the remarks of the fix above already say what was not tested.
-    if !matches!(advice.results().mend, Remedy::Policy(_)) {
+    // If a new policy is enough, `add_fix` has already said what was not tested.
+    let is_new_policy_enough = matches!(advice.results().mend, Remedy::Policy(_));
+    if !is_new_policy_enough {
         report.line(advice.not_tested());
     }
     report.details(details(advice));
@@ -200,8 +201,11 @@ pub fn json(advice: &SpecAdvice, file: &str, assumed: bool) -> String {
             Remedy::Answers { .. } => "another-answer",
             Remedy::None => "nothing",
         },
+        // "recipe" is the recommended scenario file. "scenario" is the closest plain `Scenario`, which cannot hold a
+        // pinned key's record.
         "scenario": advice.recommended_scenario(),
         "recipe": advice.recommended(),
+        // The steps of the fix, and then the precautions.
         "checklist": advice.checklist(),
         "ci": ci_line(advice, file),
     }))

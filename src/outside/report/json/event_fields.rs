@@ -50,13 +50,14 @@ fn fields_of_kind(trace: &Trace, what: EventKind) -> Value {
             let lag = (!lag.is_zero()).then(|| lag.as_ms());
             json!({ "charge": found.map(|charge| charge.to_string()), "lagMs": lag })
         }
+        // `NothingToRead` means that the agent cannot verify, because no lookup is possible.
         EventKind::TimedOut { attempt }
         | EventKind::NothingToRead { attempt }
         | EventKind::Resending { attempt, .. } => {
             json!({ "attempt": attempt })
         }
         EventKind::Reported(report) => json!({ "report": report.to_string() }),
-        EventKind::Ended { never_landed } => json!({ "neverLanded": never_landed }),
+        EventKind::Ended { never_landed: in_flight_count } => json!({ "neverLanded": in_flight_count }),
         // These macros match the remaining kinds, which have no fields of their own.
         wire_event!() | agent_event!() | service_event!() | EventKind::LookupTimedOut { .. } => Value::Null,
     }
@@ -72,6 +73,7 @@ fn message_json(trace: &Trace, id: MessageId) -> Value {
         Payload::Notice { attempt, notice: Notice::Cancel, .. } => ("cancel", Some(attempt), None),
         Payload::Lookup { attempt, .. } => ("lookup", Some(attempt), None),
         Payload::LookupFailed { to } => ("lookupFailed", None, Some(to)),
+        // The response to a lookup.
         Payload::Finding { to, .. } => ("finding", None, Some(to)),
     };
     let related_number = related_id.map(|related| related.index() + 1);

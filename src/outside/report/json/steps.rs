@@ -54,6 +54,7 @@ const fn status(response: Response) -> Option<u16> {
         Response::Success { .. } => 200,
         Response::Error { .. } => 500,
         Response::Broken { .. } => return None,
+        // `KeyNotTaken` means that the service does not accept keys.
         Response::Refused(Refusal::KeyMissing | Refusal::KeyNotTaken) => 400,
         Response::Refused(Refusal::InProgress | Refusal::AlreadyUsed) => 409,
         Response::Refused(Refusal::KeyReused) => 422,

@@ -2,13 +2,13 @@
 
 use super::{QUOTES, is_scheme, is_word_letter, offset};
 use crate::evidence::secrets::MASK_START;
-use crate::evidence::secrets::shapes::looks_random;
+use crate::evidence::secrets::shapes::looks_like_password;
 
 /// The value that follows the name of a secret, given the text on each side of that name.
 pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Option<&'a str> {
     // Skip what closes the name, as in `"password"` or `user[password]`. `%5D` is `]` in a URL.
     let after_closing_marks = after_name.trim_start_matches("%5D").trim_start_matches(['\\', '"', '\'', ']']);
-    let is_quoted_name = after_closing_marks.len() < after_name.len();
+    let is_enclosed_name = after_closing_marks.len() < after_name.len();
     let from_separator = after_closing_marks.trim_start_matches(' ');
 
     // `name=VALUE`, `name: VALUE`, `name => VALUE`, or the error "Incorrect API key provided: VALUE".
@@ -33,14 +33,14 @@ pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Op
         return Some(until(from_separator.strip_prefix('>')?, |letter| letter == '<'));
     }
     // `("name", "VALUE")`.
-    if is_quoted_name {
+    if is_enclosed_name {
         return leading_quotation(from_separator.strip_prefix(',')?.trim_start());
     }
     // `name VALUE` or `name is VALUE`. That is usually prose, so the value must be quoted or look random.
     if after_name.starts_with(' ') {
         let from_value = from_separator.strip_prefix("is ").unwrap_or(from_separator);
         return leading_quotation(from_value)
-            .or_else(|| leading_value(from_value).filter(|word| looks_random(word) && !word.contains("://")));
+            .or_else(|| leading_value(from_value).filter(|word| looks_like_password(word) && !word.contains("://")));
     }
     None
 }
